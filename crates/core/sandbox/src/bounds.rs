@@ -7,7 +7,7 @@ use crate::{inspect::malformed, limits, meter};
 use althing_protocol::Error;
 use wasmparser::{CompositeInnerType, Encoding, FunctionBody, Instance, Payload, TypeRef};
 
-/// Checks along a walk over the sections.
+/// Checks the limits while the sections are parsed.
 #[derive(Default)]
 pub(crate) struct Bounds {
     /// Core modules so far.

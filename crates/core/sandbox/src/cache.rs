@@ -5,7 +5,7 @@
 //! (semantics, metering, linking, version of the engine, configuration, processor features), and holds
 //!
 //! ```text
-//!   the compiled image, first, so that it can be mapped where it lies
+//!   the compiled image, first, so that it can be mapped in place
 //!   length of the component, memory it starts with     8 bytes each, little endian
 //!   BLAKE3 of its name, of these, and of the hash of each part of the image        32 bytes
 //!   magic and version                                  16 bytes
@@ -148,13 +148,14 @@ impl Cache {
         found
     }
 
-    /// Waits until no other compiler works on the guest `hash`. Without a claim, two may only do the same work.
+    /// Waits until no other compiler is working on the guest `hash`. Without a claim, the worst case is duplicated
+    /// work.
     pub(crate) fn claim(&self, hash: &Hash) -> Option<Claim> {
         Claim::take(self.path(&self.name(&hash.0), "claim")).ok()
     }
 
-    /// Keeps `compiled`, whose image may be in a `draft` already. A failure costs the next start a compilation, and is
-    /// only logged.
+    /// Stores `compiled`, whose image may already be in a `draft`. A failure only means recompiling at the next start,
+    /// so it is just logged.
     pub(crate) fn put(
         &self,
         hash: &Hash,
@@ -213,7 +214,7 @@ impl Cache {
         }
     }
 
-    /// An empty file, which vanishes unless it is finished.
+    /// An empty temporary file, which is deleted unless it is finished.
     pub(crate) fn draft(&self) -> io::Result<NamedTempFile> {
         tempfile::Builder::new().prefix(".new-").tempfile_in(&self.dir)
     }

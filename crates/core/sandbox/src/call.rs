@@ -17,10 +17,9 @@ use wasmtime::{Store, component::Instance};
 pub enum Export {
     /// Runs an instruction.
     Apply,
-    /// Answers a question; cannot write.
+    /// Runs a read-only query.
     Query,
-    /// Takes over from another version; only an image that
-    /// [has a migration](Image::has_migration) can be asked to.
+    /// Migrates from another version. Only valid for an image that [has a migration](Image::has_migration).
     Migrate,
 }
 
@@ -65,7 +64,7 @@ pub struct Finished {
 }
 
 impl Image {
-    /// Calls a fresh instance of a contract, and gives the host back.
+    /// Calls a fresh instance of a contract, and returns the host with the result.
     ///
     /// Runs on the calling thread, which needs [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX)
     /// of stack for the guest, and as much as the host uses.

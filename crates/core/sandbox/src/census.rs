@@ -59,11 +59,11 @@ struct Frame {
     made: Made,
 }
 
-/// Counts along a walk over the sections.
+/// Counts resources while the sections are parsed.
 #[derive(Default)]
 pub(crate) struct Census {
     frames: Vec<Frame>,
-    /// The core module that is being read, and the memories that it has, also those it imports.
+    /// The core module being parsed, and its number of memories, including imported ones.
     module: Option<Made>,
     module_memories: u32,
     modules: u32,

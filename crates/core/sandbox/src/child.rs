@@ -1,7 +1,7 @@
 //! Compiles large guests in a child process, one at a time.
 //!
-//! The compiler takes many times a guest's size in memory. The end of the child returns all of it, and if memory runs
-//! out, the kernel kills the child and not the node. The child is the node's own program:
+//! Compiling takes many times the guest's size in memory. All of it is freed when the child exits, and if memory runs
+//! out, the kernel kills the child rather than the node. The child is the node's own binary:
 //!
 //! ```text
 //!   arguments   --compile-guest CACHE_DIR FLAG...
@@ -35,11 +35,12 @@ const ARGUMENT: &str = "--compile-guest";
 /// The exit code for a guest that does not compile. Any other failure is the node's.
 const REFUSED: i32 = 3;
 const REPORT_EVERY: Duration = Duration::from_millis(100);
-/// The compiler's peak of memory is about this, as measured with the runtimes of Python and JavaScript.
+/// An estimate of the compiler's peak memory, measured with the Python and JavaScript runtimes.
 const MEMORY_BYTES_MIN: u64 = 24 << 20;
 const MEMORY_PER_CODE_BYTE: u64 = 52;
 
-/// Whether this program serves as its own child. A library's user may not, and then compiles in its own process.
+/// Whether this binary can run as its own compiler child. A program that embeds the library may not, and then compiles
+/// in-process.
 static IS_OFFERED: AtomicBool = AtomicBool::new(false);
 /// All engines of a process take turns, so that their peaks do not add up.
 static TURN: Mutex<()> = Mutex::new(());
@@ -51,7 +52,7 @@ pub(crate) fn flags(options: &EngineOptions, layout: Layout) -> Vec<&'static str
     [portable, copied, layout.full.then_some("full")].into_iter().flatten().collect()
 }
 
-/// Has a child compile `guest` into the file `image`. Gives `None` if there can be no child.
+/// Compiles `guest` into the file `image` in a child process. Returns `None` if no child can be started.
 pub(crate) fn compile(
     cache_dir: &Path,
     flags: &[&str],
@@ -94,15 +95,15 @@ pub(crate) fn compile(
 /// Only the program knows its allocator.
 type Spill = fn(&Path, u64) -> io::Result<()>;
 
-/// The order that this process got as a child.
+/// The compilation request that this process received as a child.
 pub struct Compilation {
     cache_dir: PathBuf,
     flags: Vec<String>,
 }
 
 impl Compilation {
-    /// The order, if this process is such a child. A program that calls this first in `main` has its large guests
-    /// compiled by children.
+    /// Returns the request if this process is a compiler child. A program that calls this first in `main` has its large
+    /// guests compiled in child processes.
     pub fn of_this_process() -> Option<Self> {
         IS_OFFERED.store(true, Ordering::Relaxed);
         let mut arguments = env::args_os().skip(1);
@@ -111,13 +112,14 @@ impl Compilation {
         Some(Self { cache_dir, flags: arguments.flat_map(|it| it.into_string()).collect() })
     }
 
-    /// Whether the order is for the engine of plugins. An image with the flag `baseline` fits that engine.
+    /// Whether the request is for the plugin engine. An image built with the flag `baseline` is compatible with that
+    /// engine.
     pub fn is_plain(&self) -> bool {
         self.flags.is_empty()
     }
 
-    /// Writes the image of `guest` to stdout, and ends the process. If `free_bytes` of memory are too few, `spill` must
-    /// give the process a heap of the given size in a file of the given folder.
+    /// Writes the image of `guest` to stdout, and exits. If `free_bytes` of memory is not enough, `spill` must give the
+    /// process a file-backed heap of the given size in the given folder.
     pub fn run(&self, guest: &[u8], free_bytes: u64, spill: Spill) -> ! {
         // Without this file, the kernel chooses its victim by size alone.
         fs::write("/proc/self/oom_score_adj", "1000").ok();
@@ -178,7 +180,7 @@ impl Compilation {
         let layout = Layout { slots: None, full: has("full") };
         let mut config = config::config(&options, layout, functions)?;
         if has("baseline") {
-            // With a named target, the compiler uses no extension that only this processor may have.
+            // With an explicit target, the compiler does not use this CPU's optional extensions.
             config.target(&format!("{}-unknown-linux-gnu", env::consts::ARCH))?;
         }
         wasmtime::Engine::new(&config)

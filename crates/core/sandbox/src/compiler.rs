@@ -133,7 +133,7 @@ impl Compiler {
         Ok(accepted)
     }
 
-    /// Takes the image of `bytes` from the cache `shared`, or compiles it for all who use that cache.
+    /// Takes the image of `bytes` from the cache `shared`, or compiles it and stores it there.
     fn take_or_share<T: Compiled>(
         &self,
         shared: &Cache,

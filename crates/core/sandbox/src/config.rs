@@ -14,13 +14,13 @@ use wasmtime::{
 const PORTABLE_TARGET: &str = "pulley64";
 /// More than any component within the limits needs.
 const INSTANCE_BYTES_MAX: usize = 64 << 20;
-/// With fewer slots than these, a pool leaves too few to queries.
+/// A smaller pool would leave too few slots for queries.
 const SMALL_SLOTS_MIN: u32 = 16;
 /// Room for the host's functions above the deepest frame of a guest.
 const HOST_STACK_BYTES: usize = 2 << 20;
 
-/// Core instances of a call: the engine adds one before each of the guest's at most, to pass values
-/// between nested components, and one in the end; the meter adds one to each component.
+/// Core instances per call. To pass values between nested components, the engine adds at most one before each guest
+/// instance, and one at the end. The meter adds one per component.
 const CORE_SLOTS: u32 = 2 * limits::CORE_INSTANCES_MAX + 1 + limits::COMPONENT_INSTANCES_MAX;
 /// Tables of a call: the meter adds one to each component.
 const TABLE_SLOTS: u32 = limits::TABLES_MAX + limits::COMPONENT_INSTANCES_MAX;
@@ -77,7 +77,7 @@ pub(crate) const FEATURES: &[(F, bool, &str)] = &[
     (F::CM_IMPLEMENTS, false, "not settled"),
 ];
 
-/// The proposals that are on.
+/// The enabled proposals.
 pub fn features() -> F {
     FEATURES.iter().filter(|(_, on, _)| *on).fold(F::empty(), |all, (feature, ..)| all | *feature)
 }
@@ -124,7 +124,7 @@ pub(crate) fn semantics() -> Config {
     config.cranelift_wasmtime_debug_checks(false);
     config.compiler_inlining(Inlining::No);
     config.parallel_compilation(true);
-    // Hints of the guest's compiler, which are not validated.
+    // These hints come from the guest's compiler, and are not validated.
     config.wasm_branch_hinting(false);
 
     // A memory never moves: it is reserved whole.
@@ -168,8 +168,7 @@ pub(crate) fn config(
     functions: &Arc<Functions>,
 ) -> wasmtime::Result<Config> {
     let mut config = semantics();
-    // A function that was compiled before has the same code as one that is compiled now: its key is
-    // a hash of all that the compiler looks at.
+    // A cached function has the same code as a freshly compiled one, because its key is a hash of all compiler inputs.
     config.enable_incremental_compilation(Arc::clone(functions) as _)?;
     // WASI commands run on stacks of the engine's own, which must hold the host's functions too.
     config.async_stack_size(limits::STACK_BYTES_MAX + HOST_STACK_BYTES);
@@ -239,8 +238,8 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
     pool
 }
 
-/// Pages that a call dirtied are wiped in place, up to this much, and stay mapped for the next one.
-/// The kernel tells which ones they are (Linux 6.7); without it, all of this is wiped each time.
+/// Up to this much of the memory that a call dirtied is wiped in place, and stays mapped for the next call. The kernel
+/// reports which pages are dirty (Linux 6.7). Without that, the full amount is wiped every time.
 fn memory_keep_bytes() -> usize {
     if PoolingAllocationConfig::is_pagemap_scan_available() { 1 << 20 } else { 128 << 10 }
 }
@@ -251,14 +250,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_proposal_is_decided() {
+    fn every_proposal_is_explicitly_enabled_or_disabled() {
         let decided = FEATURES.iter().fold(F::empty(), |all, (feature, ..)| all | *feature);
         assert_eq!(F::all() - decided, F::empty(), "proposals without a decision");
     }
 
     /// The engine's defaults may change with its version. The resulting configuration must not.
     #[test]
-    fn the_semantics_are_those_on_record() {
+    fn the_engine_config_matches_the_recorded_one() {
         // The engine keeps its compiler's settings in a map without an order.
         let config = format!("{:#?}\n", semantics());
         let (open, close) = ("settings: {\n", "            },\n            flags");

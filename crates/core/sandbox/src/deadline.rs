@@ -1,9 +1,8 @@
 //! How long a query may take, and how many may run.
 //!
-//! A call without a [`Deadline`] belongs to the apply thread: only fuel stops it, so that it ends
-//! the same everywhere. Its epoch deadline lies beyond reach, and slots of the pool are kept free
-//! for it. A call with one is a query of this node alone: time may stop it, and so may a lack of
-//! slots.
+//! A call without a [`Deadline`] belongs to the apply thread: only fuel stops it, so that it ends the same way
+//! everywhere. Its epoch deadline is unreachable, and pool slots are reserved for it. A call with a deadline is a local
+//! query, which may fail on a timeout or for lack of slots.
 
 use crate::limits::RESERVED_INSTANCES;
 use althing_protocol::Error;
@@ -188,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn the_epoch_passes_only_while_queries_run() {
+    fn the_epoch_advances_only_while_queries_run() {
         let engine = engine();
         let queries = Queries::new(engine.clone(), RESERVED_INSTANCES + 2);
         let short = 10 * TICK * u32::try_from(TICKS).unwrap();
@@ -204,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn slots_are_counted_and_come_back() {
+    fn slots_are_counted_and_released() {
         let queries = Queries::new(engine(), RESERVED_INSTANCES + 1);
         for _ in 0..3 {
             let _one = queries.enter().unwrap();
@@ -213,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn ticks_cover_the_time_and_any_time_is_allowed() {
+    fn ticks_cover_the_deadline_for_any_duration() {
         assert_eq!(Deadline::after_ms(0).ticks(), 1);
         assert!((100..=102).contains(&Deadline::after_ms(1_000).ticks()));
         let far = Deadline::after_ms(u64::MAX).ticks();

@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn rubbish_has_none() {
+    fn invalid_bytes_have_no_description() {
         let whole = component(DESCRIPTION_SECTION, "{}");
         for len in 0..whole.len() {
             assert_eq!(description(&whole[..len]), None, "{len} bytes");

@@ -67,8 +67,8 @@ impl Engine {
         }
     }
 
-    /// Instances that queries may have at once; one more is `exhausted`. The others are kept free
-    /// for the apply thread, and for starting images.
+    /// Maximum number of concurrent query instances; further ones fail with `exhausted`. The remaining slots are
+    /// reserved for the apply thread and for starting images.
     pub fn query_instances_max(&self) -> u32 {
         self.queries.slots_max()
     }
@@ -87,14 +87,14 @@ impl Engine {
         }
     }
 
-    /// The image with the hash `hash`, when it was compiled before: a matter of milliseconds.
+    /// Loads the image `hash` from the cache, if it was compiled before. Takes milliseconds.
     pub fn cached(&self, hash: &Hash) -> Option<Image> {
         let (component, facts) = self.compiler.cached(hash)?;
         self.image(hash, &component, facts).ok()
     }
 
-    /// Compiles the component `bytes`, whose hash is `hash`, starts it once to see that it starts, and keeps it in the
-    /// cache. Only one compilation runs at a time.
+    /// Compiles the component `bytes`, whose hash is `hash`, instantiates it once as a check, and caches it. Only one
+    /// compilation runs at a time.
     ///
     /// A function is at most [`FUNCTION_BYTES_MAX`](crate::limits::FUNCTION_BYTES_MAX) long, and their number is
     /// bounded, so compilation ends. It is still too slow for the apply thread.

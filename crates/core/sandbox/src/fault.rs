@@ -105,7 +105,7 @@ impl From<Trap> for Stop {
             Trap::InvalidChar => "invalid character",
             Trap::StringOutOfBounds => "string out of bounds",
             Trap::ListOutOfBounds => "list out of bounds",
-            // Traps of proposals that are off: they cannot happen, and have one text if they do.
+            // Traps from disabled proposals. They cannot happen, and share one message if they do.
             _ => "an operation that is not offered",
         };
         Self::Guest(Kind::GuestFailed, format!("trapped: {why}"))

@@ -3,10 +3,9 @@
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
-/// Fuel that the instantiation of a component of `bytes` may use: some for its start functions, and
-/// enough to copy all its data. It is not charged to the call, since a part of it depends on how the
-/// host fills memories. Every instantiation of an image does the same work, for it knows no input:
-/// an image that starts once always starts.
+/// Fuel for instantiating a component of `bytes`: some for its start functions, and enough to copy all its data. It is
+/// not charged to the call, because part of it depends on how the host initializes memories. Instantiation takes no
+/// input, so it always does the same work: an image that starts once always starts.
 pub(crate) fn instantiation(bytes: u64) -> u64 {
     10_000_000 + 2 * bytes
 }
@@ -25,8 +24,8 @@ pub(crate) const DB_READ: u64 = 5_000;
 pub(crate) const DB_WRITE: u64 = 5_000;
 /// Each pair of a page, on top of its bytes.
 pub(crate) const DB_SCAN_PAIR: u64 = 1_000;
-/// One call of another program, beside its image: its grant and its manifest are looked up, it gets a
-/// store of its own, and an instance.
+/// One call to another program, excluding the cost of its image: looking up its grant and manifest, and creating a
+/// store and an instance.
 pub(crate) const PROGRAM: u64 = 100_000;
 /// A hash, whatever its length.
 pub(crate) const HASH: u64 = 1_000;
@@ -42,8 +41,8 @@ pub(crate) const VERIFY_PER_BYTE: u64 = 12;
 pub(crate) const EMIT: u64 = 2_000;
 /// A message that an actor sends, including its storage until delivery.
 pub(crate) const SEND: u64 = 10_000;
-/// An instance of an actor, beside its image: each has a store of its own, and a message takes two.
-/// A core of a desktop takes 10 us.
+/// One actor instance, excluding the cost of its image. Each has its own store, and a message needs two. Takes 10 us on
+/// a desktop core.
 pub(crate) const INSTANCE: u64 = 50_000;
 /// A byte of JSON that is read, and written again in its canonical form: 5 to 25 ns on a desktop's core. Many small
 /// members are the slowest case.
@@ -61,7 +60,7 @@ pub(crate) const CAPSULE_FIND: u64 = 3 * DB_READ;
 pub(crate) const CAPSULE_HOLD: u64 = CAPSULE_FIND + 3 * DB_WRITE;
 /// A byte of a capsule's record: hashed for the id, and perhaps written to a hold.
 pub(crate) const RECORD_PER_BYTE: u64 = BLAKE3_PER_BYTE + WRITE_PER_BYTE;
-/// A step of a reader or a writer, beside its bytes.
+/// One reader or writer operation, excluding its bytes.
 pub(crate) const CAPSULE_STEP: u64 = 500;
 /// Finding a chunk on an SD card, with the lists that lead to the chunk.
 pub(crate) const CHUNK_LOAD: u64 = 1_000_000;
@@ -94,7 +93,7 @@ pub(crate) fn operator_cost() -> OperatorCost {
     // A load may miss the cache.
     set!(2: I32Load I64Load F32Load F64Load I32Load8S I32Load8U I32Load16S I32Load16U);
     set!(2: I64Load8S I64Load8U I64Load16S I64Load16U I64Load32S I64Load32U V128Load);
-    // These leave the guest for a function of the host.
+    // These call out to the host.
     set!(100: MemoryCopy MemoryFill MemoryInit DataDrop);
     set!(100: TableCopy TableFill TableInit TableGrow ElemDrop);
     // Asks the kernel for pages, and every one of them is wiped after the call.

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_compilation_made_the_next_one_finds() {
+    fn a_compilation_reuses_the_functions_of_the_previous_one() {
         let dir = tempfile::tempdir().unwrap();
         let cache = Cache::open(dir.path(), &wasmtime::Engine::default()).unwrap();
         let key = [7; KEY_BYTES];
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn records_come_back() {
+    fn records_round_trip() {
         let found = parse(&run(&[(1, 0, true), (2, 300, false), (3, 7, true)]).records());
         let mut found: Vec<_> = found.iter().map(|(key, code)| (key[0], &code.bytes[..])).collect();
         found.sort_unstable();
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_used_goes_first() {
+    fn unused_functions_are_evicted_first() {
         let third = KEPT_BYTES_MAX / 3;
         let records = run(&[(1, third, false), (2, third, true), (3, third, true)]).records();
         assert!(records.len() <= KEPT_BYTES_MAX);

@@ -4,7 +4,7 @@ use althing_protocol::Error;
 use std::{any::Any, fmt, sync::Arc};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
-/// The answer of a host function.
+/// The result of a host function.
 pub type HostResult<T> = Result<T, HostError>;
 
 /// The machine's side of a call. The sandbox checks lengths, the phase and the fuel before it calls the host. The host
@@ -22,7 +22,7 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Deletes `key`. Gives the length of the value that was there.
+    /// Deletes `key`. Returns the length of the previous value.
     fn db_delete(&mut self, _key: &[u8]) -> HostResult<Option<usize>> {
         not_offered()
     }
@@ -83,7 +83,7 @@ pub trait Host: Any + Send {
     fn observe(&mut self, _: Observed) {}
 }
 
-/// The capsules that a program reaches, and its holds on them.
+/// A program's access to capsules, and its holds on them.
 pub trait Holds {
     /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
     fn stat(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
@@ -91,14 +91,14 @@ pub trait Holds {
     /// Adds one hold of `capsule` by the program.
     fn hold(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
 
-    /// Ends one hold of the capsule `id`.
+    /// Releases one hold on the capsule `id`.
     fn release(&mut self, id: &str, effort: &mut Effort) -> HostResult<()>;
 }
 
 /// The readers and writers of one call. The host limits their number. One read or write has at most
 /// [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes.
 pub trait Streams {
-    /// Gives a reader at the first byte of `capsule`.
+    /// Opens a reader at the start of `capsule`.
     fn open(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<u32>;
 
     /// The next `length` bytes of a reader, or fewer at the end.
@@ -107,16 +107,16 @@ pub trait Streams {
     /// Moves a reader. Loads nothing.
     fn seek(&mut self, reader: u32, offset: u64) -> HostResult<()>;
 
-    /// Ends a reader, or drops a writer.
+    /// Closes a reader, or discards a writer.
     fn close(&mut self, handle: u32) -> HostResult<()>;
 
-    /// Gives a writer.
+    /// Creates a writer.
     fn create(&mut self) -> HostResult<u32>;
 
     /// Appends `bytes`. The guest has paid for storing them.
     fn write(&mut self, writer: u32, bytes: &[u8]) -> HostResult<()>;
 
-    /// Ends a writer. The program holds the new capsule once.
+    /// Finishes a writer. The program gets one hold on the new capsule.
     fn finish(&mut self, writer: u32, effort: &mut Effort) -> HostResult<CapsuleInfo>;
 }
 
@@ -154,7 +154,7 @@ pub struct CapsuleInfo {
     pub id: String,
     /// Bytes of the content.
     pub size: u64,
-    /// How often the program holds the capsule.
+    /// The number of holds that the program has on the capsule.
     pub holds: u64,
 }
 
@@ -177,7 +177,7 @@ pub struct Effort {
     pub chunk_bytes: u64,
 }
 
-/// Keys of a scan: those that start with `prefix`, between two others.
+/// The keys of a scan: those that start with `prefix`, between two bounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Range<'a> {
     /// The prefix of all keys.
@@ -193,10 +193,10 @@ pub struct Range<'a> {
 #[component(enum)]
 #[repr(u8)]
 pub enum Order {
-    /// From the least key on.
+    /// Smallest key first.
     #[component(name = "ascending")]
     Ascending,
-    /// From the greatest key back.
+    /// Largest key first.
     #[component(name = "descending")]
     Descending,
 }
@@ -287,7 +287,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// Its name in the worlds.
+    /// The level's name in the WIT worlds.
     pub fn name(self) -> &'static str {
         match self {
             Self::Debug => "debug",

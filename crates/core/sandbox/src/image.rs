@@ -107,7 +107,7 @@ impl Image {
         }
     }
 
-    /// The lowest number of the semantics that has the world and all imports of the image.
+    /// The lowest semantics version that supports the image's world and all its imports.
     pub fn semantics_min(&self) -> u32 {
         let engine = self.0.pre.engine();
         let component = self.0.pre.component().component_type();
@@ -142,7 +142,7 @@ impl Image {
         self.0.nested_start_fuel
     }
 
-    /// A fresh instance with `state` and `fuel`. The store comes back in any case, because it has the host.
+    /// Creates a fresh instance with `state` and `fuel`. Always returns the store, because it owns the host.
     pub(crate) fn start(
         &self,
         mut state: State,
@@ -174,7 +174,7 @@ impl Image {
         host
     }
 
-    /// Queries have threads of their own, and hold up nobody.
+    /// Queries get no spare instances: they run on their own threads, and block nothing else.
     fn spares(&self, deadline: Option<&Deadline>) -> Option<&Spares> {
         self.0.spares.as_deref().filter(|_| deadline.is_none())
     }
@@ -248,8 +248,8 @@ where
         .map_err(|error| Stop::new(&error, false))?;
     let (returned,) =
         function.call(&mut *store, params).map_err(|error| store.data().stop(&error))?;
-    // The engine looks at the fuel where functions start and loops repeat, so a guest may return
-    // having used more than it had.
+    // The engine checks fuel only at function entries and loop iterations, so a guest may return having used more than
+    // it had.
     match store.get_fuel() {
         Ok(0) => Err(Trap::OutOfFuel.into()),
         _ => Ok(returned),

@@ -22,7 +22,7 @@ pub enum Kind {
     /// Exports `init`, `handle`, `message-contract` and `state-contract`: a program that is the code of
     /// many actors, each with a state of its own.
     Actor,
-    /// Exports `decide`: a program that says where the bytes of capsules lie. Needs semantics 2.
+    /// Exports `decide`: a program that chooses where capsule contents are stored. Needs semantics 2.
     Placement,
 }
 
@@ -51,7 +51,7 @@ pub struct Inspection {
     pub memory_bytes_min: u64,
 }
 
-/// Reads the component `bytes`, under the newest number of the semantics.
+/// Inspects the component `bytes` under the newest semantics version.
 ///
 /// Function bodies are validated later, when the component is compiled.
 ///
@@ -61,7 +61,7 @@ pub fn inspect(bytes: &[u8]) -> Result<Inspection, Error> {
     inspect_under(SEMANTICS, bytes)
 }
 
-/// As [`inspect`], with the worlds and the error messages of the number `semantics`.
+/// Like [`inspect`], with the worlds and error messages of the version `semantics`.
 pub fn inspect_under(semantics: u32, bytes: &[u8]) -> Result<Inspection, Error> {
     check_header(bytes)?;
     let mut survey = Survey::default();

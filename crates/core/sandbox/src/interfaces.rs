@@ -13,7 +13,7 @@ use wasmparser::{
 
 /// The optional export of a contract that runs when the contract takes over from another version.
 pub(crate) const MIGRATION: &str = "althing:contract/migration@0.1.0";
-/// The optional export of an actor that takes over the states of another version.
+/// The optional actor export that migrates states from another version.
 pub(crate) const ACTOR_MIGRATION: &str = "althing:actor/migration@0.1.0";
 /// The optional export of an actor that describes its messages and its state.
 pub(crate) const ACTOR_DESCRIPTION: &str = "althing:actor/description@0.1.0";
@@ -23,7 +23,7 @@ pub(crate) struct World {
     pub(crate) kind: Kind,
     /// The kind with its article, for messages: "a contract".
     one: &'static str,
-    /// The allowed imports, grouped by the number of the semantics that introduced them.
+    /// The allowed imports, grouped by the semantics version that introduced them.
     imports: &'static [&'static [Interface]],
     /// The required exports: the name, the type as [`signature`] writes it, and the type with parameter names for
     /// messages.
@@ -159,8 +159,7 @@ impl World {
         Ok(())
     }
 
-    /// Refuses a component without the exports of this world, or with others that would not be called
-    /// as it expects.
+    /// Rejects a component that lacks this world's exports, or has extra ones that would not be called as it expects.
     pub(crate) fn check_exports(
         &self,
         types: TypesRef<'_>,

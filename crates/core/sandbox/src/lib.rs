@@ -7,7 +7,7 @@
 //!   Image     a component, metered and linked once; each call gets a fresh instance of it
 //!   Call      one call of a contract, with the machine as the Host
 //!   Turn      the result of an actor's message, a function of the message and of the actor's state
-//!   placement   where the bytes of a capsule lie, as a function of facts
+//!   placement   where a capsule's bytes are stored, as a function of facts
 //! ```
 //!
 //! A fault of the guest (a trap, an exhausted limit, a broken rule of the canonical ABI) is an
@@ -69,7 +69,7 @@ pub use shared::share_compiled_guests;
 /// Limits of the sandbox itself. They belong to the semantics: a node that allowed more would
 /// arrive at another outcome.
 pub mod limits {
-    /// Core modules in a component, with those of the components in it: Python's runtime has 14.
+    /// Core modules in a component, including nested components. Python's runtime has 14.
     pub const MODULES_MAX: u32 = 32;
     /// Instances of core modules that an instance of a component is made of.
     pub const CORE_INSTANCES_MAX: u32 = 32;
@@ -91,7 +91,7 @@ pub mod limits {
     pub const TRANSFER_BYTES_MAX: usize = 2 << 20;
     /// Handles to resources that a call may hold.
     pub const HANDLES_MAX: usize = 1_024;
-    /// Bytes of a capsule that one `read` gives, or one `write` takes.
+    /// Bytes of a capsule per `read` or `write`.
     pub const CAPSULE_BLOCK_BYTES_MAX: usize = 4 << 10;
     /// Functions that the core modules of a component define. Python's runtime has 13,385.
     pub const FUNCTIONS_MAX: u32 = 65_536;
@@ -102,7 +102,7 @@ pub mod limits {
     /// Parameters of a core function. Compilers pass large values in memory: 18 is the most in Python's runtime. A call
     /// copies all parameters, so three bytes of code could be a thousand moves.
     pub const PARAMS_MAX: usize = 64;
-    /// Results of a core function. Compilers give one.
+    /// Results of a core function. Compilers emit one.
     pub const RESULTS_MAX: usize = 16;
     /// Locals of a function, without its parameters: Python's runtime has one with 273.
     pub const LOCALS_MAX: usize = 4_096;

@@ -63,9 +63,9 @@ pub enum Reservation {
 /// The allocation strategy that an [`Engine`](crate::Engine) chose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Allocation {
-    /// A pool, 4 GiB of address space a slot.
+    /// A pool with 4 GiB of address space per slot.
     Full,
-    /// A pool, as much address space a slot as a guest may have.
+    /// A pool whose slots reserve only the guest memory limit.
     Small,
     /// No pool: memory is allocated for each call.
     OnDemand,

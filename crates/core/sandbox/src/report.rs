@@ -25,7 +25,7 @@ pub struct Report {
     pub exports: Vec<String>,
     /// The exports that are optional for its kind, and that change how the image is run.
     pub optional_exports: Vec<String>,
-    /// Core modules in it, also those of components in it.
+    /// The number of core modules, including those of nested components.
     pub modules: u32,
     /// Functions that the core modules define.
     pub functions: u32,

@@ -1,7 +1,7 @@
 //! A second cache, which several processes share, so that each guest is compiled once on a machine.
 //!
-//! It stands in for the compiler and for nothing else. A node still needs the guest's bytes, checks and meters them,
-//! and keeps the image in its own cache.
+//! It only replaces the compile step. A node still needs the guest's bytes, checks and meters them, and keeps the image
+//! in its own cache.
 
 use althing_protocol::Hash;
 use std::{
@@ -22,8 +22,8 @@ pub(crate) fn folder() -> Option<&'static Path> {
     FOLDER.get().map(PathBuf::as_path)
 }
 
-/// The name of the image of exactly these `bytes`. It is no guest's hash, because an image under such a hash counts as
-/// checked and metered.
+/// The cache key for the image of exactly these `bytes`. It must differ from any guest's hash, because an image stored
+/// under such a hash counts as checked and metered.
 pub(crate) fn key(bytes: &[u8]) -> Hash {
     Hash(blake3::derive_key("althing shared image v1", bytes))
 }

@@ -1,7 +1,8 @@
-//! Starts and wipes the instances of interpreters beside the apply thread.
+//! Starts and wipes interpreter instances off the apply thread.
 //!
-//! For Python or JavaScript, both together take longer than a short call. A start knows no input, so it can happen before
-//! its call comes. A spare instance is used once, like any other, and a call that finds none starts its own.
+//! For Python or JavaScript, the two together take longer than a short call. Instantiation takes no input, so it can
+//! happen before the call arrives. A spare instance is used once, like any other, and a call that finds none starts its
+//! own.
 
 use crate::{Image, host::NoHost, limits, state::State};
 use althing_protocol::Hash;
@@ -27,14 +28,14 @@ pub(crate) fn slots(calls: u32) -> u32 {
     if calls >= POOL_SLOTS_MIN { CHORES_MAX as u32 + 2 } else { 0 }
 }
 
-/// Everything on which a start depends.
+/// All inputs of an instantiation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Order {
     image: Hash,
     memory_bytes_max: u64,
 }
 
-/// An instance that has run nothing but its start.
+/// An instance that has been started but not called.
 pub(crate) struct Spare {
     pub(crate) store: Store<State>,
     pub(crate) instance: Instance,
@@ -51,7 +52,7 @@ enum Chore {
     Wipe(Store<State>),
 }
 
-/// The spare instance of one engine. The thread begins with the first chore, and ends with this value.
+/// The spare instance of one engine. The thread starts with the first chore, and exits when this value is dropped.
 #[derive(Default)]
 pub(crate) struct Spares {
     shelf: Arc<Mutex<Shelf>>,
@@ -89,7 +90,7 @@ impl Spares {
         let shelf = Arc::clone(&self.shelf);
         let work = move || chores.into_iter().for_each(|chore: Chore| chore.run(&shelf));
         let thread = thread::Builder::new().name("althing-spare".into());
-        // Start functions are a guest's code.
+        // Start functions are guest code, so they need a guest-sized stack.
         thread.stack_size(limits::THREAD_STACK_BYTES).spawn(work).ok().map(|_| sender)
     }
 }
@@ -196,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_spare_instance_is_as_fresh_as_any_and_has_the_limits_of_its_call() {
+    fn a_spare_instance_is_fresh_and_uses_the_calls_limits() {
         let (without, with) = (image(POOL_SLOTS_MIN - 1), image(POOL_SLOTS_MIN));
         assert!(without.linked().spares.is_none());
         assert_eq!(look(&without, 3).output.unwrap(), [3, 0, 0, 0, 0]);

@@ -50,7 +50,7 @@ impl State {
         }
     }
 
-    /// Goes on from an instantiation that had the state `started`. No host function runs in that phase, so only the
+    /// Continues from an instantiation that had the state `started`. No host function runs in that phase, so only the
     /// memories have changed.
     pub(crate) fn take_over_start(&mut self, started: &Self) {
         self.phase = started.phase;

@@ -24,7 +24,7 @@ use run::{End, Run};
 /// The limits of one run of an actor's functions.
 #[derive(Clone, Copy, Debug)]
 pub struct ActorLimits {
-    /// Fuel, of all functions together: a run that uses all of it has failed.
+    /// The fuel for all functions together. A run that uses all of it fails.
     pub fuel: u64,
     /// Linear memory of an instance.
     pub memory_bytes_max: u64,

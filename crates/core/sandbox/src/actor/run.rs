@@ -141,7 +141,7 @@ impl Started<'_> {
         self.json("init", "state", &state)
     }
 
-    /// Asks the message contract.
+    /// Runs the message contract.
     pub(super) fn takes_message(&mut self, message: &[u8], state: &[u8]) -> Result<(), End> {
         let (message, state) = (self.text("message", message)?, self.text("state", state)?);
         let (function, bytes) = (&self.run.exports.message_contract, message.len() + state.len());

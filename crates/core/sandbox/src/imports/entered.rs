@@ -116,7 +116,7 @@ impl<'a> Entered<'a> {
         ))))
     }
 
-    /// Checks the length of `list`, charges for it and gives its bytes.
+    /// Checks the length of `list`, charges for it, and returns its bytes.
     pub(super) fn bytes(
         &mut self,
         what: &'static str,

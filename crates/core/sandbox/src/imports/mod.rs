@@ -43,7 +43,7 @@ pub(crate) const ACTOR: &[Interface] =
 /// The interfaces that a contract may import from semantics 2 on.
 pub(crate) const CONTRACT_SINCE_2: &[Interface] = &[(capsules::NAME, capsules::FUNCTIONS)];
 
-/// The interfaces that a contract may import under every number of the semantics.
+/// The interfaces that a contract may import under every semantics version.
 pub(crate) const CONTRACT: &[Interface] = &[
     ("althing:contract/types@0.1.0", &[]),
     (db::NAME, db::FUNCTIONS),

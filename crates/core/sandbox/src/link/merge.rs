@@ -1,4 +1,4 @@
-//! Makes one core module of several. Their definitions follow each other, in the order of their instantiation.
+//! Merges several core modules into one. Their definitions are concatenated in instantiation order.
 
 use super::{
     BySort, Item, Linked, Obstacle, Sort,
@@ -202,7 +202,7 @@ struct Renumbering {
     first_type: u32,
     first_element: u32,
     first_datum: u32,
-    /// For each global of the linked module, the single instruction that gives its first value.
+    /// For each global of the linked module, the single instruction that produces its initial value.
     constants: Vec<Option<Vec<u8>>>,
     /// The operands of `ref.func`.
     referenced: BTreeSet<u32>,

@@ -25,7 +25,7 @@ use wasmparser::{ExternalKind, Parser, Validator};
 /// The version of this pass. Cached images of another version are not used.
 pub(crate) const VERSION: u32 = 1;
 
-/// The linked form of a valid `component`. A component that no usual toolchain would make stays as it is.
+/// Links a valid `component`. A component that no common toolchain would produce is returned unchanged.
 pub(crate) fn link(component: Vec<u8>) -> Vec<u8> {
     match try_link(&component) {
         Ok(linked) => linked,
@@ -45,12 +45,12 @@ fn try_link(component: &[u8]) -> Linked<Vec<u8>> {
 
 type Linked<T = ()> = Result<T, reencode::Error<Obstacle>>;
 
-/// Why a component stays as it is.
+/// Why a component cannot be linked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Obstacle {
     /// Its code would have to be copied.
     ModuleIsInstantiatedTwice,
-    /// Another component gets a module, or gives one.
+    /// A module is passed to or from another component.
     ModuleIsPassedOn,
     /// A constant expression reads a global whose own value is computed.
     ComputedConstant,

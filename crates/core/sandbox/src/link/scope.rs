@@ -1,7 +1,8 @@
 //! Rewrites one component, section by section.
 //!
-//! Core instances are not written as they come. They join the linked module, which is instantiated once the component
-//! needs something of it, such as the memory for a lowered function. An instance that imports such a function is kept.
+//! Core instances are not emitted right away. They are merged into the linked module, which is instantiated once the
+//! component needs one of its items, such as the memory for a lowered function. An instance that imports such a
+//! function stays separate.
 
 use super::{
     BySort, Item, Linked, Obstacle, Sort,
@@ -157,7 +158,8 @@ impl<'a> Scope<'a> {
         items.collect()
     }
 
-    /// A module that joins late is initialised earlier than it was. That must not change what any code sees.
+    /// A module that is merged late is initialised earlier than in the original. That must not change what any code
+    /// sees.
     fn may_join(&self, module: &Outline<'_>, imported: &[Item]) -> bool {
         let may_move_up = || {
             let mut imports = module.imports.iter().map(|import| import.sort).zip(imported);

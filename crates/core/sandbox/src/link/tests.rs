@@ -1,4 +1,4 @@
-//! A linked component gives the results of the component as it was built, for the same fuel.
+//! A linked component returns the same results as the original, for the same fuel.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -123,7 +123,7 @@ fn libraries_become_one_module_and_only_a_user_of_lowered_functions_is_kept() {
 }
 
 #[test]
-fn a_late_module_joins_only_if_nothing_can_tell() {
+fn a_late_module_is_merged_only_if_that_is_unobservable() {
     let data = late("data", r#"(data (i32.const 2) "\05")"#);
     check(&[LOWER, &data], 705, 1);
 
@@ -255,7 +255,7 @@ fn merged(first: &[u8], second: &[u8]) -> Linked<(Vec<u8>, Vec<String>)> {
 }
 
 #[test]
-fn random_modules_compute_together_what_they_did_apart() {
+fn random_modules_behave_the_same_after_merging() {
     let engine = engine();
     let (mut imports, mut returns) = (0, 0);
     for seed in 0..PAIRS {
@@ -286,7 +286,8 @@ fn random_modules_compute_together_what_they_did_apart() {
     assert!(imports > 100 && returns > 100, "{imports} imports, {returns} returns");
 }
 
-/// If a new toolchain made modules that stay apart, its programs would only get slow, and nobody would notice.
+/// If a new toolchain produced modules that cannot be linked, its programs would just get slower without anyone
+/// noticing.
 #[test]
 fn the_modules_of_our_own_toolchains_are_linked() {
     for (guest, modules_max) in [("counter", 2), ("counter-js", 4), ("counter-python", 2)] {

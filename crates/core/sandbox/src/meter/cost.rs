@@ -4,7 +4,7 @@
 //! native stack. A frame costs
 //!
 //! ```text
-//!   (parameters + locals + most operands + most values that a call takes and gives) x width
+//!   (parameters + locals + max operands + max parameters and results of a call) x width
 //!     + 8                      return address, frame pointer, registers to keep
 //!     + operators x width / 4  values that the compiler keeps for longer than the code does
 //! ```
@@ -46,11 +46,11 @@ struct Count {
     work: u64,
     /// Operators, some of them twice.
     weight: u64,
-    /// Operators that end a stretch of straight code, and the targets of tables.
+    /// Operators that end a basic block, plus branch table targets.
     joins: u64,
     operands: u64,
     nesting: u64,
-    /// Most values that one call takes and gives.
+    /// The largest number of parameters and results in one call.
     passed: u64,
     is_wide: bool,
     calls: bool,

@@ -13,17 +13,16 @@
 //!       left = left + cost(f)
 //! ```
 //!
-//! A function that calls no other only checks. `left` is never negative: a frame that does not fit
-//! is not entered. Branches to the level of the function keep their depth, since the block takes
-//! that level's place.
+//! A leaf function only checks the budget. `left` is never negative: a frame that does not fit is not entered. Branches
+//! to the function's label keep their depth, because the block takes that label's place.
 //!
 //! [`cost`](mod@cost) computes the cost of a frame. The costs bound the native frames, so with a native stack that is
 //! large enough (`limits::STACK_BYTES_MAX`) the budget always runs out first. Should the engine's stack overflow
 //! anyway, the node stops: that is never an outcome.
 //!
-//! `overflow` grows a marker table, whose maximum no table of a guest has. The engine asks
-//! [`State`](crate::state::State) to allow the growth, and `State` ends the call. That error is distinct from a trap of
-//! the guest and from a native overflow.
+//! `overflow` grows a marker table, identified by a maximum that no guest table has. The engine asks
+//! [`State`](crate::state::State) to allow the growth, and `State` ends the call. That error is distinct from a guest
+//! trap and from a native overflow.
 //!
 //! Core modules share nothing across the border of a component, so each component that holds modules
 //! has a `left` of its own, and the budget is divided between their instances ([`stacks`]).
@@ -106,8 +105,8 @@ struct Scope {
     budget: i32,
     /// Core instances so far, without the meter's.
     instances: u32,
-    /// Index of the instance that holds the budget, once there is one. Its module has index 0: no
-    /// module comes before it, since components take none from outside.
+    /// Index of the instance that holds the budget, once there is one. Its module has index 0, because components
+    /// cannot import modules.
     meter: Option<u32>,
 }
 
@@ -276,7 +275,7 @@ impl ReencodeComponent for Meter {
         rewritten
     }
 
-    /// An instance of a module of the guest gets the budget as one more argument.
+    /// Passes the budget as an extra argument to each instance of a guest module.
     fn parse_instance(
         &mut self,
         instances: &mut InstanceSection,

@@ -6,7 +6,7 @@ use wasmparser::{BinaryReaderError, ComponentInstance, Encoding, Parser, Payload
 /// Each instance gets at least this part of the budget, which leaves half for the largest.
 const LEAST: u64 = limits::STACK_BUDGET as u64 / (2 * limits::COMPONENT_INSTANCES_MAX as u64);
 
-/// Instances of components with core modules of their own, and the bytes of code of these.
+/// Component instances that have their own core modules, and their total code size.
 #[derive(Clone, Copy, Default)]
 struct Code {
     instances: u64,

@@ -119,7 +119,7 @@ fn words(values: &[Val]) -> String {
     values.iter().map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// A module of random code that ends by itself, from `seed`.
+/// Generates a module of random, terminating code from `seed`.
 fn random(seed: u32) -> Vec<u8> {
     let mut bytes = vec![0; 4_000];
     blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
@@ -153,7 +153,7 @@ fn random(seed: u32) -> Vec<u8> {
 }
 
 #[test]
-fn random_code_computes_what_it_did() {
+fn metering_preserves_the_results_of_random_code() {
     let engine = engine();
     let (mut calls, mut returned) = (0, 0);
     for seed in 0..MODULES {
@@ -190,7 +190,7 @@ fn random_code_computes_what_it_did() {
     assert!(calls > 200 && returned > 50, "{calls} calls, {returned} returned");
 }
 
-/// `body` gives `result` and leaves the budget as it was.
+/// Asserts that `body` returns `result` and restores the budget.
 fn gives_back(body: &str, result: &str) {
     let text = format!(
         r#"(module
@@ -209,7 +209,7 @@ fn gives_back(body: &str, result: &str) {
 }
 
 #[test]
-fn every_way_out_gives_back() {
+fn every_exit_path_restores_the_budget() {
     for body in [
         "(call $leaf (i32.const 6))",
         "(return (call $leaf (i32.const 6)))",
@@ -231,7 +231,7 @@ fn every_way_out_gives_back() {
 }
 
 #[test]
-fn a_leaf_only_checks() {
+fn a_leaf_function_only_checks_the_budget() {
     let leaf =
         wat::parse_str(r#"(module (func (export "f") (result i32) (i32.const 1)))"#).unwrap();
     assert_eq!(global_sets(&modules(&meter(&wrapped(&leaf)).unwrap())[1]), 0);

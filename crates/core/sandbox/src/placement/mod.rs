@@ -27,8 +27,8 @@ pub const LABELS_MAX: usize = 16;
 pub const TEXT_BYTES_MAX: usize = 1 << 10;
 
 impl Image {
-    /// Asks a fresh instance of a placement program. The inner error is the program's fault, in words that
-    /// follow the program's name. Both a decision and that error are the same on every node.
+    /// Runs a fresh instance of a placement program. The inner error is the program's fault, phrased to follow the
+    /// program's name. Both a decision and that error are the same on every node.
     ///
     /// Runs on the calling thread, which needs [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) of stack
     /// and some more for the host. Takes the slot of a query, so that apply never lacks an instance.

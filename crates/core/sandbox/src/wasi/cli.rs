@@ -1,4 +1,4 @@
-//! Standard streams and the end of a program.
+//! Standard streams and program exit.
 //!
 //! A guest's output is split into log lines, which share one limit with `log.log`. A write is never refused, so a guest
 //! behaves the same whether its log is full or not.
@@ -119,7 +119,7 @@ fn method<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
     })
 }
 
-/// Defines the method that gives the pollable of a stream, which is always ready.
+/// Defines the method that returns a stream's pollable, which is always ready.
 fn subscribe<P: ComponentNamedList + Lift + 'static>(
     io: &mut LinkerInstance<'_, State>,
     name: &'static str,

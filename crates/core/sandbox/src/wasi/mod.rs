@@ -2,14 +2,14 @@
 //! from the log entry.
 //!
 //! ```text
-//!   clocks    the entry's time, and the time that the guest has slept: virtual, so nobody waits
-//!   random    a stream that the entry's seed starts
+//!   clocks    the entry's time plus the time that the guest has slept; sleeping is virtual
+//!   random    a stream seeded by the entry
 //!   cli       lines of stdout and stderr go to the program's log; stdin is empty; exit fails
-//!   nothing   the rest: there is no environment, no file, no socket, and a guest is told so
+//!   nothing   stubs for the rest: no environment, files or sockets
 //! ```
 //!
-//! Everything here is synchronous, the same on every node, and charged like any other import. A
-//! guest that imports nothing of it pays nothing for it.
+//! Everything here is synchronous, the same on every node, and charged like any other import. A guest that does not
+//! import WASI pays nothing for it.
 
 mod cli;
 mod clocks;
@@ -68,7 +68,7 @@ pub(crate) fn define(linker: &mut Linker<State>, component: &Component) -> Resul
     cli::define(linker)
 }
 
-/// The place for the functions of an interface like `io/poll`.
+/// The linker instance for an interface like `io/poll`.
 pub fn interface<'a, T: 'static>(
     linker: &'a mut Linker<T>,
     name: &str,
@@ -114,11 +114,11 @@ fn handles(error: ResourceTableError) -> wasmtime::Error {
     }
 }
 
-/// Prices, beside those in [`fuel`](crate::fuel).
+/// Prices in addition to those in [`fuel`](crate::fuel).
 mod price {
     /// Reading a clock.
     pub(super) const CLOCK: u64 = 500;
-    /// Making a pollable, or looking at one.
+    /// Creating or checking a pollable.
     pub(super) const POLLABLE: u64 = 500;
     /// Each pollable in a call of `poll`, on top of `POLLABLE`.
     pub(super) const POLLED: u64 = 50;

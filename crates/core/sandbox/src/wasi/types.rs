@@ -32,7 +32,7 @@ pub const STDERR: u32 = 2;
 #[derive(ComponentType, Lower)]
 #[component(variant)]
 pub enum StreamError {
-    /// Only a part of the type: writing never fails.
+    /// Only here to complete the type: writing never fails.
     #[component(name = "last-operation-failed")]
     LastOperationFailed(Resource<Absent>),
     /// The stream is at its end.

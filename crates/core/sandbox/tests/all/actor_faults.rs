@@ -114,7 +114,7 @@ fn functions_that_do_not_return() {
         let text = format!("{name} trapped: stack overflow (recursion too deep)");
         check(&deep, Kind::GuestFailed, &text, Costs::All);
     }
-    // The state contract may fail for the state after the message alone.
+    // The state contract may fail only on the new state.
     let after = Guest {
         handle: "(call $text '{}')",
         state_contract: "(if (i32.eq (local.get $state_len) (i32.const 2)) (then unreachable))
@@ -131,7 +131,7 @@ fn functions_that_do_not_return() {
 }
 
 #[test]
-fn states_that_are_none() {
+fn invalid_states_are_rejected() {
     let deep = format!("(call $text '{}')", "[".repeat(65) + &"]".repeat(65));
     for (body, text) in [
         ("(call $text 'hello')", "is no JSON"),
@@ -240,7 +240,7 @@ fn messages_that_cannot_be_sent() {
 }
 
 #[test]
-fn only_handle_sends() {
+fn only_handle_may_send() {
     let send = "(call $send 'bank/bob' '1') (i32.const 1)";
     let text = "called host.send, which only `handle` may call";
     for (name, guest) in [
@@ -255,7 +255,7 @@ fn only_handle_sends() {
 }
 
 #[test]
-fn what_the_abi_does_not_let_through() {
+fn values_that_break_the_abi_fail_the_turn() {
     let text = "handle broke the canonical ABI: it passed or returned a value that is malformed, out \
                 of bounds or larger than 2097152 bytes";
     for body in ["(i32.const -4)", "(call $text (i32.const 0) (i32.const 0x40000000))"] {
@@ -268,7 +268,7 @@ fn what_the_abi_does_not_let_through() {
 }
 
 #[test]
-fn who_gets_no_memory_and_aborts_is_told_so() {
+fn an_abort_after_a_refused_allocation_mentions_memory() {
     let abort = "handle trapped: unreachable code (a panic or an abort)";
     let too_much = with_handle("(drop (memory.grow (i32.const 4096))) unreachable");
     let text = format!(
@@ -292,7 +292,7 @@ fn too_little_memory_to_start() {
 }
 
 #[test]
-fn what_is_no_text_is_not_passed_on() {
+fn invalid_utf8_is_not_passed_to_the_guest() {
     let image = Guest::default().image();
     let (error, _) = fails(run(|| image.actor_turn(ID, b"\xff", b"1", &LIMITS)));
     assert_eq!(error.message, "bank/alice: the message is no JSON: not UTF-8");
@@ -305,7 +305,7 @@ fn what_is_no_text_is_not_passed_on() {
 
 /// The run is a query, so a deadline may stop it.
 #[test]
-fn a_deadline_ends_what_fuel_does_not() {
+fn a_deadline_stops_a_run_that_still_has_fuel() {
     let image = with_handle("(loop $l (br $l)) unreachable").image();
     let deadline = Some(Deadline::after_ms(20));
     let limits = ActorLimits { fuel: u64::MAX / 4, deadline, ..LIMITS };

@@ -9,7 +9,7 @@ const MIGRATION: &str = "althing:actor/migration@0.1.0";
 const DESCRIPTION: &str = "althing:actor/description@0.1.0";
 
 #[test]
-fn an_actor_is_one() {
+fn an_actor_is_recognised() {
     let text = Some("(call $text '{}')");
     for (migrate, describe, optional) in [
         (None, None, &[][..]),
@@ -88,7 +88,7 @@ fn exports(at: usize, other: Option<&str>) -> String {
 }
 
 #[test]
-fn each_export_that_is_missing_or_of_another_type_is_named() {
+fn missing_and_mistyped_exports_are_reported() {
     assert_eq!(refused(&exports(9, None)), "");
     for (at, (name, item)) in EXPORTS.into_iter().enumerate() {
         let wants = format!("an actor exports `{name}: {}`", WANTED[at]);

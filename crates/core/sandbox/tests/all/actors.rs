@@ -40,7 +40,7 @@ fn the_order_of_the_functions_and_their_instances() {
 }
 
 #[test]
-fn a_state_contract_that_handle_made_lie_is_found_out() {
+fn handle_cannot_influence_the_state_contract() {
     let liar = Guest {
         items: "(global $handled (mut i32) (i32.const 0))",
         handle: "(global.set $handled (i32.const 1)) (call $text 'null')",
@@ -55,7 +55,7 @@ fn a_state_contract_that_handle_made_lie_is_found_out() {
 }
 
 #[test]
-fn handle_gets_message_and_state_and_gives_a_state_made_canonical() {
+fn handle_receives_message_and_state_and_its_result_is_canonicalised() {
     // A list of the message and the state, with superfluous spaces.
     let both = Guest {
         items: "(func $put (param $at i32) (param $from i32) (param $len i32) (result i32)
@@ -77,7 +77,7 @@ fn handle_gets_message_and_state_and_gives_a_state_made_canonical() {
 }
 
 #[test]
-fn what_is_sent_comes_out_in_order_and_canonical() {
+fn sent_messages_are_ordered_and_canonical() {
     let sends = Guest {
         handle: "(call $send 'bank/bob' '{\"n\": 1.0}') (call $send 'bank/alice' '[2]')
                  (call $text '{}')",
@@ -119,7 +119,7 @@ fn migrate_gets_the_state_and_the_version() {
     let text = "bank/alice: state contract refused the state that `migrate` returned: too old";
     assert_eq!(error.message, text);
 
-    // Without the export, states stay as they are, if the contract lets them.
+    // Without the export, states are unchanged, provided the contract accepts them.
     let without = |state_contract| Guest { state_contract, ..Guest::default() }.image();
     let stays = run(|| without("(i32.const 1)").actor_migrate(ID, b"[1]", "1", &LIMITS));
     assert_eq!(next(stays), "[1]");
@@ -145,7 +145,7 @@ fn describe_is_optional_and_canonical() {
 }
 
 #[test]
-fn clocks_stand_at_zero_and_chance_is_always_the_same() {
+fn clocks_are_zero_and_randomness_is_fixed() {
     // `init` traps unless both clocks show zero, and returns a random number encoded as letters.
     let guest = Guest {
         items: "(func $zero (param i32)
@@ -180,7 +180,7 @@ fn clocks_stand_at_zero_and_chance_is_always_the_same() {
 }
 
 #[test]
-fn what_it_prints_is_its_log() {
+fn printed_output_goes_to_the_log() {
     let guest = Guest {
         items: "(func $print (param i32 i32)
                   (call $write (call $stderr) (local.get 0) (local.get 1) (i32.const 1024)))",

@@ -42,7 +42,7 @@ fn edges(engine: &Engine) -> Vec<String> {
 }
 
 #[test]
-fn every_way_of_reserving_has_the_same_edges() {
+fn every_reservation_mode_has_the_same_memory_bounds() {
     let reference = edges(crate::common::engine());
     for backend in [Backend::Native, Backend::Portable] {
         for (reservation, pooling, allocation) in [
@@ -59,7 +59,7 @@ fn every_way_of_reserving_has_the_same_edges() {
 }
 
 #[test]
-fn small_slots_are_as_many_as_the_setting_says() {
+fn a_small_pool_has_the_configured_number_of_slots() {
     let small = options(Reservation::Small, true, Backend::Native);
     let engine = Engine::new(&EngineOptions { instances_max: 64, ..small }).unwrap();
     assert_eq!(engine.query_instances_max(), 54);
@@ -83,7 +83,7 @@ fn with_the_address_space_that_is_left() {
 }
 
 #[test]
-fn what_does_not_fit_is_made_smaller() {
+fn the_layout_shrinks_to_fit_the_address_space() {
     for (gib, expected) in [(64_u64, "small for 22"), (14, "small for 6"), (2, "on-demand for 22")]
     {
         let output = Command::new(env::current_exe().unwrap())

@@ -91,7 +91,7 @@ fn operators_of_a_function() {
 }
 
 #[test]
-fn blocks_inside_each_other() {
+fn block_nesting_is_limited() {
     let function = |depth| format!("(func {} {})", times(depth, "(block "), times(depth, ")"));
     // The function's body counts as a block.
     fits(&function(limits::FUNCTION_NESTING_MAX - 1));

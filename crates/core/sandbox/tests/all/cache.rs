@@ -1,4 +1,4 @@
-//! Compiled images on disk: found again, checked, replaced.
+//! The disk cache of compiled images: lookup, verification and replacement.
 
 #![allow(clippy::unwrap_used)]
 
@@ -82,7 +82,7 @@ fn a_damaged_image_is_compiled_again() {
 }
 
 #[test]
-fn an_image_in_the_place_of_another_is_not_taken() {
+fn an_image_under_the_wrong_name_is_not_used() {
     let dir = tempfile::tempdir().unwrap();
     let engine = engine(dir.path());
     let (one, two) = (guest(1), guest(2));
@@ -95,7 +95,7 @@ fn an_image_in_the_place_of_another_is_not_taken() {
 }
 
 #[test]
-fn a_cache_that_cannot_be_is_refused_at_the_start() {
+fn an_unusable_cache_directory_fails_at_startup() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     fs::write(&file, b"").unwrap();

@@ -142,7 +142,7 @@ fn a_query_cannot_change_anything() {
 }
 
 #[test]
-fn sizes_are_refused_by_name() {
+fn size_errors_name_the_argument() {
     let key = image(
         "",
         "(call $get (local.get $args) (local.get $len) (global.get $ret)) (call $told (i32.const 0))",
@@ -197,7 +197,7 @@ fn the_host_refuses_or_halts() {
 }
 
 #[test]
-fn memory_below_what_it_starts_with() {
+fn a_memory_limit_below_the_initial_size_fails() {
     let image = image("", "(call $ok (i32.const 0) (i32.const 0))");
     assert_eq!(image.memory_bytes_min(), 4 << 16);
     let enough = Call { memory_bytes_max: 4 << 16, ..apply(b"") };
@@ -208,7 +208,7 @@ fn memory_below_what_it_starts_with() {
 }
 
 #[test]
-fn nothing_of_a_call_is_left_for_the_next() {
+fn no_state_leaks_between_calls() {
     let image = image(
         "(global $count (mut i32) (i32.const 0))",
         "(global.set $count (i32.add (global.get $count) (i32.const 1)))

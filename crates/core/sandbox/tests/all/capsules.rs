@@ -26,7 +26,7 @@ const IMPORTS: &[(&str, &str)] = &[
     ("finish", "i32"),
 ];
 
-/// The contract of the corpus that uses capsules. Its head explains its args.
+/// The corpus contract that uses capsules. Its header comment explains its args.
 fn guest() -> Vec<u8> {
     let import = |interface: &str, (name, params): &(&str, &str)| {
         format!(
@@ -211,7 +211,7 @@ fn a_query_only_reads() {
 }
 
 #[test]
-fn all_fuel_of_a_call_loads_and_stores_little() {
+fn fuel_bounds_the_bytes_loaded_and_stored() {
     let effort = Effort { chunks: 1, chunk_bytes: CHUNK_BYTES, ..Effort::default() };
     for (args, function, times) in [("z3145728", "read", 7), ("y9999", "write", 2_482)] {
         let (host, finished) = call(Noting { effort, ..Noting::default() }, apply(args.as_bytes()));
@@ -221,7 +221,7 @@ fn all_fuel_of_a_call_loads_and_stores_little() {
 }
 
 #[test]
-fn a_refusal_costs_its_effort_and_a_halt_is_no_outcome() {
+fn a_refusal_is_charged_and_a_halt_is_not_an_outcome() {
     let effort = Effort { rows: 2, record_bytes: 100, parsed_bytes: 10, ..Effort::default() };
     let failure = Some(Error::denied("no").into());
     let (host, finished) = call(Noting { effort, failure, ..Noting::default() }, apply(b"o/a"));

@@ -16,7 +16,7 @@ fn hashing(algorithm: u32) -> Image {
     image("", &body)
 }
 
-/// Known answers, so that another implementation could not slip in.
+/// Known-answer tests, so that a different implementation cannot slip in.
 #[test]
 fn known_hashes() {
     let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();

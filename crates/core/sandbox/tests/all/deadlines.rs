@@ -1,4 +1,4 @@
-//! Time stops a query, and never anything else.
+//! Deadlines stop queries, and nothing else.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -20,7 +20,7 @@ const FOREVER: &str = "(loop $again (br $again)) (unreachable)";
 const PLENTY: u64 = 1 << 60;
 
 #[test]
-fn a_query_that_loops_is_stopped_and_told_why() {
+fn a_looping_query_fails_with_a_deadline_error() {
     let image = image("", FOREVER);
     let begun = Instant::now();
     let late = Call { fuel: PLENTY, deadline: Some(Deadline::after_ms(50)), ..query(b"") };
@@ -34,14 +34,14 @@ fn a_query_that_loops_is_stopped_and_told_why() {
 }
 
 #[test]
-fn a_deadline_that_has_passed_lets_nothing_run_for_long() {
+fn an_expired_deadline_stops_the_query_promptly() {
     let passed = Deadline::after_ms(0);
     let late = Call { fuel: PLENTY, deadline: Some(passed), ..query(b"") };
     assert_eq!(fails(&image("", FOREVER), late).0.kind, Kind::Exhausted);
 }
 
 #[test]
-fn one_in_time_answers() {
+fn a_query_within_its_deadline_succeeds() {
     let image = image("", "(call $ok (local.get 0) (local.get 1))");
     let soon = Call { deadline: Some(Deadline::after_ms(60_000)), ..query(b"answer") };
     assert_eq!(run(&image, soon).1.output.unwrap(), b"answer");
@@ -49,7 +49,7 @@ fn one_in_time_answers() {
 
 /// The invariant of the apply thread: whatever the epoch does meanwhile, fuel alone ends a call.
 #[test]
-fn no_epoch_stops_what_has_no_deadline() {
+fn the_epoch_never_stops_a_call_without_a_deadline() {
     let engine =
         Engine::new(&EngineOptions { pooling: false, ..EngineOptions::default() }).unwrap();
     let image = load(&engine, &component(&module("", FOREVER)));
@@ -76,7 +76,7 @@ fn no_epoch_stops_what_has_no_deadline() {
 }
 
 #[test]
-fn queries_leave_the_instances_of_apply_alone() {
+fn queries_cannot_take_the_slots_reserved_for_apply() {
     let options =
         EngineOptions { instances_max: RESERVED_INSTANCES + 1, ..EngineOptions::default() };
     let engine = Engine::new(&options).unwrap();

@@ -30,7 +30,7 @@ fn answer(bytes: &[u8]) -> (u32, bool) {
 }
 
 #[test]
-fn deletes_the_first_ones_and_says_whether_there_are_more() {
+fn deletes_up_to_the_limit_and_reports_whether_more_remain() {
     let rich = |args| Call { fuel: 400_000_000, ..apply(args) };
     for (keys, limit, deleted, more) in [
         (0, 10, 0, false),
@@ -54,7 +54,7 @@ fn deletes_the_first_ones_and_says_whether_there_are_more() {
 }
 
 #[test]
-fn what_fuel_does_not_reach_for_fails_as_a_whole() {
+fn running_out_of_fuel_fails_the_whole_deletion() {
     let (_, finished) = deleting(u32::MAX).call(filled(20_000, 1), apply(b"k"));
     let finished = finished.unwrap();
     assert_eq!(finished.output.unwrap_err().kind, Kind::Exhausted);

@@ -1,6 +1,5 @@
-//! One test for each way in which two machines could come to differ. The same data runs on every
-//! kind of engine: compiled and interpreted, with a pool and without, with memory that is copied
-//! when written and with memory that is copied before.
+//! One test for each way in which two machines could diverge. The same input runs on every kind of engine: compiled and
+//! interpreted, with and without a pool, with copy-on-write and with eagerly copied memory.
 
 #![allow(clippy::unwrap_used)]
 
@@ -218,7 +217,7 @@ fn threads() {
     assert!(error.message.contains("threads"), "{error}");
 }
 
-/// Each trap has its text, and costs all of the fuel wherever the engine had counted to.
+/// Each trap has a fixed message, and costs all the fuel, however much the engine had counted.
 #[test]
 fn kinds_of_traps() {
     let items = "(table 2 funcref) (elem (i32.const 1) func $grow) (elem $e func $grow)
@@ -285,7 +284,7 @@ fn fuel() {
     let items = "(table $t 2 funcref) (data (i32.const 204800) \"start\")";
     let expected = check(items, WORK);
     assert!(expected.output.is_ok(), "{expected:?}");
-    // Compiled just now, and taken from the disk.
+    // Freshly compiled, then loaded from the disk cache.
     let component = component(&module(items, WORK));
     for backend in [Backend::Native, Backend::Portable] {
         let dir = tempfile::tempdir().unwrap();
@@ -310,7 +309,7 @@ fn fuel() {
     }
 }
 
-/// Pages of the host come in the order of their keys, whatever order they were written in.
+/// The host returns pages in key order, whatever order the keys were written in.
 #[test]
 fn order_of_host_results() {
     // prefix "k", order, limit 100: the second byte of each key.
@@ -342,7 +341,7 @@ fn order_of_host_results() {
 
 /// Guests can read error texts and branch on them, so the texts must not depend on the machine.
 #[test]
-fn texts_that_reach_guests() {
+fn error_messages_seen_by_guests_are_deterministic() {
     for (body, text) in [
         (
             "(call $get (i32.const 0) (i32.const 0) (global.get $ret)) (call $told (i32.const 0))",
@@ -375,9 +374,9 @@ fn texts_that_reach_guests() {
     assert!(texts[0].output.is_err());
 }
 
-/// Memory and tables start as the component says, however they are filled, after whatever ran before.
+/// Memory and tables start as the component declares, however they are initialized and whatever ran before.
 #[test]
-fn what_an_instance_starts_with() {
+fn initial_memory_and_tables_are_deterministic() {
     let items = "(table $t 300 funcref) (elem (i32.const 299) func $grow)
                  (data (i32.const 65530) \"across pages\") (data (i32.const 250000) \"\\ff\")";
     let body = "(memory.copy (i32.const 512) (i32.const 65524) (i32.const 24))

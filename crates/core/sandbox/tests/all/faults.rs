@@ -136,7 +136,7 @@ fn passes_huge_buffers_in_a_loop() {
     ] {
         assert_eq!(roomy(&huge(import)).message, format!("guest: run {ABI}"));
     }
-    // As much as the ABI lets through: refused or dropped each time, until the fuel is gone.
+    // The largest buffers that the ABI allows. Each is rejected or dropped, until the fuel runs out.
     for import in [
         "(call $put (i32.const 0) (i32.const 1) (i32.const 0) (i32.const 0x180000) (global.get $ret))",
         "(call $emit (i32.const 0) (i32.const 0x180000) (i32.const 0) (i32.const 0) (global.get $ret))",
@@ -149,7 +149,7 @@ fn passes_huge_buffers_in_a_loop() {
 }
 
 #[test]
-fn logs_what_is_no_text() {
+fn logs_invalid_utf8() {
     let body = "(i32.store8 (i32.const 512) (i32.const 0xff))
                 (call $log (i32.const 0) (i32.const 512) (i32.const 1)) unreachable";
     let text = "passed a text to log.log that is not valid Unicode";
@@ -256,7 +256,7 @@ fn one_call_too_many_for_the_pool_halts() {
         let nested = Some(image.clone());
         let (host, outer) = image.call(Memory { nested, ..Memory::default() }, apply(b""));
         assert!(outer.unwrap().output.is_ok());
-        // The node's own trouble, not the guest's.
+        // This is a failure of the node, not of the guest.
         let inner = host.nested_result.unwrap();
         assert_eq!(inner.is_ok(), runs, "{inner:?}");
     }

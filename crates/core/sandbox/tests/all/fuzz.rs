@@ -17,7 +17,7 @@ const MUTANTS: u64 = 400;
 /// The most mutants to compile among those that pass inspection, because compiling is slow.
 const COMPILED_MAX: u32 = 10;
 
-/// Bytes of a seed.
+/// Pseudorandom bytes derived from a seed.
 fn bytes(what: &str, seed: u64, len: usize) -> Vec<u8> {
     let mut bytes = vec![0; len];
     let seed = format!("{what} {seed}");
@@ -119,7 +119,7 @@ fn changed_components_are_refused_or_run() {
     }
 }
 
-/// A copy with one thing changed, as `random` says.
+/// A copy with one mutation, chosen by `random`.
 fn mutated(whole: &[u8], random: &[u8]) -> Vec<u8> {
     let mut random =
         random.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap()));

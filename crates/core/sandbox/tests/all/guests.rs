@@ -97,7 +97,7 @@ fn a_batch_of_files_fits_the_default_fuel() {
 
 /// The SDK for Rust has the worlds of contracts and actors. A component must keep only its own kind's imports.
 #[test]
-fn a_guest_imports_only_what_one_of_its_kind_may() {
+fn a_guest_imports_only_the_interfaces_of_its_kind() {
     let contract = ["althing:contract/", "wasi:"];
     let actor = ["althing:actor/", "wasi:"];
     for (name, kind, prefixes) in [

@@ -11,7 +11,7 @@ fn refused(wat: &str) -> String {
 }
 
 #[test]
-fn a_contract_is_one() {
+fn a_contract_is_recognised() {
     let inspection = inspect(&component(&module("", "unreachable"))).unwrap();
     assert_eq!(inspection.kind, Kind::Contract);
     assert_eq!(inspection.exports, ["apply", "query"]);
@@ -20,7 +20,7 @@ fn a_contract_is_one() {
 }
 
 #[test]
-fn what_is_no_component() {
+fn non_components_are_rejected() {
     assert!(refused("(module)").contains("wasm-tools component new"));
     assert!(inspect(b"hello").unwrap_err().message.contains("not WebAssembly"));
     assert!(inspect(b"").unwrap_err().message.contains("not WebAssembly"));
@@ -60,7 +60,7 @@ fn missing_and_wrong_exports_are_named() {
 }
 
 #[test]
-fn an_import_of_another_type_is_refused_by_name() {
+fn a_mistyped_import_is_named_in_the_error() {
     let wasm = wat::parse_str(
         r#"(component
              (import "althing:contract/context@0.1.0"
@@ -86,7 +86,7 @@ fn an_import_of_another_type_is_refused_by_name() {
 }
 
 #[test]
-fn proposals_that_are_off() {
+fn disabled_proposals_are_rejected() {
     for module in [
         "(memory 1 1 shared)",
         "(memory i64 1)",
@@ -111,7 +111,7 @@ fn proposals_that_are_off() {
 }
 
 #[test]
-fn too_much_of_anything() {
+fn components_over_a_limit_are_rejected() {
     let many = |item: &str, count: u32| item.repeat(count as usize);
     let text = refused(&format!("(component {})", many("(core module)", limits::MODULES_MAX + 1)));
     assert!(text.contains("more core modules than 32"), "{text}");
@@ -129,7 +129,7 @@ fn too_much_of_anything() {
 }
 
 #[test]
-fn bytes_of_another_hash() {
+fn a_hash_mismatch_is_detected() {
     let component = component(&module("", "unreachable"));
     let loaded = engine().load(&Hash::of(b"another"), &component);
     let Err(LoadError::Refused(error)) = loaded else { panic!() };

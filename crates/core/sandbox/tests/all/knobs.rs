@@ -186,7 +186,7 @@ fn check(name: &str, source: &str, table: &[(&str, Knob)]) {
     }
 }
 
-/// The public methods that change a `name`, as the engine's source has them.
+/// The public setters of the type `name` in the engine's source.
 fn options<'a>(name: &str, source: &'a str) -> BTreeSet<&'a str> {
     let (_, body) = source.split_once(&format!("\nimpl {name} {{\n")).expect("its impl");
     let (body, _) = body.split_once("\n}\n").expect("the end of its impl");

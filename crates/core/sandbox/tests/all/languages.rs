@@ -101,7 +101,7 @@ fn as_rust_does(name: &str) {
             Err(error) => Err(error.kind),
         };
         assert_eq!(show(&ours.output), show(&theirs.output), "{name}: {call:?}: {ours:?}");
-        // An error is a value: nothing trapped, so nothing cost all the fuel there is.
+        // Errors are returned as values. Nothing trapped, so no call used all its fuel.
         assert!(ours.fuel_used < crate::common::FUEL, "{name}: {call:?}: {ours:?}");
     }
     let failed = played.calls.iter().filter(|call| call.output.is_err()).count();

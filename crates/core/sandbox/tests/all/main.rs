@@ -1,6 +1,6 @@
 //! The sandbox, as the crates above it use it.
 //!
-//! All files are modules of one program, which is linked once.
+//! All files are modules of one test binary, which is linked once.
 #![allow(missing_docs)]
 
 mod actor_faults;

@@ -95,7 +95,7 @@ fn a_recursion_ends_at_the_same_depth_on_every_backend() {
 
 /// A second use of the stack is as deep as the first: a return restores the frame's cost to the budget.
 #[test]
-fn what_returned_does_not_count() {
+fn returned_frames_do_not_count() {
     let component = recursing(PLAIN);
     let twice = recursing(&PLAIN.replace("$deep", "$once").replace(
         "(func $once",
@@ -188,7 +188,7 @@ fn overflows_while_it_starts() {
 
 /// A guest cannot import the meter's budget.
 #[test]
-fn the_budget_is_out_of_reach() {
+fn a_guest_cannot_access_the_budget() {
     for items in [
         r#"(import "althing:meter" "left" (global (mut i32)))"#,
         r#"(import "althing:meter" "overflow" (func))"#,
@@ -204,7 +204,7 @@ fn the_budget_is_out_of_reach() {
     }
 }
 
-/// The mark of an overflow is a table with a maximum that no table of a guest has.
+/// An overflow is signalled through a table whose maximum no guest table can have.
 #[test]
 fn a_guest_cannot_feign_an_overflow() {
     let most = limits::TABLE_ELEMENTS_MAX;

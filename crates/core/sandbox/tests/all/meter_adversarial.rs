@@ -1,5 +1,5 @@
-//! Functions made to take more of the native stack than they cost. On every backend the meter ends
-//! them: were the native stack the first to end, the call would halt.
+//! Functions designed to use more native stack than they are charged for. The meter must stop them on every backend: if
+//! the native stack overflowed first, the call would halt.
 
 #![allow(clippy::unwrap_used)]
 
@@ -67,7 +67,7 @@ fn repeated_divisions() {
 }
 
 #[test]
-fn constants_of_a_loop() {
+fn loop_invariant_constants() {
     for n in [400, 4_000] {
         let constant = |k| format!(" v128.const i32x4 {k} 5 {k} 7");
         invariant("", "", (0..n).map(|k| format!("{} i32x4.add", constant(k))));
@@ -78,13 +78,13 @@ fn constants_of_a_loop() {
     }
 }
 
-/// A choice between two constants by `$x`.
+/// A select between two constants, controlled by `$x`.
 fn select_with(k: u32, select: &impl Fn(u32) -> String) -> String {
     select(k).replace(" v128.bitselect", " local.get $x v128.bitselect")
 }
 
 #[test]
-fn globals_of_a_loop() {
+fn loop_invariant_globals() {
     let globals: String =
         (0..1_000).map(|k| format!("(global $v{k} v128 (v128.const i32x4 {k} 1 2 3))")).collect();
     invariant(&globals, "", (0..1_000).map(|k| format!(" global.get $v{k} i32x4.add")));
@@ -111,7 +111,7 @@ fn forwarded_globals() {
 
 /// A computation that the compiler delays keeps its operands alive.
 #[test]
-fn choices_of_old_values() {
+fn selects_of_earlier_values() {
     for (ty, load, choose) in [
         ("v128", "v128.load", "(v128.bitselect (local.get $a) (local.get $b) (local.get $x))"),
         ("i64", "i64.load", "(i64.mul (i64.add (local.get $a) (local.get $b)) (local.get $x))"),
@@ -174,7 +174,7 @@ fn a_huge_table_of_branches() {
     ));
 }
 
-/// Blocks and loops that hold each other, each with a value that waits outside the next one.
+/// Nested blocks and loops, each with a value that stays live across the next one.
 #[test]
 fn deep_nesting() {
     let depth = 1_000;
@@ -196,7 +196,7 @@ fn through_a_table() {
     );
 }
 
-/// Each frame has been in a function of the host, which returned.
+/// Each frame has called a host function that returned.
 #[test]
 fn through_functions_of_the_host() {
     overflows(
@@ -225,7 +225,7 @@ fn repeated_addresses() {
     repeated(&locals, &format!("{load} {store}"), &store);
 }
 
-/// A resource's destructor drops another one of the same, and so on.
+/// A resource's destructor drops another resource of the same type, recursively.
 #[test]
 fn through_destructors() {
     let component = wat::parse_str(

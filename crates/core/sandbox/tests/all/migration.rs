@@ -11,7 +11,7 @@ use althing_sandbox::{Call, inspect};
 const MIGRATION: &str = "althing:contract/migration@0.1.0";
 
 #[test]
-fn is_found_and_optional() {
+fn migrate_is_detected_and_optional() {
     let with = migrating("", "(call $ok (i32.const 0) (i32.const 0))");
     let without = component(&module("", "unreachable"));
     assert_eq!(inspect(&with).unwrap().optional_exports, [MIGRATION]);
@@ -29,7 +29,7 @@ const NOTES: &str =
                        (global.get $ret)) (call $told (i32.const 0))";
 
 #[test]
-fn is_told_the_version_and_may_write() {
+fn migrate_receives_the_version_and_may_write() {
     let (host, finished) = run(&load(engine(), &migrating("", NOTES)), migrate("1.2"));
     assert_eq!(finished.output, Ok(Vec::new()));
     assert_eq!(&*host.db[&b"1.2"[..]], b"1.2");
@@ -60,7 +60,7 @@ fn fails_like_any_call() {
 }
 
 #[test]
-fn another_type_is_refused_by_name() {
+fn a_mistyped_migrate_is_named_in_the_error() {
     let text = |exports: &str| {
         let wat = format!(
             r#"(component
@@ -93,7 +93,7 @@ fn another_type_is_refused_by_name() {
 }
 
 #[test]
-fn a_world_without_it_does_not_have_it() {
+fn a_world_without_the_export_has_no_migration() {
     let plain = component_of("contract", &module("", "unreachable"));
     assert_eq!(inspect(&plain).unwrap().exports, ["apply", "query"]);
 }

@@ -1,4 +1,4 @@
-//! Calling other programs, as far as the sandbox has to do with it: limits and fuel.
+//! The sandbox's part in calls to other programs: limits and fuel.
 
 #![allow(clippy::unwrap_used)]
 
@@ -26,7 +26,7 @@ fn with(callee: Result<Vec<u8>, Error>, fuel: u64) -> Memory {
 }
 
 #[test]
-fn the_answer_comes_back() {
+fn the_callees_output_is_returned() {
     for (import, mark) in [("call", "!"), ("ask", "?")] {
         let (host, finished) = run(&calling(import, 3, 2, 4), apply(b"abcd"));
         assert_eq!(finished.output.unwrap(), format!("abcab{mark}abcd").as_bytes());
@@ -37,7 +37,7 @@ fn the_answer_comes_back() {
 }
 
 #[test]
-fn a_failure_is_a_value_of_its_kind() {
+fn a_callee_failure_is_returned_with_its_kind() {
     let image = calling("call", 1, 1, 1);
     for (at, kind) in Kind::ALL.into_iter().enumerate() {
         let (_, finished) = image.call(with(Err(Error::new(kind, "_why")), 5), apply(b"x"));
@@ -49,7 +49,7 @@ fn a_failure_is_a_value_of_its_kind() {
 }
 
 #[test]
-fn the_callee_is_paid_for() {
+fn the_caller_pays_for_the_callee() {
     let image = calling("call", 1, 1, 1);
     let cost = |used, call| {
         let (host, finished) = image.call(with(Ok(vec![b'y']), used), call);
@@ -60,7 +60,7 @@ fn the_callee_is_paid_for() {
     assert!(offered < FUEL - 100_000, "which is taken before");
     let (_, used) = cost(7_000_000, apply(b"x"));
     assert_eq!(used.fuel_used, free.fuel_used + 7_000_000);
-    // A callee that used all that was left leaves nothing to go on with.
+    // If the callee uses all remaining fuel, the caller cannot continue.
     let (_, all) = cost(offered, apply(b"x"));
     assert_eq!(all.output.unwrap_err().kind, Kind::Exhausted);
     assert_eq!(all.fuel_used, FUEL);
@@ -73,7 +73,7 @@ fn the_callee_is_paid_for() {
 }
 
 #[test]
-fn little_fuel_stops_it_before_the_callee_runs() {
+fn too_little_fuel_stops_the_call_before_the_callee_runs() {
     let image = calling("call", 1, 1, 1);
     let (host, finished) = run(&image, Call { fuel: 100_000, ..apply(b"x") });
     assert_eq!(finished.output.unwrap_err().kind, Kind::Exhausted);
@@ -81,7 +81,7 @@ fn little_fuel_stops_it_before_the_callee_runs() {
 }
 
 #[test]
-fn sizes_are_refused_by_name() {
+fn size_errors_name_the_argument() {
     let long = vec![b'a'; limits::INSTRUCTION_BYTES_MAX + 1];
     for (lengths, what) in [
         ((limits::PROGRAM_ID_BYTES_MAX + 1, 1, 1), "rogram of programs.call: 65 bytes"),
@@ -113,7 +113,7 @@ fn huge_texts_and_lists_in_a_loop() {
     }
 }
 
-/// Pointers that lead out of memory, in every place where one is passed.
+/// Out-of-bounds pointers in every argument that takes one.
 #[test]
 fn pointers_out_of_range() {
     let bad = "(i32.const 0x7ffffff0) (i32.const 64)";

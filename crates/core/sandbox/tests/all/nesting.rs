@@ -52,7 +52,7 @@ fn nested(body: &str) -> Vec<u8> {
     wat::parse_str(text).unwrap()
 }
 
-/// Gives the arguments back.
+/// Returns its arguments.
 const ECHO: &str = "(i32.store8 (i32.const 16) (i32.const 0))
                     (i32.store (i32.const 20) (local.get $args))
                     (i32.store (i32.const 24) (local.get $args_len))";
@@ -78,7 +78,7 @@ fn a_call_between_components_is_the_same_everywhere() {
 }
 
 #[test]
-fn their_memories_are_limited_together() {
+fn nested_components_share_the_memory_limit() {
     let pages = "(loop $more (br_if $more (i32.ne (i32.const -1) (memory.grow (i32.const 1)))))
                  (i32.store (i32.const 512) (memory.size))
                  (i32.store8 (i32.const 16) (i32.const 0))
@@ -95,7 +95,7 @@ fn their_memories_are_limited_together() {
 }
 
 #[test]
-fn traps_and_nonsense_inside_are_the_guests() {
+fn traps_and_invalid_values_in_nested_components_are_guest_faults() {
     for (body, words) in [
         ("unreachable", "trapped: unreachable code"),
         ("(loop $l (br $l))", "used all its fuel"),
@@ -110,7 +110,7 @@ fn traps_and_nonsense_inside_are_the_guests() {
     }
 }
 
-/// As many components as there may be, each calling the one before.
+/// The maximum number of components, each calling the previous one.
 #[test]
 fn a_chain_of_components_fits_the_pool() {
     // The outermost component, `$c0` and `$outer` count too.
@@ -167,7 +167,7 @@ fn refused(text: &str, why: &str) {
 }
 
 #[test]
-fn what_comes_to_life_is_counted() {
+fn every_instantiation_counts_towards_the_limits() {
     let many = |item: &str, count: u32| item.repeat(count as usize);
     let twenty = many("(instance (instantiate $c))", 20);
     refused(&format!("(component (component $c) {twenty})"), "more component instances than 16");
@@ -207,7 +207,7 @@ fn a_module_has_one_memory() {
 }
 
 #[test]
-fn code_is_not_passed_on() {
+fn modules_and_components_cannot_be_passed_around() {
     let why = "imports, exports or passes on a module or a component";
     for text in [
         "(component (import \"m\" (core module)))",

@@ -106,9 +106,9 @@ fn prices() {
     }
 }
 
-/// A pair of a page costs more than its bytes, and so does a key that is deleted by its prefix.
+/// A scanned pair costs more than its bytes, and so does a key deleted by prefix.
 #[test]
-fn prices_of_what_there_is() {
+fn prices_with_existing_keys() {
     let all = "(i32.const 0) (i32.const 0)";
     let scan = format!(
         "(call $scan {all} (i32.const 0) {all} (i32.const 0) {all} (i32.const 0) (i32.const 9)

@@ -12,7 +12,7 @@ use althing_sandbox::{
     },
 };
 
-/// The placement program of the corpus. Its head describes it.
+/// The corpus's placement program, described in its header comment.
 fn placer() -> Vec<u8> {
     let prelude = include_str!("../../../../../verify/corpus/guests/prelude.wat");
     let text = include_str!("../../../../../verify/corpus/guests/placer.wat");
@@ -91,7 +91,7 @@ fn a_decision_is_bounded() {
 }
 
 #[test]
-fn a_decision_takes_no_instance_from_apply() {
+fn a_decision_does_not_use_slots_reserved_for_apply() {
     let instances_max = althing_sandbox::limits::RESERVED_INSTANCES;
     let engine = Engine::new(&EngineOptions { instances_max, ..EngineOptions::default() }).unwrap();
     let halt = load(&engine, &placer()).decide(&facts("/a", 1)).unwrap_err();
@@ -99,7 +99,7 @@ fn a_decision_takes_no_instance_from_apply() {
 }
 
 #[test]
-fn what_could_change_a_decision_cannot_be_imported() {
+fn imports_that_could_affect_a_decision_are_rejected() {
     let refused = |import: &str| {
         let wat = format!(
             r#"(component {import}

@@ -21,7 +21,7 @@ fn an_image_that_is_accepted_is_described() {
 }
 
 #[test]
-fn every_reason_is_given_and_each_once() {
+fn every_rejection_reason_is_listed_once() {
     let text = r#"(component
         (import "sleep" (func))
         (import "althing:contract/db@0.1.0" (instance (export "drop-all" (func))))
@@ -38,7 +38,7 @@ fn every_reason_is_given_and_each_once() {
 }
 
 #[test]
-fn the_largest_function_has_its_name() {
+fn the_largest_function_is_reported_by_name() {
     let text = r#"(component (core module
         (func $small)
         (func $large (drop (i32.add (i32.const 1) (i32.const 2))))
@@ -48,7 +48,7 @@ fn the_largest_function_has_its_name() {
 }
 
 #[test]
-fn whatever_the_bytes_are_there_is_a_report() {
+fn any_input_produces_a_report() {
     let whole = component(&module("", "unreachable"));
     for len in (0..whole.len()).step_by(37) {
         assert_ne!(report(&whole[..len]).refusals, Vec::<String>::new(), "cut at {len}");

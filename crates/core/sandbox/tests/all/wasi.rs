@@ -1,4 +1,4 @@
-//! WASI as replicated guests have it: time, randomness, streams, and the absence of everything else.
+//! WASI for replicated guests: time, randomness, streams, and stubs for everything else.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -50,7 +50,7 @@ const NOW_S: u64 = 1_700_000_000;
 const RETURN: &str = "(call $ok (i32.const 1024) (i32.const 0))";
 
 #[test]
-fn clocks_show_the_entrys_time_and_what_was_slept() {
+fn clocks_show_the_entry_time_plus_the_time_slept() {
     let found = finds(
         88,
         "(call $wall (i32.const 1024))
@@ -112,7 +112,7 @@ fn polling_sleeps_until_the_first_is_ready() {
 }
 
 #[test]
-fn sleeping_for_ever_ends_at_the_end_of_time() {
+fn sleeping_forever_saturates_the_clock() {
     let found = finds(
         33,
         "(call $block (call $after (i64.const -1)))
@@ -129,7 +129,7 @@ fn sleeping_for_ever_ends_at_the_end_of_time() {
 }
 
 #[test]
-fn a_time_beyond_the_clocks_is_no_trouble() {
+fn a_time_beyond_the_clock_range_is_handled() {
     let image = image(
         "",
         "(call $block (call $after (i64.const 5)))
@@ -144,7 +144,7 @@ fn a_time_beyond_the_clocks_is_no_trouble() {
 }
 
 #[test]
-fn chance_is_a_stream_of_the_seed() {
+fn randomness_is_derived_from_the_seed() {
     let image = image(
         "(func $copy (param i32 i32)
            (memory.copy (local.get 0) (i32.load (i32.const 64)) (local.get 1)))",
@@ -204,7 +204,7 @@ fn lines_go_to_the_log() {
 }
 
 #[test]
-fn what_does_not_fit_the_log_is_dropped_line_by_line() {
+fn lines_over_the_log_limit_are_dropped() {
     let endless = |bytes: usize, times: usize| {
         logs(&format!(
             "(local $n i32)
@@ -249,7 +249,7 @@ fn a_full_log_changes_nothing_for_the_guest() {
 }
 
 #[test]
-fn stdin_is_at_its_end() {
+fn stdin_is_at_eof() {
     // Each result: 1 for an error, then 1 for the case `closed`.
     let found = finds(
         16,
@@ -267,7 +267,7 @@ fn stdin_is_at_its_end() {
 }
 
 #[test]
-fn everything_else_is_told_to_be_absent() {
+fn other_interfaces_report_that_they_are_unavailable() {
     let found = finds(
         32,
         "(call $environment (i32.const 64)) (i32.store8 (i32.const 1024) (i32.load (i32.const 68)))
@@ -303,7 +303,7 @@ fn everything_else_is_told_to_be_absent() {
 }
 
 #[test]
-fn a_function_that_cannot_fail_says_that_it_is_not_offered() {
+fn an_infallible_stub_stops_the_call_as_unsupported() {
     let image =
         image("", "(drop (call $has (call $fields) (i32.const 0) (i32.const 1))) unreachable");
     let (error, fuel) = crate::common::fails(&image, apply(b""));
@@ -330,7 +330,7 @@ fn exits_are_failures() {
 }
 
 #[test]
-fn every_version_of_preview_2_is_one() {
+fn all_preview_2_versions_are_accepted() {
     let body = "(i64.store (i32.const 1024) (call $mono))
                 (i32.store8 (i32.const 64) (i32.const 9))
                 (call $tcp (i32.const 0) (i32.const 64))

@@ -48,7 +48,7 @@ fn polls_too_much() {
 }
 
 #[test]
-fn uses_what_it_has_dropped() {
+fn uses_a_dropped_handle() {
     for body in [
         "(call $drop_pollable (local.get $p)) (call $block (local.get $p))",
         "(call $drop_pollable (local.get $p)) (call $drop_pollable (local.get $p))",
@@ -85,7 +85,7 @@ fn drops_in_any_order() {
 }
 
 #[test]
-fn holds_on_to_everything() {
+fn leaks_handles() {
     let text = "has more than 1024 pollables; drop some";
     let body = "(loop $l (drop (call $after (i64.const 1))) (br $l)) unreachable";
     faults(body, Kind::GuestFailed, text);
@@ -120,7 +120,7 @@ fn waits_for_ever() {
 }
 
 #[test]
-fn asks_for_too_much_chance() {
+fn requests_too_many_random_bytes() {
     for (call, kind, text) in [
         ("(call $random (i64.const -1) (i32.const 64))", Kind::Exhausted, FUEL_TEXT),
         ("(call $insecure (i64.const 0x100000000) (i32.const 64))", Kind::Exhausted, FUEL_TEXT),
@@ -139,7 +139,7 @@ fn asks_for_too_much_chance() {
 }
 
 #[test]
-fn writes_what_it_has_not() {
+fn writes_from_out_of_bounds_memory() {
     for body in [
         "(call $write (call $stdout) (i32.const 0) (i32.const -1) (i32.const 64)) unreachable",
         "(call $write2 (call $stderr) (i32.const 0) (i32.const 0x7fffffff) (i32.const 64)) unreachable",
@@ -162,7 +162,7 @@ fn writes_what_it_has_not() {
 }
 
 #[test]
-fn ends_millions_of_lines() {
+fn writes_millions_of_newlines() {
     let body = "(memory.fill (i32.const 0) (i32.const 10) (i32.const 0x30000))
                 (local.set $out (call $stdout))
                 (loop $l
@@ -173,7 +173,7 @@ fn ends_millions_of_lines() {
 }
 
 #[test]
-fn pays_before_it_gets() {
+fn fuel_is_charged_up_front() {
     let body = "(call $random (i64.const 1000) (i32.const 64))
                 (memory.fill (i32.const 2048) (i32.const 10) (i32.const 10))
                 (call $write (call $stdout) (i32.const 2048) (i32.const 1000) (i32.const 64))
@@ -193,7 +193,7 @@ fn pays_before_it_gets() {
 }
 
 #[test]
-fn starts_with_wasi() {
+fn calls_wasi_during_instantiation() {
     for (start, why) in [
         ("(drop (call $mono))", "called the import monotonic-clock.now while it was instantiated"),
         ("(drop (call $random64))", "called the import random.get-random-u64 while"),
@@ -207,7 +207,7 @@ fn starts_with_wasi() {
 }
 
 #[test]
-fn imports_another_type() {
+fn imports_with_the_wrong_type() {
     let wasm = wat::parse_str(
         r#"(component
              (import "wasi:clocks/monotonic-clock@0.2.0" (instance $clock (export "now" (func (result u32)))))

@@ -82,7 +82,7 @@ impl Guest<'_> {
         ))
     }
 
-    /// The component; one that migrates describes itself, too.
+    /// Builds the component. If it has a migration, it also gets a description.
     pub fn component(&self) -> Vec<u8> {
         let describe = self.describe.or(self.migrate.map(|_| "(call $text '{}')"));
         let world = match (self.migrate, describe) {

@@ -163,7 +163,7 @@ impl Host for Memory {
     }
 }
 
-/// A world, as its folder of `wit` says.
+/// Parses a world from its folder in `wit`.
 pub fn world(name: &str) -> (wit_parser::Resolve, wit_parser::WorldId) {
     let mut resolve = wit_parser::Resolve::default();
     let folder = name.rsplit('-').next().unwrap();
@@ -178,8 +178,7 @@ pub fn component(module: &str) -> Vec<u8> {
     component_of("contract", module)
 }
 
-/// A contract with the optional export `migrate`, which does `body`. `$from` and `$len` are the
-/// version it is told.
+/// A contract whose optional export `migrate` runs `body`. `$from` and `$len` hold the previous version.
 pub fn migrating(items: &str, body: &str) -> Vec<u8> {
     let migrate = format!(
         r#"{items} (func (export "althing:contract/migration@0.1.0#migrate")
@@ -193,7 +192,7 @@ pub fn component_of(world: &str, module: &str) -> Vec<u8> {
     wrapped(world, wat::parse_str(module).unwrap()).unwrap()
 }
 
-/// A component of `world` around the binary core module `wasm`, if it can be one.
+/// Wraps the binary core module `wasm` in a component of `world`, if possible.
 pub fn wrapped(world: &str, mut wasm: Vec<u8>) -> Option<Vec<u8>> {
     let (resolve, world) = self::world(world);
     let encoding = wit_component::StringEncoding::UTF8;
@@ -322,7 +321,7 @@ pub fn on_stack<T: Send>(work: impl FnOnce() -> T + Send) -> T {
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Calls and gives the error.
+/// Makes a call that must fail, and returns the error and the fuel used.
 pub fn fails(image: &Image, call: Call<'_>) -> (Error, u64) {
     let (_, finished) = run(image, call);
     (finished.output.unwrap_err(), finished.fuel_used)

@@ -10,7 +10,7 @@ pub struct Applied {
     pub index: u64,
     /// Term of the entry.
     pub term: u64,
-    /// The leader that proposed it, as the log names it.
+    /// The Raft id of the leader that proposed it.
     pub node: u64,
     /// The realm's clock at the entry, in microseconds since the epoch.
     pub timestamp_us: u64,
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_survives_encoding() {
+    fn applied_round_trips() {
         let applied = Applied {
             index: 1,
             term: u64::MAX,

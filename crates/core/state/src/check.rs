@@ -1,4 +1,4 @@
-//! Looking for damage.
+//! Integrity checks.
 
 use crate::{
     Applied, Options, Result, StateError, Store,
@@ -42,8 +42,8 @@ pub fn check_file(path: &Path, options: &Options) -> Result<Report> {
 }
 
 impl Store {
-    /// Reads every row that is on disk, verifies its check, and adds up the state hash again.
-    /// Costs one row read and one lattice hash a pair; the store can be used meanwhile.
+    /// Reads every row on disk, verifies its checksum, and recomputes the state hash. Costs one row read and one
+    /// lattice hash per pair. The store can be used meanwhile.
     ///
     /// # Errors
     /// When a row or the state hash is damaged, or the disk fails.

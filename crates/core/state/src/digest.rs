@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn where_a_key_ends_matters() {
+    fn the_boundary_between_key_and_value_affects_the_hash() {
         let mut one = StateSum::empty();
         one.add(&Key::new("x", b"ab"), b"c");
         let mut other = StateSum::empty();

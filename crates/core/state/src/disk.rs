@@ -1,4 +1,4 @@
-//! The part of a view that lies on disk: one read transaction, its tables opened once.
+//! The on-disk part of a view: one read transaction, with its tables opened once.
 
 use crate::{
     Applied, Fingerprint, Key, Result, StateError, Value,
@@ -16,7 +16,7 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
-/// Keys that [`Disk::get_often`] remembers.
+/// Maximum number of keys that [`Disk::get_often`] caches.
 const REMEMBERED_KEYS_MAX: usize = 256;
 /// A longer value is read again each time.
 const REMEMBERED_VALUE_BYTES_MAX: usize = 16 << 10;
@@ -79,7 +79,7 @@ impl Disk {
         })
     }
 
-    /// As [`get`](Self::get), but remembers the answer, even that the key is absent.
+    /// Like [`get`](Self::get), but caches the result, even if the key is absent.
     pub(crate) fn get_often(&self, key: &Key) -> Result<Option<Value>> {
         self.read(|Tables { remembered, .. }| {
             if let Some(value) = remembered.read().unwrap_or_else(PoisonError::into_inner).get(key)

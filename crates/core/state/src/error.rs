@@ -10,7 +10,7 @@ use std::{
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StateError {
-    /// There is a store already where one was to be created.
+    /// A store already exists at this path.
     #[error("state {0}: already exists; open it, or choose an empty directory")]
     Exists(PathBuf),
     /// There is no store.
@@ -19,7 +19,7 @@ pub enum StateError {
     /// Another process, or a view of this one, holds the file.
     #[error("state: the file is in use; stop the other process that has it open")]
     Locked,
-    /// The file is not a store of ours.
+    /// The file is not an Althing store.
     #[error(
         "state: not an Althing state file: {0}; restore it from a backup or a snapshot, or from \
          another member by `althing repair --from KEY@HOST:PORT`"
@@ -33,7 +33,7 @@ pub enum StateError {
         /// The newest version this program reads.
         known: u32,
     },
-    /// Bytes on disk are not those we wrote.
+    /// The data on disk is corrupt.
     #[error(
         "state: damaged: {0}; restore it from a snapshot, or from another member by `althing repair \
          --from KEY@HOST:PORT`"
@@ -45,7 +45,7 @@ pub enum StateError {
     /// A key or value to store breaks a limit.
     #[error("state: {0}")]
     Invalid(althing_protocol::Error),
-    /// The file system refused.
+    /// A file system operation failed.
     #[error("state {path}: {source}")]
     Io {
         /// The file.

@@ -154,7 +154,7 @@ impl Flusher {
 }
 
 impl Store {
-    /// Changes the state on disk without an entry, for a realm that begins anew from this state. Returns the new state
+    /// Changes the state on disk without an entry, for a realm that restarts from this state. Returns the new state
     /// hash.
     ///
     /// # Errors

@@ -60,12 +60,12 @@ impl Gaps {
     }
 }
 
-/// The least key after `key`.
+/// The smallest key after `key`.
 pub(crate) fn after(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }
 
-/// Deleted keys in a row, as a scan steps over them.
+/// A run of consecutive deleted keys that a scan steps over.
 #[derive(Debug)]
 pub(crate) struct Run {
     first: Vec<u8>,
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_touches_becomes_one() {
+    fn adjacent_ranges_are_merged() {
         for (of, one) in [
             (&[("b", "d"), ("f", "h")][..], "b..d f..h"),
             (&[("b", "d"), ("d", "h")], "b..h"),
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_splits() {
+    fn a_key_splits_its_range() {
         for (at, parts) in
             [("a", "b..f"), ("b", "b\\x00..f"), ("c", "b..c c\\x00..f"), ("f", "b..f")]
         {
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_bounded() {
+    fn the_number_of_ranges_is_bounded() {
         let mut gaps = Gaps::default();
         for n in 0..10_000_u32 {
             gaps.add(n.to_be_bytes().to_vec(), after(&n.to_be_bytes()));

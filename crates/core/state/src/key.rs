@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_come_back() {
+    fn keyspace_and_key_round_trip() {
         for (keyspace, key) in [("sys", &b""[..]), ("sys.grants", b"\0a\0"), ("a", &[7; 300])] {
             let made = Key::new(keyspace, key);
             assert_eq!((made.keyspace(), made.key()), (keyspace, key));
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_small() {
+    fn the_key_type_stays_small() {
         assert_eq!(size_of::<Key>(), 64);
     }
 }

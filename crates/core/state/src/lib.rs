@@ -14,8 +14,8 @@
 //! [`Applied::index`] are run again. Nothing here reads a clock, draws a random number, spawns a thread or knows an
 //! async runtime.
 //!
-//! Keys live in *keyspaces*, one or more per program. Every pair in a keyspace is replicated and hashed. Data that is
-//! local to a node lies in other tables (see [`tables`]).
+//! Keys live in *keyspaces*, one or more per program. Every pair in a keyspace is replicated and hashed. Node-local
+//! data is stored in other tables (see [`tables`]).
 //!
 //! # Reads that fail
 //! A [`StateError`] is a defect of this node's disk or memory. It stops the realm. It is never an outcome, since other

@@ -32,9 +32,9 @@ pub(crate) fn write_meta(txn: &WriteTransaction, name: &str, bytes: &[u8]) -> Re
     Ok(())
 }
 
-/// Each of these writes is durable when it returns, and waits for a flush under way.
+/// Each of these writes waits for any running flush, and is durable when it returns.
 impl Store {
-    /// Keeps the values of a checkpoint.
+    /// Stores the values of a checkpoint.
     pub fn checkpoint_put(&self, values: &CheckpointValues) -> Result<()> {
         self.write_local(|txn| write_checkpoint(txn, values))
     }
@@ -77,7 +77,7 @@ impl Store {
         })
     }
 
-    /// Keeps a blob under `name`.
+    /// Stores a blob under `name`.
     pub fn meta_put(&self, name: &str, bytes: &[u8]) -> Result<()> {
         self.write_local(|txn| write_meta(txn, name, bytes))
     }

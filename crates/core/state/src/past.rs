@@ -1,4 +1,4 @@
-//! The results of past entries, for a store that a snapshot made.
+//! The results of past entries, for a store restored from a snapshot.
 
 use crate::{
     Fingerprint, Result, Store,
@@ -19,7 +19,7 @@ pub struct Past {
 }
 
 impl Store {
-    /// Keeps results durably. Views show them once the store is opened again.
+    /// Stores results durably. Views see them once the store is reopened.
     pub fn past_put(&self, entries: &[Past]) -> Result<()> {
         self.write_local(|txn| {
             let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);

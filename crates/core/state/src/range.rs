@@ -1,4 +1,4 @@
-//! Which keys a scan looks at, and which way it goes.
+//! The key range and direction of a scan.
 
 use crate::Key;
 use std::ops::Bound;
@@ -6,14 +6,14 @@ use std::ops::Bound;
 /// The direction of a scan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Order {
-    /// From the least key on.
+    /// Smallest key first.
     #[default]
     Ascending,
-    /// From the greatest key back.
+    /// Largest key first.
     Descending,
 }
 
-/// Keys of one keyspace: those with a prefix, between two ends.
+/// The keys of one keyspace that have a prefix and are between two bounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Range<'a> {
     /// The common prefix of the keys. An empty prefix matches all keys.
@@ -62,7 +62,7 @@ fn holds_some(low: &Bound<Vec<u8>>, high: &Bound<Vec<u8>>) -> bool {
     }
 }
 
-/// The least string after all those that begin with `prefix`, which has a byte below 255.
+/// The smallest string greater than all strings that start with `prefix`, which must have a byte below 255.
 fn successor(prefix: &[u8]) -> Vec<u8> {
     let kept = prefix.iter().rposition(|byte| *byte < u8::MAX).map_or(0, |at| at + 1);
     let mut next = prefix[..kept].to_vec();

@@ -6,7 +6,8 @@ use crate::{
 use althing_protocol::{Error, limits};
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 
-/// Old values that one scope sets aside, in bytes. Deletions are short, so no other limit bounds them.
+/// Limit on the bytes of old values that one scope sets aside. Deletions are small writes, so no other limit bounds
+/// them.
 const ASIDE_BYTES_MAX: usize = 64 << 20;
 
 /// A view with an instruction's own writes over it. Reads see the writes first.
@@ -21,11 +22,11 @@ pub struct Scope {
     /// The ranges of deleted keys that scans have found.
     gaps: RefCell<Gaps>,
     bytes_max: usize,
-    /// Each old value that was set aside, with the sum of the bytes up to it.
+    /// Each old value that was set aside, with the running total of bytes.
     aside: Vec<(Key, Value, usize)>,
 }
 
-/// A moment to go back to. Savepoints nest: the last one taken ends first.
+/// A point to roll back to. Savepoints nest: the last one taken ends first.
 #[derive(Debug)]
 #[must_use = "a savepoint ends with `rollback` or `release`"]
 pub struct Savepoint {
@@ -151,7 +152,7 @@ impl Scope {
         self.aside.iter().map(|(key, old, _)| (key, old))
     }
 
-    /// Starts a part that can be undone alone. It costs one more map entry per key written in it.
+    /// Opens a savepoint. It costs one extra map entry per key written while it is open.
     pub fn savepoint(&mut self) -> Savepoint {
         self.undo.push(BTreeMap::new());
         Savepoint { depth: self.undo.len(), aside: self.aside.len() }
@@ -210,18 +211,18 @@ impl Scope {
         &self.writes
     }
 
-    /// The position of the view below.
+    /// The position of the underlying view.
     pub fn applied(&self) -> &Applied {
         self.view.applied()
     }
 
-    /// The view below, without the writes.
+    /// The underlying view, without the writes.
     pub fn view(&self) -> &View {
         &self.view
     }
 
-    /// Gives up the view and keeps the writes. The view must be gone before the writes are
-    /// merged: a map that is shared is copied when it changes.
+    /// Drops the view and returns the writes. The view must be gone before the writes are merged, because a shared map
+    /// is copied on write.
     ///
     /// # Panics
     /// When a savepoint is open.

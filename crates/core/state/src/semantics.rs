@@ -1,20 +1,20 @@
-//! The number of the semantics in force: the one pair whose meaning the store knows.
+//! The semantics version in force: the only pair that the store interprets.
 //!
-//! The number is the format version of the state file and of a snapshot, so a binary refuses a state that
-//! it cannot run. Every writer derives the version from the pair, so the two cannot drift apart.
+//! It doubles as the format version of the state file and of snapshots, so a binary rejects a state that it cannot run.
+//! Every writer derives the format version from the pair, so the two cannot drift apart.
 
 use crate::{Key, Result, StateError, View, Writes};
 use althing_protocol::SEMANTICS_FIRST;
 
 impl Key {
-    /// The key of the number in force. A state at the first number does not have the key.
+    /// The key of the semantics version. It is absent at the first version.
     pub fn semantics() -> Self {
         Self::new("sys.meta", b"semantics")
     }
 }
 
 impl View {
-    /// The number of the semantics that the next entry runs under.
+    /// The semantics version that the next entry runs under.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -24,7 +24,7 @@ impl View {
 }
 
 impl Writes {
-    /// Sets the number in force. The first number needs no write.
+    /// Sets the semantics version. The first version needs no write.
     pub fn put_semantics(&mut self, number: u32) {
         if number > SEMANTICS_FIRST {
             self.put(Key::semantics(), encode_semantics(number));
@@ -32,15 +32,15 @@ impl Writes {
     }
 }
 
-/// The value of [`Key::semantics`] for a number above the first.
+/// Encodes a version above the first as the value of [`Key::semantics`].
 pub fn encode_semantics(number: u32) -> [u8; 4] {
     number.to_be_bytes()
 }
 
-/// The number that a value of [`Key::semantics`] stands for.
+/// Decodes the version from a value of [`Key::semantics`].
 ///
 /// # Errors
-/// When the value is not a number above the first.
+/// When the value is not a version above the first.
 pub fn decode_semantics(value: Option<&[u8]>) -> Result<u32> {
     let Some(value) = value else { return Ok(SEMANTICS_FIRST) };
     match value.try_into().map(u32::from_be_bytes) {

@@ -6,7 +6,7 @@
 //! | part | bytes |
 //! |---|---|
 //! | magic | `althsnap` |
-//! | format version | u32: the number of the semantics in force |
+//! | format version | u32: the semantics version in force |
 //! | header | u32 length of the genesis, genesis; u32 length of the position, position (as in [`tables`]); state hash (32); pairs (u64) |
 //! | pairs | one zstd frame: for each, in key order, u32 length of the key, keyspace ‖ 0 ‖ key; u32 length of the value, value |
 //! | check | BLAKE3 (32) of all bytes before it |
@@ -65,7 +65,7 @@ pub enum SnapshotError {
     /// The stream is malformed, or fails its check.
     #[error("snapshot: damaged: {0}; transfer it again")]
     Damaged(String),
-    /// The pairs are not those the header promises.
+    /// The pairs do not match the state hash in the header.
     #[error(
         "snapshot: its state hash is {computed}, its header says {claimed}; fetch it from another node"
     )]
@@ -107,7 +107,7 @@ type Result<T> = std::result::Result<T, SnapshotError>;
 /// The header of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
-    /// The number of the semantics in force, which is the format version.
+    /// The semantics version in force, which is also the format version.
     pub semantics: u32,
     /// The realm's encoded genesis.
     pub genesis: Vec<u8>,
@@ -224,14 +224,14 @@ pub fn each(input: impl Read, mut take: impl FnMut(&Key, &[u8])) -> Result<()> {
     })
 }
 
-/// A snapshot whose header is read.
+/// A snapshot whose header has been read.
 pub(crate) struct Unpacking<R> {
     pub(crate) header: Header,
     input: Hashing<BufReader<R>>,
 }
 
 impl<R: Read> Unpacking<R> {
-    /// Reads the header; with `genesis`, that of another realm is refused.
+    /// Reads the header. If `genesis` is given, rejects a snapshot of another realm.
     pub(crate) fn begin(input: R, genesis: Option<&[u8]>) -> Result<Self> {
         let mut input = Hashing::new(BufReader::new(input));
         let header = Header::read(&mut input)?;
@@ -244,7 +244,7 @@ impl<R: Read> Unpacking<R> {
         Ok(Self { header, input })
     }
 
-    /// Stores the pairs that `keeps` selects, and the number of the semantics. Verifies all pairs against the header.
+    /// Stores the pairs that `keeps` selects, and the semantics version. Verifies all pairs against the header.
     pub(crate) fn fill(
         self,
         filler: &mut tables::Filler<'_>,
@@ -357,7 +357,7 @@ fn write_block(out: &mut impl Write, bytes: &[u8]) -> Result<()> {
     Ok(())
 }
 
-/// Length and bytes; the length is checked before memory is taken.
+/// Reads a length-prefixed block. Checks the length before allocating.
 fn read_block(input: &mut impl Read, what: &str, bytes_max: usize) -> Result<Vec<u8>> {
     let length = u32::from_le_bytes(read_array(input)?) as usize;
     if length > bytes_max {
@@ -386,14 +386,14 @@ fn in_frame(error: io::Error) -> SnapshotError {
     }
 }
 
-/// Hashes the bytes that pass.
+/// Hashes the bytes that are read or written through it.
 pub struct Hashing<T> {
     inner: T,
     hasher: blake3::Hasher,
 }
 
 impl<T> Hashing<T> {
-    /// Begins with no bytes.
+    /// Wraps `inner`.
     pub fn new(inner: T) -> Self {
         Self { inner, hasher: blake3::Hasher::new() }
     }

@@ -25,7 +25,7 @@ use std::{
 /// How to open a store.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Pages that redb keeps in memory, in bytes. The system's page cache is behind it.
+    /// The size of redb's page cache, in bytes. It sits on top of the OS page cache.
     pub cache_bytes: usize,
     /// When the tip is due for a flush.
     pub flush: FlushPolicy,
@@ -73,7 +73,7 @@ impl Store {
         Self::build(path, &Options::default(), |db| fill_genesis(db, genesis, &writes))
     }
 
-    /// Creates a store in a storage of the caller's, such as memory.
+    /// Creates a store on a custom storage backend, such as memory.
     ///
     /// # Errors
     /// When a pair breaks a limit, or the storage fails.
@@ -102,7 +102,7 @@ impl Store {
         Self::start(guarded(|| open_file(path, options))?, options)
     }
 
-    /// Opens the store in a storage of the caller's.
+    /// Opens a store on a custom storage backend.
     pub fn open_with_backend(backend: impl StorageBackend, options: &Options) -> Result<Self> {
         let db = guarded(|| Ok(Engine::new(builder(options).create_with_backend(backend)?)))?;
         Self::start(db, options)
@@ -193,12 +193,12 @@ impl Store {
         ((*disk.applied).clone(), disk.sum.hash())
     }
 
-    /// Has the next flush forget the values that entries before `below` dropped.
+    /// Makes the next flush delete the dropped values of entries before `below`.
     pub fn prune_dropped(&self, below: u64) {
         self.shared.dropped_floor.fetch_max(below, Ordering::Relaxed);
     }
 
-    /// Has the next flush drop the results of entries before `below`.
+    /// Makes the next flush delete the results of entries before `below`.
     pub fn prune_results(&self, below: u64) {
         self.shared.results_floor.fetch_max(below, Ordering::Relaxed);
     }
@@ -213,9 +213,9 @@ impl Store {
         (live.map(|disk| disk.generation).min().unwrap_or(newest), newest)
     }
 
-    /// Closes views of generations before `before`: they release the disk, and reading through
-    /// them fails with [`StateError::ViewExpired`]. The newest generation and the one before it
-    /// stay, since the tip may still read from them. Says how many generations were closed.
+    /// Closes views of generations before `before`: they release the disk, and reading through them fails with
+    /// [`StateError::ViewExpired`]. The two newest generations stay open, because the tip may still read from them.
+    /// Returns the number of generations closed.
     ///
     /// A realm that flushes calls this with the generation of a few seconds ago, or of the oldest
     /// snapshot it is still writing.
@@ -245,7 +245,7 @@ impl Shared {
         self.disks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts `disk` among the generations.
+    /// Registers `disk` as a live generation.
     fn enlist(&self, disk: Disk) -> Arc<Disk> {
         let disk = Arc::new(disk);
         let mut disks = self.lock_disks();

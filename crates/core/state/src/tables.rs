@@ -12,19 +12,18 @@
 //! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table, and older programs ignore it |
 //! | `dropped` | index (u64) | any bytes | the values that an entry dropped, until the realm has dealt with them; local and optional, as `notes` |
 //! | `checkpoints` | index (u64) | entry chain ‖ result chain ‖ state hash | written by the realm, each in a transaction of its own |
-//! | `meta` | name (string) | any bytes | small things of the node, each in a transaction of its own |
+//! | `meta` | name (string) | any bytes | small node-local values, each written in its own transaction |
 //!
-//! **Every value ends with a check**: the CRC-32 (IEEE, 4 bytes, little-endian) of the key's bytes
-//! (an index as 8 bytes, little-endian) followed by the value's. It is verified whenever a row is
-//! read, so a byte that flipped in a row is an error that names the row, and is not served. A byte
-//! that flipped in a key or in an inner page can hide a row from a read; [`check_file`] finds it,
-//! with redb's page checksums and by adding up the state hash again.
+//! **Every value ends with a checksum**: the CRC-32 (IEEE, 4 bytes, little-endian) of the key's bytes (an index as 8
+//! bytes, little-endian) followed by the value's. It is verified on every read, so a corrupt row is never served, and
+//! the error names the row. A flipped byte in a key or in an inner page can hide a row from a read; [`check_file`]
+//! detects that, with redb's page checksums and by recomputing the state hash.
 //!
 //! [`check_file`]: crate::check_file
 //!
 //! Rows of `head`:
-//! - `format`: the number of the semantics in force, u32 little-endian. This row and its check have
-//!   the same form in every version, so that any program can refuse a version that it does not know.
+//! - `format`: the semantics version in force, u32 little-endian. This row and its checksum have the same form in every
+//!   version, so that any program can reject a version that it does not know.
 //! - `genesis`: the realm's encoded genesis.
 //! - `applied`: `index, term, node, timestamp_us` (u64 little-endian each), entry chain, result
 //!   chain (32 bytes each), membership (the rest).
@@ -56,7 +55,7 @@ pub(crate) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("
 
 const CHECK_BYTES: usize = 4;
 
-/// Value and check of a row, in a buffer that is used again for the next row.
+/// Writes the value and its checksum into the reusable buffer `row`.
 pub(crate) fn seal<'a>(row: &'a mut Vec<u8>, key: &[u8], value: &[u8]) -> &'a [u8] {
     row.clear();
     row.extend_from_slice(value);
@@ -64,7 +63,7 @@ pub(crate) fn seal<'a>(row: &'a mut Vec<u8>, key: &[u8], value: &[u8]) -> &'a [u
     row
 }
 
-/// The value of a row whose check holds. `table` and `key` are named if it does not.
+/// Verifies a row's checksum and returns its value. The error names `table` and `key`.
 pub(crate) fn unseal<'a>(table: &str, key: &[u8], row: &'a [u8]) -> Result<&'a [u8]> {
     match row.split_last_chunk::<CHECK_BYTES>() {
         Some((value, stored)) if check(key, value) == *stored => Ok(value),
@@ -109,7 +108,7 @@ pub(crate) fn write_position(
     Ok(())
 }
 
-/// The number of the semantics among the pairs that `txn` commits.
+/// The semantics version in the pairs that `txn` commits.
 fn semantics(txn: &WriteTransaction) -> Result<u32> {
     let (state, key) = (txn.open_table(STATE)?, Key::semantics());
     let row = state.get(key.as_bytes())?;
@@ -133,7 +132,7 @@ impl Filler<'_> {
     }
 }
 
-/// Writes a new store in one transaction: nothing, if `fill` fails.
+/// Writes a new store in one transaction. Writes nothing if `fill` fails.
 pub(crate) fn initialise<E: From<StateError>>(
     db: &Database,
     genesis: &[u8],
@@ -203,7 +202,7 @@ fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<()> {
 /// A table of rows by index, open for reading.
 pub(crate) type ByIndex = ReadOnlyTable<u64, &'static [u8]>;
 
-/// A table that only the first flush makes.
+/// Opens a table that does not exist before the first flush.
 pub(crate) fn open_optional(
     txn: &ReadTransaction,
     table: TableDefinition<'_, u64, &'static [u8]>,

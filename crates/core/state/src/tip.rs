@@ -89,12 +89,12 @@ impl Tip {
         self.load.entries = self.fresh.len();
     }
 
-    /// Keeps the encoded result of the entry at `index`, and with it the chains that
-    /// [`set_applied`](Self::set_applied) gives that entry. It becomes durable with the entry's
-    /// writes, and is local: no hash covers it here, the chain of results does.
+    /// Records the encoded result of the entry at `index`, along with the chains that
+    /// [`set_applied`](Self::set_applied) sets for that entry. It becomes durable with the entry's writes. It is local:
+    /// the result chain covers it, but the state hash does not.
     ///
     /// # Panics
-    /// When that entry is applied already, or another one is not ended.
+    /// When that entry has already been applied, or another entry is still in progress.
     pub fn record(&mut self, index: u64, result: impl Into<Vec<u8>>) {
         self.record_noted(index, result, None);
     }
@@ -110,7 +110,7 @@ impl Tip {
         self.unplaced = true;
     }
 
-    /// Keeps the values that the recorded entry dropped. They are local, as its note, but stay until
+    /// Stores the values that the recorded entry dropped. Like its note they are local, but they are kept until
     /// [`Store::prune_dropped`](crate::Store::prune_dropped).
     pub fn record_dropped(&mut self, dropped: Option<Vec<u8>>) {
         self.dropped = dropped;
@@ -146,7 +146,7 @@ impl Tip {
         self.unplaced = false;
     }
 
-    /// Shows readers the state up to the last entry.
+    /// Makes the state up to the last entry visible to readers.
     ///
     /// # Panics
     /// In the middle of an entry.
@@ -172,8 +172,8 @@ impl Tip {
         self.shared.policy.is_over(&self.load) && self.shared.is_flushing()
     }
 
-    /// Publishes, and hands everything up to the last entry to the flusher. False, and nothing is
-    /// handed over, when the flusher still has work or there is nothing new.
+    /// Publishes, and hands everything up to the last entry to the flusher. Returns false without handing anything over
+    /// if the flusher is busy or there is nothing new.
     ///
     /// # Panics
     /// In the middle of an entry.
@@ -230,7 +230,7 @@ impl Tip {
         self.replace_with(input, meta, |_| true)
     }
 
-    /// Like [`replace`](Self::replace), with only the keys that `keeps` selects, and the number of the semantics.
+    /// Like [`replace`](Self::replace), but stores only the keys that `keeps` selects, and the semantics version.
     ///
     /// # Errors
     /// As [`replace`](Self::replace).

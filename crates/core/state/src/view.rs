@@ -116,8 +116,8 @@ impl View {
         self.range(keyspace, range, limit_pairs, limit_bytes)
     }
 
-    /// The pairs of `keyspace` that lie in `range`, in its order. Pages are cut as
-    /// [`scan`](Self::scan) cuts them: to go on when descending, end before the last key.
+    /// The pairs of `keyspace` in `range`, in its order. Pages are limited as in [`scan`](Self::scan). To continue a
+    /// descending scan, set the end to just before the last key.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -247,8 +247,8 @@ impl View {
         results.get(&index).or_else(|| base.frozen.as_ref()?.results.get(&index))
     }
 
-    /// Both chains after the entry at `index`; none when this view does not reach it, or when no
-    /// result up to it is kept.
+    /// Both chains after the entry at `index`. `None` if this view is older than that entry, or has no result at or
+    /// before it.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -277,7 +277,7 @@ impl View {
         Ok(self.tally()?.0.hash())
     }
 
-    /// The sum over all pairs, and how many they are.
+    /// The sum over all pairs, and their count.
     pub(crate) fn tally(&self) -> Result<(StateSum, u64)> {
         let Layers { base, fresh, .. } = &*self.0;
         let mut sum = base.disk.sum.clone();

@@ -40,7 +40,7 @@ impl Writes {
         self.set(key, None);
     }
 
-    /// Adds a new value or a deletion; gives back the write it replaces.
+    /// Adds a new value or a deletion. Returns the write that it replaces.
     pub(crate) fn set(&mut self, key: Key, value: Option<Value>) -> Option<Option<Value>> {
         let key_bytes = key.as_bytes().len();
         self.bytes += weight(&key, value.as_ref());
@@ -51,7 +51,7 @@ impl Writes {
         old
     }
 
-    /// Takes a write away.
+    /// Removes the write to `key`.
     pub(crate) fn unset(&mut self, key: &Key) {
         if let Some(old) = self.map.remove(key) {
             self.bytes -= weight(key, old.as_ref());
@@ -63,7 +63,7 @@ impl Writes {
         self.map.get(key).map(Option::as_ref)
     }
 
-    /// Adds all of `later`, which wins where both wrote.
+    /// Merges in `later`, whose writes win on conflict.
     pub fn merge(&mut self, later: Self) {
         for (key, value) in later.map {
             self.set(key, value);
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_follow_replacements() {
+    fn the_byte_count_tracks_overwrites() {
         let mut writes = Writes::new();
         writes.put(key("a"), *b"12345");
         assert_eq!(writes.bytes(), 3 + 5);
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn the_digest_tells_writes_apart() {
+    fn different_writes_have_different_digests() {
         let of = |writes: &[(&str, Option<&[u8]>)]| {
             let mut all = Writes::new();
             for (name, value) in writes {

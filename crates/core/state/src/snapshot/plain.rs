@@ -1,7 +1,7 @@
 //! Snapshots whose pairs are not compressed.
 //!
-//! One changed pair changes all compressed bytes behind it, so an incremental backup would store
-//! the whole state again. zstd also has raw blocks, so every reader of snapshots reads this form.
+//! One changed pair changes all compressed bytes after it, so an incremental backup would store the whole state again.
+//! This form uses zstd's raw blocks, so every snapshot reader can read it.
 
 use super::{Header, Result, write_end, write_head, write_pairs};
 use crate::View;

@@ -1,4 +1,4 @@
-//! The chains after each entry are kept beside its result, wherever that lies.
+//! The chains after each entry are stored with its result, in memory or on disk.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{Applied, Fingerprint, Store, Writes};
@@ -14,7 +14,7 @@ fn blank(tip: &mut althing_state::Tip) {
 }
 
 #[test]
-fn from_disk_from_what_is_flushed_and_from_memory() {
+fn fingerprints_are_read_from_every_layer() {
     let store = crate::common::memory(Writes::new());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     for index in 1..=9 {
@@ -39,7 +39,7 @@ fn from_disk_from_what_is_flushed_and_from_memory() {
 }
 
 #[test]
-fn an_entry_without_a_result_moves_no_chain_on() {
+fn an_entry_without_a_result_does_not_advance_the_chains() {
     let store: Store = crate::common::memory(Writes::new());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     blank(&mut tip);
@@ -58,7 +58,7 @@ fn an_entry_without_a_result_moves_no_chain_on() {
 }
 
 #[test]
-fn what_is_pruned_is_unknown() {
+fn pruned_entries_have_no_fingerprint() {
     let store = crate::common::memory(Writes::new());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     for _ in 1..=6 {

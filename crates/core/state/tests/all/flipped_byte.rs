@@ -1,4 +1,4 @@
-//! A byte of the file flips: a read never serves another value, and a check finds it.
+//! After a byte in the file flips, reads never return a wrong value, and a check detects it.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
@@ -38,7 +38,7 @@ fn position(file: &[u8], bytes: &[u8]) -> usize {
 }
 
 #[test]
-fn a_flipped_value_is_named_when_it_is_read() {
+fn reading_a_corrupt_value_reports_its_row() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let (model, _) = make(&path);

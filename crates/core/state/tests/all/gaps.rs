@@ -124,7 +124,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 128, ..ProptestConfig::default() })]
 
     #[test]
-    fn scans_are_those_of_a_map(steps in vec(a_step(), 0..80)) {
+    fn scans_match_a_plain_map(steps in vec(a_step(), 0..80)) {
         check(&steps);
     }
 }

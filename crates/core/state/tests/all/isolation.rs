@@ -22,7 +22,7 @@ fn a_reader_sees_nothing_of_a_batch_before_it_is_published() {
     assert_eq!((before.applied().index, store.view().applied().index), (0, 1));
 }
 
-/// Money moves between two accounts while a third thread flushes: no view ever misses any.
+/// Money moves between two accounts while a third thread flushes. Every view sees the same total.
 #[test]
 fn views_are_consistent_while_all_threads_run() {
     let options = Options {
@@ -152,7 +152,7 @@ fn the_policy_says_when_to_freeze_and_when_to_wait() {
 
 #[test]
 #[should_panic(expected = "has a tip already")]
-fn there_is_one_tip() {
+fn a_store_allows_only_one_tip() {
     let store = crate::common::memory(Default::default());
     let _first = store.tip();
     store.tip();
@@ -172,7 +172,7 @@ fn result() -> Vec<u8> {
 }
 
 #[test]
-fn a_key_that_is_read_often_follows_writes_and_flushes() {
+fn get_often_stays_current_across_writes_and_flushes() {
     use crate::common;
     let store = common::memory(Default::default());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());

@@ -41,7 +41,7 @@ fn checkpoints_and_blobs_survive_a_restart() {
 }
 
 #[test]
-fn results_below_the_floor_go_with_the_next_flush() {
+fn the_next_flush_prunes_results_below_the_floor() {
     let store = crate::common::memory(Default::default());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     for _ in 0..10 {
@@ -63,7 +63,7 @@ fn results_below_the_floor_go_with_the_next_flush() {
 }
 
 #[test]
-fn a_note_changes_no_hash_and_goes_with_its_result() {
+fn a_note_is_not_hashed_and_is_pruned_with_its_result() {
     let store = crate::common::memory(Default::default());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     let hash = store.state_hash_durable();

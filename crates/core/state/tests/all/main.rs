@@ -1,6 +1,6 @@
 //! The store, as the crates above it use it, and on files that are damaged.
 //!
-//! All files are modules of one program, which is linked once.
+//! All files are modules of one test binary, which is linked once.
 #![allow(missing_docs)]
 
 mod common;

@@ -93,7 +93,7 @@ fn writes(writes: &[Write]) -> Vec<(Key, Option<Vec<u8>>)> {
     writes.iter().map(named).collect()
 }
 
-/// A store, the map it should be, and how much of it is published, frozen and durable.
+/// A store and its model, with how much is published, frozen and durable.
 struct Pair {
     disk: Disk,
     open: Option<(Store, Tip, Flusher)>,
@@ -267,7 +267,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_store_is_a_map(steps in vec(a_step(), 0..40)) {
+    fn a_store_behaves_like_a_map(steps in vec(a_step(), 0..40)) {
         let mut pair = Pair::new();
         for step in &steps {
             pair.step(step);

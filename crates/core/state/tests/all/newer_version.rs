@@ -1,4 +1,4 @@
-//! A file of a newer format is refused, whatever else is in it, and says which format it has.
+//! A file with a newer format is rejected whatever else it contains, and the error names its version.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{StateError, Store};
@@ -19,7 +19,7 @@ fn set_format(path: &Path, version: u32) {
 }
 
 #[test]
-fn a_newer_format_is_named() {
+fn a_newer_format_is_rejected_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());
@@ -32,7 +32,7 @@ fn a_newer_format_is_named() {
 }
 
 #[test]
-fn format_zero_never_was() {
+fn format_zero_is_invalid() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());

@@ -5,7 +5,7 @@ use althing_state::{Options, StateError, Store, check_file};
 use std::fs;
 
 #[test]
-fn a_missing_store_is_not_made_by_opening_it() {
+fn open_does_not_create_a_missing_store() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let error = Store::open(&path).unwrap_err();
@@ -14,7 +14,7 @@ fn a_missing_store_is_not_made_by_opening_it() {
 }
 
 #[test]
-fn a_store_is_not_made_over_another() {
+fn create_does_not_overwrite_a_store() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());
@@ -24,7 +24,7 @@ fn a_store_is_not_made_over_another() {
 }
 
 #[test]
-fn what_a_crash_left_beside_the_path_is_replaced() {
+fn a_staging_file_left_by_a_crash_is_replaced() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     fs::write(folder.path().join("state.redb.new"), "half a store").unwrap();
@@ -33,7 +33,7 @@ fn what_a_crash_left_beside_the_path_is_replaced() {
 }
 
 #[test]
-fn a_pair_over_the_limits_makes_no_store() {
+fn create_fails_on_an_oversized_pair() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let mut writes = althing_state::Writes::new();

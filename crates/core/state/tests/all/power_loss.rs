@@ -25,7 +25,7 @@ fn initial() -> (Writes, Model) {
     (writes, model)
 }
 
-/// Applies and flushes until the disk fails. Gives the boundaries that may be found after that.
+/// Applies and flushes until the disk fails. Returns the boundaries that the store may recover to.
 fn run(store: &Store, start: Boundary, numbers: &mut Numbers) -> Vec<Boundary> {
     let (mut tip, mut flusher) = (store.tip(), store.flusher());
     let (mut index, mut model) = start.clone();
@@ -97,7 +97,7 @@ fn the_state_is_at_a_boundary_after_power_loss() {
 }
 
 #[test]
-fn power_loss_while_a_store_is_made_leaves_all_of_it_or_nothing() {
+fn creating_a_store_is_atomic_under_power_loss() {
     let options = Options::default();
     let (_, model) = initial();
     let mut whole = 0;
@@ -157,7 +157,7 @@ fn replace(disk: &Disk, snapshot: &[u8], power: u64, numbers: &mut Numbers) -> (
 }
 
 #[test]
-fn power_loss_while_a_snapshot_takes_its_place_leaves_the_old_state_or_the_new() {
+fn installing_a_snapshot_is_atomic_under_power_loss() {
     let (snapshot, new) = snapshot();
     let hash = check(snapshot.as_slice(), Some(crate::common::GENESIS)).unwrap().state_hash;
     let (mut olds, mut answered) = (0, 0);

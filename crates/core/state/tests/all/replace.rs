@@ -1,4 +1,4 @@
-//! A snapshot takes the place of the state of a running store.
+//! Replacing the state of a running store with a snapshot.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
@@ -67,7 +67,7 @@ fn assert_replaced(store: &Store, header: &Header, model: &Model) {
 }
 
 #[test]
-fn the_state_is_the_snapshots_and_goes_on_from_there() {
+fn the_store_continues_from_the_snapshots_state() {
     for seed in 0..8 {
         let (store, mut tip, _) = begun(seed);
         store.meta_put("kept", b"of the node").unwrap();
@@ -97,7 +97,7 @@ fn the_state_is_the_snapshots_and_goes_on_from_there() {
 }
 
 #[test]
-fn it_lasts_and_can_be_repeated() {
+fn replace_is_durable_and_repeatable() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Writes::new()).unwrap());
@@ -111,7 +111,7 @@ fn it_lasts_and_can_be_repeated() {
 }
 
 #[test]
-fn views_taken_before_stay_what_they_are_until_they_expire() {
+fn earlier_views_keep_the_old_state_until_they_expire() {
     let (store, mut tip, model) = begun(5);
     let view = store.view();
     let (bytes, _) = snapshot(6, 40);
@@ -161,7 +161,7 @@ fn a_refused_snapshot_changes_nothing() {
 
 #[test]
 #[should_panic(expected = "the flusher writes")]
-fn what_is_being_flushed_is_not_replaced() {
+fn replace_is_not_allowed_during_a_flush() {
     let (_store, mut tip, _) = begun(1);
     assert!(tip.freeze());
     let _ = tip.replace(snapshot(2, 20).0.as_slice(), &[]);

@@ -1,4 +1,4 @@
-//! Limits of a scope, and parts of it that are undone alone.
+//! Scope limits and savepoints.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::Numbers;
@@ -77,9 +77,9 @@ fn savepoints_nest() {
 }
 
 proptest! {
-    /// Savepoints are copies of the writes, taken and put back.
+    /// A savepoint behaves like saving and restoring a copy of the writes.
     #[test]
-    fn savepoints_are_copies(seed: u64) {
+    fn savepoints_behave_like_copies(seed: u64) {
         let mut numbers = Numbers(seed);
         let mut scope = scope();
         let mut open = Vec::new();
@@ -107,9 +107,9 @@ proptest! {
     }
 }
 
-/// A scope goes into a guest's store by value, and a view to any thread.
+/// A scope moves into a guest's store by value, and a view can move to any thread.
 #[test]
-fn scopes_and_views_travel() {
+fn scopes_and_views_are_send() {
     fn travels<T: Send + 'static>() {}
     fn is_shared<T: Send + Sync + Clone + 'static>() {}
     travels::<Scope>();

@@ -1,4 +1,4 @@
-//! The format version of the state file and of a snapshot is the number of the semantics in force.
+//! The format version of the state file and of snapshots equals the semantics version in force.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{GENESIS, entry, key, memory};
@@ -50,7 +50,7 @@ fn the_file_changes_its_version_with_the_flush_of_the_switch() {
 }
 
 #[test]
-fn founded_restored_and_replaced_states_have_their_number_as_version() {
+fn created_restored_and_replaced_states_use_their_semantics_as_format() {
     for (number, other) in [(1, 2), (2, 1)] {
         let folder = tempfile::tempdir().unwrap();
         let [founded, restored, replaced] = ["a", "b", "c"].map(|name| folder.path().join(name));
@@ -67,7 +67,7 @@ fn founded_restored_and_replaced_states_have_their_number_as_version() {
 }
 
 #[test]
-fn a_snapshot_cannot_claim_another_number_than_its_pairs_have() {
+fn a_snapshots_version_must_match_its_pairs() {
     for (number, claimed) in [(1, 2), (2, 1)] {
         let mut bytes = snapshot_of(&memory(founding(number)).view());
         bytes[8] = claimed;

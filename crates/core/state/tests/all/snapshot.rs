@@ -35,7 +35,7 @@ fn layered(seed: u64) -> (Store, Model) {
 }
 
 #[test]
-fn a_view_with_unflushed_parts_comes_back() {
+fn a_view_with_unflushed_changes_round_trips() {
     let folder = tempfile::tempdir().unwrap();
     for seed in 0..8 {
         let (store, model) = layered(seed);
@@ -61,7 +61,7 @@ fn a_view_with_unflushed_parts_comes_back() {
 }
 
 #[test]
-fn the_empty_state_and_the_largest_pair_come_back() {
+fn the_empty_state_and_the_largest_pair_round_trip() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let key = Key::new(&"k".repeat(128), &vec![0; limits::KEY_BYTES_MAX]);
@@ -79,7 +79,7 @@ fn the_empty_state_and_the_largest_pair_come_back() {
 }
 
 #[test]
-fn a_restored_state_goes_on_from_there() {
+fn a_restored_state_accepts_further_entries() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let (original, _) = layered(1);

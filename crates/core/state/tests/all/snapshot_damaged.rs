@@ -46,7 +46,7 @@ fn refused(folder: &Path, bytes: &[u8]) -> SnapshotError {
 }
 
 #[test]
-fn a_snapshot_cut_anywhere_is_truncated() {
+fn truncation_anywhere_is_detected() {
     let folder = tempfile::tempdir().unwrap();
     let whole = small();
     for length in 0..whole.len() {
@@ -74,7 +74,7 @@ fn a_flipped_bit_anywhere_is_found() {
 }
 
 #[test]
-fn a_newer_version_is_named() {
+fn a_newer_format_is_rejected_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let mut bytes = small();
     bytes[8] = 3;
@@ -131,7 +131,7 @@ fn lengths_order_and_counts_are_checked() {
 }
 
 #[test]
-fn a_store_that_is_there_survives_a_refused_snapshot() {
+fn an_existing_store_survives_a_rejected_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let mut writes = Writes::new();

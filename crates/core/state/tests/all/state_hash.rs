@@ -1,4 +1,4 @@
-//! The state hash depends on the pairs, and on nothing that led to them.
+//! The state hash depends only on the pairs, not on their history.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 type Entries = Vec<Vec<(Key, Option<Vec<u8>>)>>;
 
-/// The hash after all entries, when `numbers` decide about publishing and flushing.
+/// The hash after all entries, with `numbers` choosing when to publish and flush.
 fn hash_of(entries: &Entries, numbers: &mut Numbers) -> Hash {
     let store = crate::common::memory(Writes::new());
     let (mut tip, mut flusher) = (store.tip(), store.flusher());

@@ -24,7 +24,7 @@ struct State {
     current: Vec<u8>,
     /// Changes since the last sync.
     pending: Vec<Change>,
-    /// Changes and syncs until the power goes.
+    /// The number of changes and syncs left before the power fails.
     budget: Option<u64>,
     len_max: Option<u64>,
     operations: u64,
@@ -42,7 +42,7 @@ impl Disk {
         disk
     }
 
-    /// The power goes after this many changes and syncs.
+    /// Cuts the power after this many changes and syncs.
     pub fn lose_power_after(&self, operations: u64) {
         self.0.lock().unwrap().budget = Some(operations);
     }

@@ -70,7 +70,7 @@ fn a_transaction_needs_grants_for_all_keys_in_both_branches() {
 }
 
 #[test]
-fn grants_stop_applying_once_they_end() {
+fn expired_and_revoked_grants_stop_applying() {
     let mut world = World::new();
     let author = key(2);
     let expires_us = world.now_us + 5;

@@ -288,7 +288,7 @@ fn each_call_has_a_seed_of_its_own() {
     ] {
         let items: Vec<&[u8]> = items.iter().map(Vec::as_slice).collect();
         let entry = v1::Instruction::new("a", "run", all(&items));
-        // Both calls are in one entry, so they share the entry's seed.
+        // Every case uses the same index and entry seed.
         let session = world.open(&founder());
         let envelope = world.envelope(&founder(), session, 1, vec![entry]);
         let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope)));

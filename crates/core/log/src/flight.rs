@@ -115,9 +115,9 @@ impl<S: Stream + Unpin, V> Flight<S, V> {
 }
 
 /// Held by the side that reads the answers. Dropping it ends the requests.
-pub(crate) struct Landing<S, V>(pub(crate) Arc<Flight<S, V>>);
+pub(crate) struct FlightGuard<S, V>(pub(crate) Arc<Flight<S, V>>);
 
-impl<S, V> Deref for Landing<S, V> {
+impl<S, V> Deref for FlightGuard<S, V> {
     type Target = Flight<S, V>;
 
     fn deref(&self) -> &Flight<S, V> {
@@ -125,7 +125,7 @@ impl<S, V> Deref for Landing<S, V> {
     }
 }
 
-impl<S, V> Drop for Landing<S, V> {
+impl<S, V> Drop for FlightGuard<S, V> {
     fn drop(&mut self) {
         self.0.cut();
     }
@@ -200,7 +200,7 @@ mod tests {
             size
         });
         let flight = Flight::new(source);
-        let landing = Landing(flight.clone());
+        let landing = FlightGuard(flight.clone());
         let taking = tokio::spawn(async move {
             poll_fn(|cx| flight.poll_next(cx, |size| Some((size, size, ())))).await
         });

@@ -3,7 +3,7 @@
 use crate::config::LogConfig;
 use crate::copy::append_durably;
 use crate::replica::Position;
-use crate::store::{Dir, Id, Record, Segments, State, Storage, Vote, go_on_behind};
+use crate::store::{Dir, Id, Record, Segments, State, Storage, Vote, resume_after};
 use althing_protocol::{Error, Result};
 use std::io;
 use std::ops::Range;
@@ -76,7 +76,7 @@ impl StoppedLog {
     /// Adds entries after the last one, and waits until they are on disk. They do not count as committed.
     pub fn append(&mut self, records: Vec<Record>) -> Result<()> {
         let Some(last) = records.last().map(|record| record.id) else { return Ok(()) };
-        hear_of_leader(&mut *self.storage, last)
+        raise_vote(&mut *self.storage, last)
             .and_then(|()| append_durably(&mut *self.storage, records))
             .map_err(|error| failed(&self.dir, &error))
     }
@@ -89,12 +89,12 @@ impl StoppedLog {
 
 pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Result<()> {
     let at = Id { term: at.term, node: at.node, index: at.index };
-    go_on_behind(storage, at)?;
-    hear_of_leader(storage, at)
+    resume_after(storage, at)?;
+    raise_vote(storage, at)
 }
 
 /// A node that has a leader's entries must also have seen its term.
-fn hear_of_leader(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
+fn raise_vote(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
     let heard = Vote { term: entry.term, node: entry.node, committed: false };
     let vote = storage.state().vote;
     if vote.is_none_or(|vote| (vote.term, vote.node) < (heard.term, heard.node)) {

@@ -1,7 +1,7 @@
 //! Sends the engine's requests to another node.
 
 use crate::SnapshotFile;
-use crate::flight::{Flight, Landing};
+use crate::flight::{Flight, FlightGuard};
 use crate::replica::Replica;
 use crate::transport::Transport;
 use crate::types::{RaftVote, Snapshot, Types};
@@ -70,12 +70,12 @@ enum Phase<R: Replica, T: AsyncRuntime> {
 
 /// Pipelined appends: each is sent without waiting for earlier responses.
 struct Exchange<R: Replica, T: AsyncRuntime> {
-    sent: Landing<Appends<R, T>, Flying<T>>,
+    sent: FlightGuard<Appends<R, T>, PendingAppend<T>>,
     answers: BoxStream<'static, io::Result<Bytes>>,
 }
 
 /// An append in flight.
-struct Flying<T: AsyncRuntime> {
+struct PendingAppend<T: AsyncRuntime> {
     sent: Sent,
     at: T::Instant,
 }
@@ -145,12 +145,12 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         requests: Appends<R, T>,
     ) -> RpcResult<Exchange<R, T>, R, T> {
         let flight = Flight::new(requests);
-        let sent = Landing(flight.clone());
+        let sent = FlightGuard(flight.clone());
         let frames = stream::poll_fn(move |cx| {
             flight.poll_next(cx, |request| {
                 let sent = Sent::of(&request);
                 let frame = wire::encode_append(request);
-                let flying = Flying { sent, at: T::Instant::now() };
+                let flying = PendingAppend { sent, at: T::Instant::now() };
                 Some((frame.clone(), frame.len(), flying))
             })
         });
@@ -174,7 +174,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
             if sent.is_over() {
                 return None;
             }
-            let left = |flying: &Flying<T>| ANSWER_WAIT.saturating_sub(flying.at.elapsed());
+            let left = |flying: &PendingAppend<T>| ANSWER_WAIT.saturating_sub(flying.at.elapsed());
             // With no request in flight, the timeout only restarts the loop.
             let wait = sent.oldest(left).unwrap_or(ANSWER_WAIT);
             let why = match T::timeout(wait, answers.next()).await {

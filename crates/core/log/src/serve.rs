@@ -1,6 +1,6 @@
 //! Answers the requests of other nodes.
 
-use crate::flight::{Flight, Landing};
+use crate::flight::{Flight, FlightGuard};
 use crate::replica::{Position, Replica};
 use crate::store::Id;
 use crate::types::{RaftVote, Snapshot, SnapshotMeta};
@@ -62,7 +62,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         frames: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Bytes> {
         let flight = Flight::new(frames);
-        let landing = Landing(flight.clone());
+        let landing = FlightGuard(flight.clone());
         let requests = stream::poll_fn(move |cx| {
             flight.poll_next(cx, |frame| {
                 let size = frame.len();
@@ -103,7 +103,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 position.index, file.position.index
             )));
         }
-        if self.reaches_behind(&vote, &position)? {
+        if self.extends_past(&vote, &position)? {
             // Flush first: the answer promises that the entries up to the snapshot are durable here.
             let flushed = self.store.durably(|_| Ok(())).await;
             flushed.map_err(|error| self.fault.error(error))?;
@@ -145,7 +145,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// Whether this node already follows `vote`, and has the entry at `at` and later ones. Then it lacks only the
     /// commit index, and needs no snapshot. The engine could not install one, because its write progress would go
     /// backwards.
-    fn reaches_behind(&self, vote: &RaftVote, at: &Position) -> Result<bool> {
+    fn extends_past(&self, vote: &RaftVote, at: &Position) -> Result<bool> {
         let last = self.state()?.last;
         if self.raft_metrics().vote != *vote || last.is_none_or(|last| last.index <= at.index) {
             return Ok(false);

@@ -5,7 +5,7 @@ use crate::log::Call;
 use crate::machine::{Machine, parts};
 use crate::remote::Remotes;
 use crate::replica::{Position, Replica};
-use crate::store::{Dir, Id, Segments, State, Storage, Store, Vote, go_on_behind};
+use crate::store::{Dir, Id, Segments, State, Storage, Store, Vote, resume_after};
 use crate::transport::Transport;
 use crate::types::Types;
 use crate::{Log, LogConfig};
@@ -97,13 +97,13 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let store = Store::new(storage, fault.clone(), appended).withholding(config.withheld_upto);
         let applied = replica.applied();
         if start == Start::Restore {
-            begin_behind(&store, &config, &applied, &fault).await?;
+            begin_after(&store, &config, &applied, &fault).await?;
         }
         let state = store.state().map_err(|error| fault.error(error))?;
         check(&config, start, &state, &applied)?;
         if !applied.is_start() && !is_alone(&config, &applied) {
             let at = Id { term: applied.term, node: applied.node, index: applied.index };
-            let fitted = store.durably(|storage| go_on_behind(storage, at)).await;
+            let fitted = store.durably(|storage| resume_after(storage, at)).await;
             fitted.map_err(|error| {
                 let dir = config.dir.display();
                 Error::internal(format!("the log in {dir} and the state: {error}; {REMEDY}"))
@@ -187,7 +187,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 
 /// Marks the log as purged up to the snapshot's position. Saves a vote of that term, so that the next leader's entries
 /// sort after the snapshot.
-async fn begin_behind(
+async fn begin_after(
     store: &Store,
     config: &LogConfig,
     at: &Position,

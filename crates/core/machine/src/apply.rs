@@ -2,7 +2,7 @@
 
 use crate::{
     Context, Fault, Halt, Machine,
-    actor::Told,
+    actor::Notifications,
     capsules::Dropped,
     context::Events,
     contract::Work,
@@ -89,7 +89,7 @@ pub(crate) struct EntryRun<'a> {
     session_writes: Writes,
     pub(crate) logs: Vec<LogLine>,
     granted: Vec<Granted>,
-    pub(crate) told: Told,
+    pub(crate) told: Notifications,
     /// Set only when the run is being explained.
     pub(crate) notes: Option<Box<Notes>>,
 }
@@ -124,7 +124,7 @@ impl<'a> EntryRun<'a> {
             session_writes: Writes::new(),
             logs: Vec::new(),
             granted: Vec::new(),
-            told: Told::default(),
+            told: Notifications::default(),
             notes: None,
         })
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     Fault, Halt, Machine, Native,
-    actor::Told,
+    actor::Notifications,
     apply::EntryRun,
     context::{Events, Logs},
     contract::Contracts,
@@ -65,7 +65,7 @@ pub struct Upkeep<'a> {
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) logs: &'a mut Logs,
     /// Lasts from one hook to the next, until the entry ends.
-    pub(crate) told: &'a mut Told,
+    pub(crate) told: &'a mut Notifications,
     pub(crate) notes: Option<&'a mut Notes>,
 }
 

@@ -32,12 +32,12 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Accepts until the node stops.
 pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor: TlsAcceptor) {
     let handshakes = Arc::new(Semaphore::new(limits::HANDSHAKES_MAX));
-    let mut crowd = Crowd::default();
+    let mut crowd = HandshakeLimiter::default();
     while let Ok(of_all) = handshakes.clone().acquire_owned().await {
         match listener.accept().await {
             Ok((tcp, from)) => {
                 let Some(of_source) = crowd.enter(from.into()) else {
-                    refused(&shared, from, &Refusal::Crowd);
+                    refused(&shared, from, &Refusal::HandshakeLimiter);
                     continue;
                 };
                 let (shared, acceptor) = (shared.clone(), acceptor.clone());
@@ -62,9 +62,9 @@ fn refused(shared: &Shared, from: SocketAddr, refusal: &Refusal) {
 
 /// Limits the unfinished handshakes of each source.
 #[derive(Default)]
-struct Crowd(HashMap<Source, Arc<Semaphore>>);
+struct HandshakeLimiter(HashMap<Source, Arc<Semaphore>>);
 
-impl Crowd {
+impl HandshakeLimiter {
     /// A permit for one more handshake; `None` when `source` is at its limit.
     fn enter(&mut self, source: Source) -> Option<OwnedSemaphorePermit> {
         self.0.retain(|_, places| Arc::strong_count(places) > 1);
@@ -79,7 +79,7 @@ enum Refusal {
         "{} other connections from that address have not authenticated yet",
         limits::HANDSHAKES_PER_SOURCE_MAX
     )]
-    Crowd,
+    HandshakeLimiter,
     #[error("TLS: {0}")]
     Tls(#[from] io::Error),
     #[error("it did not authenticate")]

@@ -61,9 +61,9 @@ pub trait Handler: Send + Sync + 'static {
 }
 
 /// The handler of a machine that only calls. It refuses every message.
-pub(crate) struct Deaf;
+pub(crate) struct RejectAll;
 
-impl Handler for Deaf {
+impl Handler for RejectAll {
     fn standing(&self, _: &PublicKey) -> Result<PeerRole, Error> {
         Ok(PeerRole::Stranger)
     }

@@ -4,7 +4,7 @@ use crate::{
     Handler, Kind, PeerStats, Pipe, accept,
     dial::unreachable,
     frame::{FrameError, Tag, check_len, decode_failure},
-    handler::Deaf,
+    handler::RejectAll,
     header::{Form, Header},
     limits,
     link::{Channel, Link},
@@ -89,7 +89,7 @@ impl Peers {
     /// # Errors
     /// TLS cannot use the key.
     pub async fn caller(key: &SecretKey) -> Result<Self> {
-        Self::start(None, key, Arc::new(Deaf)).await
+        Self::start(None, key, Arc::new(RejectAll)).await
     }
 
     /// The address that this node listens on.

@@ -14,7 +14,7 @@ use wasmparser::{
 
 /// The resources that one instantiation creates.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Made {
+pub(crate) struct ResourceCounts {
     /// Instances of components.
     components: u32,
     /// Instances of core modules.
@@ -25,7 +25,7 @@ pub(crate) struct Made {
     pub(crate) memory_bytes: u64,
 }
 
-impl AddAssign for Made {
+impl AddAssign for ResourceCounts {
     fn add_assign(&mut self, more: Self) {
         self.components = self.components.saturating_add(more.components);
         self.core_instances = self.core_instances.saturating_add(more.core_instances);
@@ -35,7 +35,7 @@ impl AddAssign for Made {
     }
 }
 
-impl Made {
+impl ResourceCounts {
     fn check(&self) -> Result<(), Error> {
         at_most("component instances", self.components, limits::COMPONENT_INSTANCES_MAX)?;
         at_most("core instances", self.core_instances, limits::CORE_INSTANCES_MAX)?;
@@ -54,9 +54,9 @@ impl Made {
 /// A component that is being read.
 #[derive(Default)]
 struct Frame {
-    modules: Vec<Made>,
-    components: Vec<Made>,
-    made: Made,
+    modules: Vec<ResourceCounts>,
+    components: Vec<ResourceCounts>,
+    made: ResourceCounts,
 }
 
 /// Counts resources while the sections are parsed.
@@ -64,13 +64,13 @@ struct Frame {
 pub(crate) struct Census {
     frames: Vec<Frame>,
     /// The core module being parsed, and its number of memories, including imported ones.
-    module: Option<Made>,
+    module: Option<ResourceCounts>,
     module_memories: u32,
     modules: u32,
     /// Component functions that core modules may call.
     lowered: u32,
     /// The resources of the outermost component, once it is fully read.
-    pub(crate) total: Option<Made>,
+    pub(crate) total: Option<ResourceCounts>,
 }
 
 impl Census {
@@ -83,7 +83,7 @@ impl Census {
     pub(crate) fn visit(&mut self, payload: &Payload<'_>) -> Result<(), Error> {
         match payload {
             Payload::Version { encoding: Encoding::Module, .. } => {
-                self.module = Some(Made { core_instances: 1, ..Made::default() });
+                self.module = Some(ResourceCounts { core_instances: 1, ..ResourceCounts::default() });
                 self.module_memories = 0;
                 self.modules += 1;
                 at_most("core modules", self.modules, limits::MODULES_MAX)?;
@@ -97,7 +97,7 @@ impl Census {
             Payload::MemorySection(memories) => {
                 for memory in memories.clone() {
                     let memory_bytes = memory.map_err(malformed)?.initial.saturating_mul(1 << 16);
-                    self.defines(Made { memories: 1, memory_bytes, ..Made::default() });
+                    self.defines(ResourceCounts { memories: 1, memory_bytes, ..ResourceCounts::default() });
                     self.module_memories = self.module_memories.saturating_add(1);
                 }
                 self.check_module_memories()?;
@@ -119,7 +119,7 @@ impl Census {
                             limits::TABLE_ELEMENTS_MAX
                         )));
                     }
-                    self.defines(Made { tables: 1, ..Made::default() });
+                    self.defines(ResourceCounts { tables: 1, ..ResourceCounts::default() });
                 }
             }
             Payload::ComponentCanonicalSection(functions) => {
@@ -160,7 +160,7 @@ impl Census {
         &mut self.frames[last]
     }
 
-    fn defines(&mut self, more: Made) {
+    fn defines(&mut self, more: ResourceCounts) {
         if let Some(module) = &mut self.module {
             *module += more;
         }
@@ -200,7 +200,7 @@ impl Census {
 }
 
 impl Frame {
-    fn adds(&mut self, made: Made) -> Result<(), Error> {
+    fn adds(&mut self, made: ResourceCounts) -> Result<(), Error> {
         self.made += made;
         self.made.check()
     }

@@ -19,7 +19,7 @@ use std::{
 const TICK: Duration = Duration::from_millis(10);
 /// An unreachable number of ticks: over a thousand million years. Half of the range, since the engine adds its current
 /// epoch.
-pub(crate) const BEYOND_REACH: u64 = u64::MAX / 2;
+pub(crate) const NO_DEADLINE: u64 = u64::MAX / 2;
 
 /// The time by which a query must end, including its nested calls.
 #[derive(Clone, Copy, Debug)]
@@ -50,7 +50,7 @@ impl Deadline {
     pub(crate) fn ticks(&self) -> u64 {
         let left = self.at.saturating_duration_since(Instant::now());
         let ticks = left.as_nanos().div_ceil(TICK.as_nanos());
-        u64::try_from(ticks).unwrap_or(BEYOND_REACH).min(BEYOND_REACH - 1) + 1
+        u64::try_from(ticks).unwrap_or(NO_DEADLINE).min(NO_DEADLINE - 1) + 1
     }
 }
 
@@ -216,6 +216,6 @@ mod tests {
         assert_eq!(Deadline::after_ms(0).ticks(), 1);
         assert!((100..=102).contains(&Deadline::after_ms(1_000).ticks()));
         let far = Deadline::after_ms(u64::MAX).ticks();
-        assert!(far > 1_000_000_000 && far <= BEYOND_REACH);
+        assert!(far > 1_000_000_000 && far <= NO_DEADLINE);
     }
 }

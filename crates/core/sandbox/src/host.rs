@@ -327,7 +327,7 @@ fn not_offered<T>() -> HostResult<T> {
 }
 
 /// The all-zero context, for guests without a caller.
-pub(crate) const NOBODY: &CallContext = &CallContext {
+pub(crate) const EMPTY_CONTEXT: &CallContext = &CallContext {
     caller: Caller::Key([0; 32]),
     author: [0; 32],
     index: 0,
@@ -341,7 +341,7 @@ pub(crate) struct NoHost;
 
 impl Host for NoHost {
     fn context(&self) -> &CallContext {
-        NOBODY
+        EMPTY_CONTEXT
     }
 
     fn log(&mut self, _: Level, _: &str) {}

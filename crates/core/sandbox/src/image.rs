@@ -2,7 +2,7 @@
 
 use crate::{
     Deadline, Halt, Host, Kind, LoadError,
-    deadline::{BEYOND_REACH, Queries},
+    deadline::{NO_DEADLINE, Queries},
     fault::Stop,
     host::NoHost,
     imports, interfaces, limits,
@@ -184,7 +184,7 @@ impl Linked {
     /// A store for one instance. Only queries have a `deadline`.
     pub(crate) fn store(&self, state: State, deadline: Option<&Deadline>) -> Store<State> {
         let mut store = Store::new(self.pre.engine(), state);
-        store.set_epoch_deadline(deadline.map_or(BEYOND_REACH, Deadline::ticks));
+        store.set_epoch_deadline(deadline.map_or(NO_DEADLINE, Deadline::ticks));
         store
     }
 

@@ -4,7 +4,7 @@
 
 use crate::{
     bounds::Bounds,
-    census::{Census, Made},
+    census::{Census, ResourceCounts},
     config, interfaces,
 };
 use althing_protocol::{Error, SEMANTICS, limits::IMAGE_BYTES_MAX};
@@ -154,7 +154,7 @@ impl Survey {
         &self,
         semantics: u32,
         types: TypesRef<'_>,
-        made: Made,
+        made: ResourceCounts,
     ) -> Result<Inspection, Error> {
         let world = interfaces::world(semantics, &self.exports);
         for name in &self.imports {

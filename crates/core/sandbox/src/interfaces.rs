@@ -76,7 +76,7 @@ static ACTOR: World = World {
 };
 
 /// An unknown export with this prefix is refused: an interface of a later version would never be called.
-const OURS: &str = "althing:";
+const RESERVED_PREFIX: &str = "althing:";
 
 /// The world of a component that has these `exports`: contract or actor, if all required exports are there. Otherwise,
 /// if no export is a contract's, `decide` makes it a placement program, and an actor's function makes it an actor.
@@ -190,7 +190,7 @@ impl World {
                 )));
             }
         }
-        exports.iter().filter(|name| name.starts_with(OURS)).try_for_each(|name| {
+        exports.iter().filter(|name| name.starts_with(RESERVED_PREFIX)).try_for_each(|name| {
             let Some((_, function, wanted)) =
                 self.optional.iter().find(|(known, ..)| known == name)
             else {

@@ -9,7 +9,7 @@ use std::io;
 /// will never commit, because all later leaders have `at`. Those between its last committed entry and the state may be
 /// stale too. The engine would refuse to run with them, or treat them as committed. So they are removed, and the log
 /// starts after the state.
-pub(crate) fn go_on_behind(storage: &mut dyn Storage, at: Id) -> io::Result<()> {
+pub(crate) fn resume_after(storage: &mut dyn Storage, at: Id) -> io::Result<()> {
     let State { committed, purged, .. } = storage.state();
     let found = storage.read(at.index..at.index + 1, 0)?.first().map(|record| record.id);
     if found.or(purged) == Some(at) {

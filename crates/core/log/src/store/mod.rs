@@ -19,7 +19,7 @@ mod tail;
 mod writer;
 
 pub(crate) use adapter::{Store, entry, id_of, log_id, vote_of};
-pub(crate) use behind::go_on_behind;
+pub(crate) use behind::resume_after;
 pub(crate) use codec::{INDEX_MAX, TERM_MAX};
 pub(crate) use dir::Dir;
 pub(crate) use hollow::Refill;

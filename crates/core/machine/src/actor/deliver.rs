@@ -5,7 +5,7 @@
 
 use super::{
     Actors,
-    history::{self, Happened},
+    history::{self, NewStep},
     mail::Mailbox,
     records, running,
     running::Running,
@@ -134,7 +134,7 @@ impl Actors<'_> {
         error: &Error,
         fuel: u64,
     ) -> Result<v1::ActorStep, Fault> {
-        let happened = Happened {
+        let happened = NewStep {
             kind: Kind::Mail(mail.clone()),
             state: None,
             fuel,

@@ -9,7 +9,7 @@ use std::ops::Bound;
 use v1::actor_step::Kind;
 
 /// The fields of a step that the caller of [`append`] supplies.
-pub(crate) struct Happened {
+pub(crate) struct NewStep {
     pub(crate) kind: Kind,
     /// The state after the step, or `None` if the state is unchanged.
     pub(crate) state: Option<Value>,
@@ -18,7 +18,7 @@ pub(crate) struct Happened {
     pub(crate) sends: Vec<v1::ActorOut>,
 }
 
-impl Happened {
+impl NewStep {
     /// A step that led to `state`, and sent nothing.
     pub(super) fn new(kind: Kind, state: Value, fuel: u64) -> Self {
         Self { kind, state: Some(state), fuel, failure: None, sends: Vec::new() }
@@ -31,9 +31,9 @@ pub(super) fn append(
     info: &mut v1::ActorInfo,
     at: At,
     image: &v1::ImageInfo,
-    happened: Happened,
+    happened: NewStep,
 ) -> Result<v1::ActorStep, Fault> {
-    let Happened { kind, state, fuel, failure, sends } = happened;
+    let NewStep { kind, state, fuel, failure, sends } = happened;
     let step = info.step + 1;
     let before = info.state_hash.clone();
     if let Some(state) = state {
@@ -110,7 +110,7 @@ impl Actors<'_> {
         let fuel = self.used(&info, &turn);
         turn.result?;
         let back = v1::ActorBack { to: args.to, author: author.0.to_vec() };
-        let happened = Happened::new(Kind::Back(back), state, fuel);
+        let happened = NewStep::new(Kind::Back(back), state, fuel);
         append(self.scope, &mut info, self.at, &running.image, happened)?;
         self.put_info(&info)?;
         Ok(v1::ActorDone { info: Some(info) })

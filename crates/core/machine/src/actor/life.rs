@@ -2,7 +2,7 @@
 
 use super::{
     Actors,
-    history::{Happened, append},
+    history::{NewStep, append},
     records,
     running::{check_upgrade, unknown},
 };
@@ -49,7 +49,7 @@ impl Actors<'_> {
         let turn = running.compiled.actor_init(&info.actor, &running.limits)?;
         let fuel = self.used(&info, &turn);
         let happened =
-            Happened::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
+            NewStep::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
         append(self.scope, &mut info, self.at, &running.image, happened)?;
         of.actors += 1;
         queue.actors += 1;

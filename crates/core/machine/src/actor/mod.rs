@@ -40,7 +40,7 @@ pub(crate) use query::upgrading_to;
 pub use query::{ActorLetters, ActorPage, ActorState};
 pub use replay::{ActorDifference, ActorReplay};
 pub(crate) use running::is_quiet_request;
-pub(crate) use tell::Told;
+pub(crate) use tell::Notifications;
 pub(crate) use topics::{TopicCache, topics_of};
 
 use crate::{
@@ -136,7 +136,7 @@ impl Native for Actor {
 /// Splits `upkeep` into the actors' context, the entry's notification state, and the notes of an explained run.
 fn split<'a>(
     upkeep: &'a mut Upkeep<'_>,
-) -> (Actors<'a>, &'a mut Told, Option<&'a mut Vec<DeliveryExplained>>) {
+) -> (Actors<'a>, &'a mut Notifications, Option<&'a mut Vec<DeliveryExplained>>) {
     let at = At { index: upkeep.index, timestamp_us: upkeep.timestamp_us };
     let Upkeep { scope, contracts, logs, told, notes, .. } = upkeep;
     let seen = notes.as_mut().map(|notes| &mut notes.deliveries);

@@ -348,14 +348,14 @@ impl Replayer<'_> {
 
     /// The advice in the error for a step that cannot be replayed.
     fn remedy(&self) -> Result<String, Fault> {
-        Ok(match self.start_behind(self.step)? {
+        Ok(match self.start_after(self.step)? {
             Some(from) => format!("what is behind can be, with --from {from}"),
             None => "nor can those behind it".to_owned(),
         })
     }
 
     /// The first step after `step` at which a replay can start: its component and its starting state are kept.
-    fn start_behind(&self, step: u64) -> Result<Option<u64>, Fault> {
+    fn start_after(&self, step: u64) -> Result<Option<u64>, Fault> {
         let prefix = records::of_actor(&self.info.actor);
         let mut at = step;
         // Apart from the most recent states, only migrated states are stored.

@@ -39,7 +39,7 @@ const _: () = assert!(
 
 /// The notifications of one entry so far.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct Notifications {
     messages: usize,
     bytes: usize,
     /// The number of prefixes and subscriptions examined.
@@ -52,7 +52,7 @@ pub(crate) struct Told {
     ended: BTreeMap<String, BTreeMap<String, Vec<Subscriber>>>,
 }
 
-impl Told {
+impl Notifications {
     /// The subscriptions that match `key`, or `None` if the entry has used up its look-ups.
     fn look<'a>(
         &mut self,
@@ -167,7 +167,7 @@ impl Actors<'_> {
         &mut self,
         program: &str,
         events: &[v1::Event],
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Halt> {
         if program == ACTOR && !told.ended.is_empty() {
             told.came(&self.scope.changes()?)?;
@@ -193,7 +193,7 @@ impl Actors<'_> {
         &mut self,
         events: &[v1::Event],
         changes: &[Change],
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Fault> {
         let topics = self.topics()?;
         let table = self.contracts.grants.get(&*self.scope)?;
@@ -228,7 +228,7 @@ impl Actors<'_> {
         news: &News<'_>,
         table: &GrantTable,
         asked: &mut Asked<'_>,
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Fault> {
         asked.may_know.clear();
         let now_us = self.at.timestamp_us;
@@ -279,7 +279,7 @@ impl Actors<'_> {
 
     /// Reports a missed notification in a dead letter without data: at most once an entry, and only if no earlier such
     /// letter is kept. The subscription may have ended earlier in the same instruction.
-    fn note(&mut self, to: &Subscriber, told: &mut Told) -> Result<(), Fault> {
+    fn note(&mut self, to: &Subscriber, told: &mut Notifications) -> Result<(), Fault> {
         let key = records::subscribed_key(&to.topic);
         if told.noted.contains(&key) {
             return Ok(());

@@ -41,10 +41,10 @@ impl Actors<'_> {
         queue.upgrades_first = !upgrades_first;
         self.put_queue(&queue)?;
         if upgrades_first {
-            self.go_on_with_upgrades(fuel / 2, events)?;
+            self.advance_upgrades(fuel / 2, events)?;
             return self.deliver(deliveries, fuel, seen);
         }
         self.deliver(deliveries, fuel / 2, seen)?;
-        self.go_on_with_upgrades(fuel, events)
+        self.advance_upgrades(fuel, events)
     }
 }

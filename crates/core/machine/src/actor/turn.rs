@@ -2,7 +2,7 @@
 
 use super::{
     Actors,
-    history::{Happened, append},
+    history::{NewStep, append},
     records,
     running::Running,
     upgrade,
@@ -53,7 +53,7 @@ impl Actors<'_> {
         let Next { state, sends } = next;
         let (before, count) = ((mail.hops, mail.spent), sends.len());
         let state = Value::from(state);
-        let happened = Happened {
+        let happened = NewStep {
             kind: Kind::Mail(mail),
             state: Some(Value::clone(&state)),
             fuel,

@@ -13,7 +13,7 @@
 
 use super::{
     Actors, At,
-    history::{Happened, append},
+    history::{NewStep, append},
     records,
     running::Running,
 };
@@ -48,7 +48,7 @@ pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::Ac
         let at = At { index: flip.index, timestamp_us: flip.timestamp_us };
         let image = program_info(scope, &info.program)?.active.unwrap_or_default();
         let kind = Kind::Migrated(shadow.migrated.unwrap_or_default());
-        let happened = Happened::new(kind, shadow.state.into(), shadow.fuel);
+        let happened = NewStep::new(kind, shadow.state.into(), shadow.fuel);
         append(scope, &mut info, at, &image, happened)?;
     }
     info.generation = of.generation;
@@ -130,7 +130,7 @@ impl Actors<'_> {
 
     /// Advances the upgrades, program by program, up to the limits of a tick. Starts after the program at which the
     /// last tick ended, so no upgrade waits for another to finish. Starts no further run once `fuel_max` is used.
-    pub(super) fn go_on_with_upgrades(
+    pub(super) fn advance_upgrades(
         &mut self,
         fuel_max: u64,
         events: &mut Events,

@@ -86,7 +86,7 @@ impl<'a> Name<'a> {
 
 /// The capsules that an instruction passes to its contract.
 #[derive(Debug)]
-pub(crate) enum Brought {
+pub(crate) enum CallCapsules {
     /// By `sys/capsules.call`: the capsules that may be opened.
     Named { names: Vec<String>, prepared: v1::Prepared },
     /// From `sys/capsules.write`: records, keyed by their destination paths in the mount.
@@ -180,7 +180,7 @@ impl Native for Capsules {
         match Args::decode(method, args)? {
             Args::Call { inner, names } => {
                 let prepared = call.guests.prepared.cloned().unwrap_or_default();
-                contract::call(call, &inner, Brought::Named { names, prepared })
+                contract::call(call, &inner, CallCapsules::Named { names, prepared })
             }
             Args::Write(txn) => Ok(mounts::write(call, txn)?.encode_to_vec()),
         }

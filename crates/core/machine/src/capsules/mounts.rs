@@ -3,7 +3,7 @@
 //! No record is stored under a key in a mount. `sys/capsules.write` passes the records to the mount's contract for one
 //! call, and the contract holds them. So watchers and actors never see such a key.
 
-use super::{Brought, size_of_record, with_value};
+use super::{CallCapsules, size_of_record, with_value};
 use crate::{
     Call, Fault, Halt, Subject, contract,
     grants::Read,
@@ -165,7 +165,7 @@ impl Inside {
         instruction.check()?;
 
         let (savepoint, events) = (call.scope.savepoint(), call.events.mark());
-        let output = contract::call(call, &instruction, Brought::Records(records));
+        let output = contract::call(call, &instruction, CallCapsules::Records(records));
         let succeeded = output.and_then(|output| Ok(answer(&instruction.program_id, &output)?));
         match succeeded {
             Ok(true) => call.scope.release(savepoint),

@@ -3,7 +3,7 @@
 use super::host::ContractHost;
 use crate::{
     Fault, Subject,
-    capsules::{Brought, Capsule, Name, holds, mounts, rules, with_value},
+    capsules::{CallCapsules, Capsule, Name, holds, mounts, rules, with_value},
 };
 use althing_protocol::{Error, Hash, RequiredGrant, SYS, capsules::GET_RAW};
 use althing_sandbox::{CapsuleInfo, Effort, Holds, HostError, HostResult};
@@ -101,7 +101,7 @@ impl ContractHost {
     /// The record that `sys/capsules.write` supplies for `path`. Not available to the callees of the mount's program.
     fn record_for_mount(&self, path: &str) -> Option<&[u8]> {
         match self.brought.as_deref()? {
-            Brought::Records(records) if self.waiting.is_empty() => Some(records.get(path)?),
+            CallCapsules::Records(records) if self.waiting.is_empty() => Some(records.get(path)?),
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 //! The sandbox has already checked the lengths, and rejects all writes in a query.
 
 use super::{Contracts, Run, Work, streams::Handles};
-use crate::{Context, LogLine, capsules::Brought};
+use crate::{Context, LogLine, capsules::CallCapsules};
 use althing_protocol::{Result, limits};
 use althing_sandbox::{
     self as sandbox, CallContext, Callee, Deadline, Deleted, Export, HostError, HostResult, Level,
@@ -22,7 +22,7 @@ pub(super) struct ContractHost {
     /// The callers on the stack, outermost first.
     pub(super) waiting: Vec<String>,
     pub(super) deadline: Option<Deadline>,
-    pub(super) brought: Option<Arc<Brought>>,
+    pub(super) brought: Option<Arc<CallCapsules>>,
     pub(super) handles: Handles,
 }
 

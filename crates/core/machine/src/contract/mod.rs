@@ -9,7 +9,7 @@ mod streams;
 use crate::{
     Contents, Context, Fault, Halt, Images,
     actor::TopicCache,
-    capsules::Brought,
+    capsules::CallCapsules,
     context::{Events, Logs},
     explain::Trace,
     grants::GrantCache,
@@ -66,7 +66,7 @@ struct Run<'a> {
     fuel_max: u64,
     /// Set only for a query outside an entry.
     deadline: Option<Deadline>,
-    brought: Option<Arc<Brought>>,
+    brought: Option<Arc<CallCapsules>>,
 }
 
 impl<'a> Run<'a> {
@@ -194,7 +194,7 @@ pub(crate) fn migrate(
 pub(crate) fn call(
     call: &mut native::Call<'_>,
     instruction: &v1::Instruction,
-    brought: Brought,
+    brought: CallCapsules,
 ) -> Result<Vec<u8>, Fault> {
     let image = programs::contract(&*call.scope, &instruction.program_id)??;
     let compiled = call.guests.contracts.compiled(&image)?;

@@ -6,7 +6,7 @@
 use super::host::ContractHost;
 use crate::{
     Contents, Halt,
-    capsules::{Brought, Capsule, Name, NewCapsule, Occasion, Piece, Reader, Writer},
+    capsules::{CallCapsules, Capsule, Name, NewCapsule, Occasion, Piece, Reader, Writer},
 };
 use althing_protocol::{Error, Hash, Result, capsules::WRITTEN, v1};
 use althing_sandbox::{CapsuleInfo, Effort, HostError, HostResult, Streams};
@@ -169,8 +169,8 @@ impl ContractHost {
 
     fn named(&self) -> Option<(&[String], &v1::Prepared)> {
         match self.brought.as_deref()? {
-            Brought::Named { names, prepared } => Some((names, prepared)),
-            Brought::Records(_) => None,
+            CallCapsules::Named { names, prepared } => Some((names, prepared)),
+            CallCapsules::Records(_) => None,
         }
     }
 

@@ -23,12 +23,12 @@ pub(super) fn check_invite(args: &v1::MemberInvite) -> Result<()> {
 /// The signature proves possession of the invitation's secret.
 pub(super) fn check_join(realm: &RealmId, args: &v1::MemberJoin) -> Result<()> {
     PublicKey::try_from(args.key.as_slice())?;
-    check_said(&args.address, &args.labels)?;
+    check_report(&args.address, &args.labels)?;
     args.verify(realm)
 }
 
 /// Checks a member's address and labels. The address is empty if the member only makes outgoing connections.
-pub(super) fn check_said(address: &str, labels: &[v1::Label]) -> Result<()> {
+pub(super) fn check_report(address: &str, labels: &[v1::Label]) -> Result<()> {
     if !address.is_empty() {
         check_address(address)?;
     }
@@ -44,7 +44,7 @@ pub(super) fn check_set(args: &v1::MemberSet) -> Result<()> {
     }
     role.map(v1::MemberRole::check).transpose()?;
     let given = given.as_ref().map_or(&[][..], |given| &given.labels);
-    check_said(address.as_deref().unwrap_or_default(), given)
+    check_report(address.as_deref().unwrap_or_default(), given)
 }
 
 /// Stores an invitation, and deletes the expired ones.
@@ -101,8 +101,8 @@ pub(super) fn uninvite(call: &mut Call<'_>, invite: &[u8]) -> Result<Vec<u8>, Fa
 pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
     let role = match ask(call.scope, &all, &args, call.context.timestamp_us)? {
-        Asker::Known(known) => return say(call, known.clone(), args.address, args.labels),
-        Asker::Invited(role) => role,
+        Applicant::Known(known) => return say(call, known.clone(), args.address, args.labels),
+        Applicant::Invited(role) => role,
     };
     check_member_room(&all)?;
     if role == v1::MemberRole::Voter {
@@ -136,7 +136,7 @@ impl Machine {
 }
 
 /// A machine that may join.
-enum Asker<'a> {
+enum Applicant<'a> {
     /// An existing member that repeats its request.
     Known(&'a v1::Member),
     /// A machine with an open invitation to this role.
@@ -149,10 +149,10 @@ fn ask<'a>(
     all: &'a [v1::Member],
     args: &v1::MemberJoin,
     now_us: u64,
-) -> Result<Asker<'a>, Fault> {
+) -> Result<Applicant<'a>, Fault> {
     if let Some(known) = all.iter().find(|member| member.key == args.key) {
         check_retry(known, &args.invite)?;
-        return Ok(Asker::Known(known));
+        return Ok(Applicant::Known(known));
     }
     if let Some(user) = user(all, &args.invite) {
         return Err(Error::conflict(format!(
@@ -163,7 +163,7 @@ fn ask<'a>(
         ))
         .into());
     }
-    accept(state, &args.invite, now_us).map(Asker::Invited)
+    accept(state, &args.invite, now_us).map(Applicant::Invited)
 }
 
 /// The role that an open invitation gives.

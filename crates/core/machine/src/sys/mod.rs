@@ -151,7 +151,7 @@ impl Args {
             Self::MemberUninvite(args) => PublicKey::try_from(args.invite.as_slice()).map(drop),
             Self::MemberJoin(args) => members::check_join(realm, args),
             Self::MemberSet(args) => members::check_set(args),
-            Self::MemberReport(args) => members::check_said(&args.address, &args.labels),
+            Self::MemberReport(args) => members::check_report(&args.address, &args.labels),
             // `needs` checks the keys of a transaction, and the id of a program.
             Self::Txn(_) | Self::Activate(_) => Ok(()),
             Self::Disable(_) | Self::Enable(_) | Self::Remove(_) => Ok(()),

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use super::*;
-use crate::{Kind, Pipe, handler::Deaf, pulse::Pulse};
+use crate::{Kind, Pipe, handler::RejectAll, pulse::Pulse};
 use althing_protocol::RealmId;
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -16,7 +16,7 @@ impl Handler for Friend {
     }
 
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<(), Error> {
-        Deaf.admits(from, realm, kind)
+        RejectAll.admits(from, realm, kind)
     }
 
     fn call(
@@ -26,7 +26,7 @@ impl Handler for Friend {
         kind: Kind,
         body: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, Error>> {
-        Deaf.call(from, realm, kind, body)
+        RejectAll.call(from, realm, kind, body)
     }
 
     fn pipe(&self, _: PublicKey, _: RealmId, _: Kind, _: Pipe) -> BoxFuture<'static, ()> {
@@ -156,7 +156,7 @@ fn the_first_of_two_machines_with_the_same_key_stays_connected() {
 #[test]
 fn strangers_do_not_fill_the_table() {
     let (mut table, key) = (Table::new(SMALL), |n: usize| PublicKey([n as u8 + 10; 32]));
-    let mut come = |key, n| accept_by(&Deaf, &mut table, key, 7, source(n));
+    let mut come = |key, n| accept_by(&RejectAll, &mut table, key, 7, source(n));
     for n in 0..limits::STRANGER_CONNECTIONS_MAX {
         assert_eq!(come(key(n), n), Verdict::Welcome);
     }
@@ -168,9 +168,9 @@ fn strangers_do_not_fill_the_table() {
     assert_eq!(come(key(0), 0), Verdict::Welcome);
     let State::Connected(gone) = &table.slots[&key(0)].state else { panic!("not there") };
     let gone = gone.clone();
-    table.lost(&gone, Instant::now(), &Deaf);
+    table.lost(&gone, Instant::now(), &RejectAll);
     assert_eq!(table.slots.len(), limits::STRANGER_CONNECTIONS_MAX - 1);
-    assert_eq!(accept_by(&Deaf, &mut table, LARGE, 7, source(99)), Verdict::Welcome);
+    assert_eq!(accept_by(&RejectAll, &mut table, LARGE, 7, source(99)), Verdict::Welcome);
 }
 
 #[test]
@@ -178,11 +178,11 @@ fn one_source_cannot_take_all_stranger_slots() {
     let (mut table, key) = (Table::new(SMALL), |n: usize| PublicKey([n as u8 + 10; 32]));
     let mut come = |who: &dyn Handler, n, from| accept_by(who, &mut table, key(n), 7, source(from));
     for n in 0..limits::STRANGER_CONNECTIONS_PER_SOURCE_MAX {
-        assert_eq!(come(&Deaf, n, 0), Verdict::Welcome);
+        assert_eq!(come(&RejectAll, n, 0), Verdict::Welcome);
     }
-    let refused = come(&Deaf, 90, 0);
+    let refused = come(&RejectAll, 90, 0);
     assert!(matches!(refused, Verdict::Refused(e) if e.message.contains("from your address")));
-    assert_eq!(come(&Deaf, 91, 1), Verdict::Welcome);
+    assert_eq!(come(&RejectAll, 91, 1), Verdict::Welcome);
     // The strangers' limit per source does not apply to members.
     let mut table = Table::new(SMALL);
     for n in 0..limits::STRANGER_CONNECTIONS_MAX {

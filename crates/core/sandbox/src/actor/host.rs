@@ -2,7 +2,7 @@
 
 use super::Sent;
 use crate::{
-    host::{CallContext, Host, Level, NOBODY},
+    host::{CallContext, Host, Level, EMPTY_CONTEXT},
     state::State,
 };
 use althing_protocol::{
@@ -22,13 +22,13 @@ pub(crate) struct ActorHost {
 impl ActorHost {
     /// Queues a message until the run ends. Beyond a limit, the error is a phrase without a subject: "sent ...".
     pub(crate) fn send(&mut self, to: ActorId, message: Vec<u8>) -> Result<(), String> {
-        const RATHER: &str = "send fewer, or let those who get them send on";
+        const HINT: &str = "send fewer, or let those who get them send on";
         if self.sends.len() == ACTOR_SENDS_MAX {
-            return Err(format!("sent more than {ACTOR_SENDS_MAX} messages; {RATHER}"));
+            return Err(format!("sent more than {ACTOR_SENDS_MAX} messages; {HINT}"));
         }
         self.sends_bytes += to.as_str().len() + message.len();
         if self.sends_bytes > ACTOR_SENDS_BYTES_MAX {
-            return Err(format!("sent more than {ACTOR_SENDS_BYTES_MAX} bytes in all; {RATHER}"));
+            return Err(format!("sent more than {ACTOR_SENDS_BYTES_MAX} bytes in all; {HINT}"));
         }
         self.sends.push(Sent { to: to.as_str().to_owned(), message });
         Ok(())
@@ -38,7 +38,7 @@ impl ActorHost {
 /// An actor has no caller and no time: its WASI clocks start at zero, and its seed is zero.
 impl Host for ActorHost {
     fn context(&self) -> &CallContext {
-        NOBODY
+        EMPTY_CONTEXT
     }
 
     fn log(&mut self, _: Level, text: &str) {

@@ -4,7 +4,7 @@ use crate::limits;
 use wasmparser::{BinaryReaderError, ComponentInstance, Encoding, Parser, Payload};
 
 /// Each instance gets at least this part of the budget, which leaves half for the largest.
-const LEAST: u64 = limits::STACK_BUDGET as u64 / (2 * limits::COMPONENT_INSTANCES_MAX as u64);
+const SHARE_MIN: u64 = limits::STACK_BUDGET as u64 / (2 * limits::COMPONENT_INSTANCES_MAX as u64);
 
 /// Component instances that have their own core modules, and their total code size.
 #[derive(Clone, Copy, Default)]
@@ -91,9 +91,9 @@ impl Stacks {
     pub(super) fn budget(&self, at: usize) -> u32 {
         let bytes = self.code.get(at).copied().unwrap_or(0);
         let whole = u64::from(limits::STACK_BUDGET);
-        let rest = whole.saturating_sub(LEAST.saturating_mul(self.total.instances));
+        let rest = whole.saturating_sub(SHARE_MIN.saturating_mul(self.total.instances));
         let share = u128::from(rest) * u128::from(bytes) / u128::from(self.total.bytes.max(1));
-        let budget = LEAST + u64::try_from(share).unwrap_or(0).min(rest);
+        let budget = SHARE_MIN + u64::try_from(share).unwrap_or(0).min(rest);
         u32::try_from(budget).unwrap_or(limits::STACK_BUDGET)
     }
 }

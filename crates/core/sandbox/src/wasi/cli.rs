@@ -152,14 +152,14 @@ fn write_zeroes(on: &mut Entered<'_>, (this, len): (Out, u64)) -> Result<Closed<
 }
 
 fn exit(cli: &mut LinkerInstance<'_, State>) -> Result<()> {
-    const RATHER: &str = "return from the exported function instead, with an error if it failed";
+    const HINT: &str = "return from the exported function instead, with an error if it failed";
     cli.func_wrap("exit", |store, (status,): (std::result::Result<(), ()>,)| {
         Entered::new(store, "exit.exit", price::STREAM)?;
         let how = if status.is_ok() { "as if it had succeeded" } else { "as failed" };
-        Err::<(), _>(broken(format!("ended itself {how}; {RATHER}")))
+        Err::<(), _>(broken(format!("ended itself {how}; {HINT}")))
     })?;
     cli.func_wrap("exit-with-code", |store, (code,): (u8,)| {
         Entered::new(store, "exit.exit-with-code", price::STREAM)?;
-        Err::<(), _>(broken(format!("ended itself with code {code}; {RATHER}")))
+        Err::<(), _>(broken(format!("ended itself with code {code}; {HINT}")))
     })
 }

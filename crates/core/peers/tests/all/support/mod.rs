@@ -26,7 +26,7 @@ pub(crate) const SOON: Duration = Duration::from_secs(20);
 pub(crate) const ECHO: Kind = Kind(1);
 /// Fails.
 pub(crate) const FAIL: Kind = Kind(2);
-/// Echoes a call, or one frame of a pipe, for each permit of [`Does::gate`].
+/// Echoes a call, or one frame of a pipe, for each permit of [`TestHandler::gate`].
 pub(crate) const GATED: Kind = Kind(3);
 pub(crate) const PANIC: Kind = Kind(4);
 /// The one kind that strangers may send.
@@ -35,7 +35,7 @@ pub(crate) const JOIN: Kind = Kind(5);
 pub(crate) const URGENT: Kind = Kind(6);
 
 #[derive(Default)]
-pub(crate) struct Does {
+pub(crate) struct TestHandler {
     members: Mutex<HashSet<PublicKey>>,
     removed: Mutex<HashSet<PublicKey>>,
     pub(crate) running: Arc<AtomicUsize>,
@@ -60,7 +60,7 @@ impl Drop for Running {
     }
 }
 
-impl Does {
+impl TestHandler {
     pub(crate) fn add(&self, key: PublicKey) {
         self.members.lock().unwrap().insert(key);
     }
@@ -77,7 +77,7 @@ impl Does {
     }
 }
 
-impl Handler for Does {
+impl Handler for TestHandler {
     fn standing(&self, key: &PublicKey) -> Result<PeerRole, Error> {
         if self.removed.lock().unwrap().contains(key) {
             return Err(Error::denied(format!("node {key}: was removed; join with a new key")));
@@ -148,7 +148,7 @@ impl Handler for Does {
 
 pub(crate) struct Node {
     pub(crate) key: SecretKey,
-    pub(crate) does: Arc<Does>,
+    pub(crate) does: Arc<TestHandler>,
     pub(crate) peers: Peers,
 }
 
@@ -160,7 +160,7 @@ impl Node {
 
     pub(crate) async fn start_on(seed: u8, listen: Option<std::net::SocketAddr>) -> Self {
         let key = SecretKey::from_seed(&[seed; 32]);
-        let does = Arc::new(Does::default());
+        let does = Arc::new(TestHandler::default());
         let peers = Peers::start(listen, &key, does.clone()).await.unwrap();
         Self { key, does, peers }
     }

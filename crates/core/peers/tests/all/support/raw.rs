@@ -23,9 +23,9 @@ const PKCS8: [u8; 16] = *b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\
 
 /// Trusts any server.
 #[derive(Debug)]
-struct Gullible;
+struct TrustAnyServer;
 
-impl ServerCertVerifier for Gullible {
+impl ServerCertVerifier for TrustAnyServer {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,
@@ -76,7 +76,7 @@ pub(crate) async fn tls(
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Gullible));
+        .with_custom_certificate_verifier(Arc::new(TrustAnyServer));
     let config = match key {
         None => config.with_no_client_auth(),
         Some(key) => {

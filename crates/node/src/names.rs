@@ -1,7 +1,6 @@
 //! Names for the keys that this node knows: those of tokens, machines, extensions, features and the founder.
 //!
-//! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
-//! apart by their numbers.
+//! A machine chooses its own name, so a name proves nothing. Machines with the same name are told apart by their ids.
 
 use crate::api;
 use crate::callers::Callers;
@@ -80,12 +79,12 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     }
     names.extend(founders(realm).await?);
     let own = Vec::from_iter(own.iter().map(|(token, _)| token.key.to_string()));
-    names.extend(told_in_labels(&members, &own));
+    names.extend(keys_in_labels(&members, &own));
     Ok(Names { names })
 }
 
-/// The keys that machines tell in labels: of their callers `local`, except for this node's `own`, and of workers.
-fn told_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
+/// The keys that machines publish in labels: those of workers, and of their `local` callers except this node's `own`.
+fn keys_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     let called = of_machines(members);
     let told = |label: &str, prefix: &str| {
         Vec::from_iter(members.iter().filter_map(|member| {
@@ -166,7 +165,7 @@ pub(crate) mod tests {
             member(2, &[("name", "attic"), (LOCAL, &other)]),
             member(3, &[(LOCAL, "no key")]),
         ];
-        let named = told_in_labels(&members, &[own]);
+        let named = keys_in_labels(&members, &[own]);
         assert_eq!(
             named,
             [Named { key: other, name: "local at attic".into(), is: "token".into() }]
@@ -174,7 +173,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_machine_is_called_as_a_person_says_else_as_its_system_does() {
+    fn a_machine_uses_its_configured_name_or_else_its_host_name() {
         let long = "x".repeat(100);
         let members = [
             member(1, &[("host", "raspberrypi"), ("name", "kitchen-pi")]),

@@ -3,7 +3,7 @@
 
 use super::{
     Command, Outbox, State,
-    folder::{Front, Place},
+    folder::{Front, CommandFile},
     record::SessionCursor,
 };
 use crate::{Client, retry::Tried, session::Fate};
@@ -13,10 +13,10 @@ use serde_json::Value;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a flush looks whether the flush of another process has ended.
+/// Poll interval while waiting for another process to finish its flush.
 const LOCK_POLL: Duration = Duration::from_millis(20);
 
-/// A command that a flush has passed.
+/// A command that a flush has processed.
 #[derive(Debug)]
 pub struct Report<'a> {
     /// The command's number.
@@ -27,7 +27,7 @@ pub struct Report<'a> {
     pub output: Option<&'a Value>,
 }
 
-/// The counts of a flush that came to its end.
+/// The totals of a completed flush.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Flushed {
     /// Commands that took effect and left the outbox.
@@ -43,8 +43,8 @@ impl Outbox {
     /// else: a sent command may own the next sequence number of the key's session.
     ///
     /// # Errors
-    /// Names the first command that is refused, damaged or without an answer. That command and all
-    /// later commands stay. `conflict` when another process flushes for longer than an answer may take.
+    /// Names the first command that is rejected, damaged or unanswered. It stays in the outbox with all later commands.
+    /// `conflict` if another process keeps flushing for longer than the response timeout.
     pub fn flush<'a>(
         &'a self,
         client: &'a Client,
@@ -140,7 +140,7 @@ struct Flush<'a> {
 impl Flush<'_> {
     async fn all(
         &self,
-        places: Vec<Place>,
+        places: Vec<CommandFile>,
         mut counts: Flushed,
         report: &mut (dyn FnMut(Report<'_>) + Send),
     ) -> Result<Flushed> {
@@ -164,8 +164,8 @@ impl Flush<'_> {
         Ok(counts)
     }
 
-    /// The output of a command. None if its outcome is unknown for good.
-    async fn one(&self, place: Place, command: &mut Command) -> Result<Option<Value>> {
+    /// Returns the command's output, or `None` if its outcome is permanently unknown.
+    async fn one(&self, place: CommandFile, command: &mut Command) -> Result<Option<Value>> {
         let verdict = match command.state() {
             State::Unknown => return Ok(None),
             State::Partial => {
@@ -173,7 +173,7 @@ impl Flush<'_> {
             }
             State::Sent => {
                 let tried = self.client.send_envelope(&command.envelope).await;
-                // A refusal now says nothing about the try of the earlier flush.
+                // A rejection now says nothing about the earlier flush's attempt.
                 self.judge(command, Tried { is_refused: false, ..tried }).await?
             }
             State::Waiting | State::Refused => match self.send_fresh(place, command).await? {
@@ -194,8 +194,8 @@ impl Flush<'_> {
         if state == State::Unknown { Ok(None) } else { Err(error) }
     }
 
-    /// Sends a command that has surely taken no effect, with the next numbers of the session.
-    async fn send_fresh(&self, place: Place, command: &mut Command) -> Result<Verdict> {
+    /// Sends a command that definitely has not run, using the session's next sequence numbers.
+    async fn send_fresh(&self, place: CommandFile, command: &mut Command) -> Result<Verdict> {
         let key = self.client.key()?;
         let batch = Batch::decode(&command.envelope)?;
         // A new signature must not vouch for more than the old signature did.
@@ -247,7 +247,7 @@ impl Flush<'_> {
 
     fn mark(
         &self,
-        place: Place,
+        place: CommandFile,
         command: &mut Command,
         state: State,
         error: Option<&Error>,

@@ -6,7 +6,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-/// The most unanswered requests in one exchange, on the sending and on the receiving side.
+/// Maximum number of in-flight requests per exchange, on both the sending and the receiving side.
 pub(crate) const REQUESTS_MAX: usize = 64;
 /// No request is taken while the unanswered ones have this many bytes. The last one taken may exceed the limit.
 pub(crate) const BYTES_MAX: usize = 8 << 20;
@@ -115,9 +115,9 @@ impl<S: Stream + Unpin, V> Flight<S, V> {
 }
 
 /// Held by the side that reads the answers. Dropping it ends the requests.
-pub(crate) struct Landing<S, V>(pub(crate) Arc<Flight<S, V>>);
+pub(crate) struct FlightGuard<S, V>(pub(crate) Arc<Flight<S, V>>);
 
-impl<S, V> Deref for Landing<S, V> {
+impl<S, V> Deref for FlightGuard<S, V> {
     type Target = Flight<S, V>;
 
     fn deref(&self) -> &Flight<S, V> {
@@ -125,7 +125,7 @@ impl<S, V> Deref for Landing<S, V> {
     }
 }
 
-impl<S, V> Drop for Landing<S, V> {
+impl<S, V> Drop for FlightGuard<S, V> {
     fn drop(&mut self) {
         self.0.cut();
     }
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn as_many_as_there_is_room_for() {
+    fn in_flight_requests_are_limited() {
         let flight = Flight::new(stream::repeat(1));
         for _ in 0..REQUESTS_MAX {
             assert_eq!(next(&flight), Some(Some(1)));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn none_is_taken_while_they_are_held() {
+    fn no_request_is_taken_while_paused() {
         let flight = Flight::new(stream::repeat(1));
         assert_eq!((next(&flight), next(&flight)), (Some(Some(1)), Some(Some(1))));
         assert_eq!(flight.land_and_hold(), Some(1));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_one_is_alone() {
+    fn a_large_request_blocks_further_requests() {
         let flight = Flight::new(stream::iter([3 * BYTES_MAX, 1, 2]));
         assert_eq!(next(&flight), Some(Some(3 * BYTES_MAX)));
         assert_eq!(next(&flight), None);
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_reads_no_more_answers_drops_the_source_and_wakes() {
+    async fn dropping_the_reader_drops_the_source_and_wakes_the_sender() {
         let alive = Arc::new(());
         let held = alive.clone();
         let source = stream::pending::<usize>().map(move |size| {
@@ -200,7 +200,7 @@ mod tests {
             size
         });
         let flight = Flight::new(source);
-        let landing = Landing(flight.clone());
+        let landing = FlightGuard(flight.clone());
         let taking = tokio::spawn(async move {
             poll_fn(|cx| flight.poll_next(cx, |size| Some((size, size, ())))).await
         });

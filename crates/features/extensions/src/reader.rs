@@ -13,11 +13,11 @@ use std::sync::Arc;
 const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
 /// A queue, and its interests during one read.
-type Hearer = (Arc<Queue>, Arc<Interests>);
+type Consumer = (Arc<Queue>, Arc<Interests>);
 
 impl Extensions {
-    /// Reads from the entry `first` up to `last` at most, and fills each queue that waits within these entries.
-    /// Before that, `inspect` sees all their changes; it may block. Counts the hearers that it woke.
+    /// Reads from entry `first` up to at most `last`, and fills each queue positioned in that range. `inspect` sees all
+    /// the changes first, and may block. Returns the number of consumers woken.
     pub(crate) async fn read_page(
         self: &Arc<Self>,
         first: u64,
@@ -29,19 +29,19 @@ impl Extensions {
             let last = entries.last().map_or(last, |entry| entry.index);
             let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
             inspect(&this, view, &changes)?;
-            // The page has only the letters of these hearers, so no other queue may take it.
-            let mut hearers = this.hearers(last);
-            hearers
+            // The page has only these consumers' events, so no other queue may use it.
+            let mut consumers = this.consumers(last);
+            consumers
                 .retain(|(queue, _)| queue.wants().is_some_and(|at| (first..=last).contains(&at)));
-            if hearers.is_empty() {
+            if consumers.is_empty() {
                 return Ok(0);
             }
-            let wanted = Vec::from_iter(hearers.iter().map(|(_, interests)| Arc::clone(interests)));
+            let wanted = Vec::from_iter(consumers.iter().map(|(_, interests)| Arc::clone(interests)));
             let mut page = Page { entries: first..=last, letters: Vec::new() };
             for (entry, changes) in entries.iter().zip(changes) {
                 page.letters.extend(letters(&this.capsules, view, entry, changes, &wanted)?);
             }
-            let woken = hearers.iter().map(|(queue, interests)| queue.offer(&page, interests));
+            let woken = consumers.iter().map(|(queue, interests)| queue.offer(&page, interests));
             Ok(woken.map(u32::from).sum())
         };
         let look = |entries: Vec<_>| {
@@ -50,8 +50,8 @@ impl Extensions {
         FOLLOWER.follow(self.realm(), first, last, look).await
     }
 
-    /// The queues that take events now. A queue without interests goes on to the entry `position`.
-    fn hearers(&self, position: u64) -> Vec<Hearer> {
+    /// The queues that currently accept events. A queue without interests skips to the entry `position`.
+    fn consumers(&self, position: u64) -> Vec<Consumer> {
         let living = self.queues.living().into_iter();
         let mut all =
             Vec::from_iter(living.filter_map(|queue| queue.listening().map(|it| (queue, it))));
@@ -60,13 +60,13 @@ impl Extensions {
         all
     }
 
-    /// Reads for the queues that are behind `position` and have room. Tells whether there was such a queue.
+    /// Reads for the queues that lag behind `position` and have room. Returns whether there were any.
     ///
-    /// The hindmost queue gathers the others on its way. The foremost queue has a turn too, so that it does not wait
-    /// for a long backlog of others.
+    /// Reading for the queue furthest behind also serves the others as it reaches them. The queue furthest ahead gets a
+    /// read too, so that it does not wait for their backlog.
     pub(crate) async fn catch_up(self: &Arc<Self>, position: u64) -> Result<bool> {
         let behind = || {
-            let roomy = self.hearers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
+            let roomy = self.consumers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
             roomy.filter_map(|(queue, _)| queue.wants()).filter(|at| *at <= position)
         };
         let Some(hindmost) = behind().min() else { return Ok(false) };
@@ -82,9 +82,9 @@ impl Extensions {
             return Ok(());
         }
         let kept = self.realm().first_kept()?;
-        for (queue, interests) in self.hearers(position) {
+        for (queue, interests) in self.consumers(position) {
             if queue.wants() == Some(first) {
-                // A resync stands for all changes of entries. Nothing stands for a published event.
+                // A resync replaces lost entry changes, but nothing replaces a published event.
                 let goes_on = first < kept && !interests.topics.is_empty();
                 queue.lose(if goes_on { kept - 1 } else { position });
             }

@@ -1,8 +1,8 @@
 //! Keys that are attached to a path: its metadata and its sidecars.
 //!
-//! They lie below `PATH/.vdfs/`, so a grant for the path covers them. Lists of capsules leave them out. They move
-//! with the path, and go with it. Only `kv del` leaves them behind, so an attached key counts only if it is no older
-//! than the key at its path.
+//! They are stored below `PATH/.vdfs/`, so a grant for the path covers them. Capsule listings omit them. They are moved
+//! and deleted with the path. Only `kv del` leaves them behind, so an attached key is valid only if it is no older than
+//! the key at its path.
 
 use crate::{Capsules, Change, mount, record::Record};
 use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
@@ -41,7 +41,7 @@ pub fn removal(view: &View, path: &str) -> Result<Change> {
     Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))
 }
 
-/// Whether the `head` of an entry has nothing but the result of indexing, which the nodes make for each file.
+/// Whether an entry's `head` holds only the indexing result, which the nodes create for every file.
 fn is_only_indexed(head: impl AsRef<[u8]>) -> bool {
     let head: serde_json::Value = serde_json::from_slice(head.as_ref()).unwrap_or_default();
     let is_bare = head["name"].is_null() && head["entry_type"].is_null();
@@ -52,7 +52,7 @@ impl Capsules {
     /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
     ///
     /// # Errors
-    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` lies in a mount.
+    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` is in a mount.
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
         let revision = kv::revision(view, &head)?;

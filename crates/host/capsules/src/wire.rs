@@ -32,16 +32,16 @@ pub(crate) enum Request {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Question {
-    /// Say how often each capsule was read in the last day.
+    /// Report how often each capsule was read in the last day.
     Reads,
-    /// Say of which of these capsules you have all parts, as of entry `index` or later.
+    /// Report which of these capsules have all their local parts, as of entry `index` or later.
     Complete { index: u64, ids: Vec<Uuid> },
     /// Read your parts of these capsules, because one of them is missing or damaged.
     Doubt { ids: Vec<Uuid> },
-    /// Say which work you have left, as of entry `index` or later.
+    /// Report the remaining work, as of entry `index` or later.
     // The name is part of the message between nodes.
     Standing { index: u64 },
-    /// Say how your store is, as of entry `index` or later.
+    /// Report the status of the store, as of entry `index` or later.
     Report { index: u64 },
     /// Delete your unused chunks.
     Collect,
@@ -73,7 +73,7 @@ impl Line {
         Ok(frame.inspect(|frame| self.counters.peer_received_bytes.add(frame.len() as u64)))
     }
 
-    /// The next frame of work that may take hours.
+    /// Waits for the next frame of a request that may take hours.
     async fn awaited(&mut self) -> Result<Bytes> {
         self.next()
             .await?
@@ -89,11 +89,11 @@ impl Line {
     }
 
     pub(crate) async fn hear<T: DeserializeOwned>(&mut self) -> Result<T> {
-        in_time(PEER, self.hear_at_last()).await
+        in_time(PEER, self.await_reply()).await
     }
 
     /// The answer to work that may take hours.
-    pub(crate) async fn hear_at_last<T: DeserializeOwned>(&mut self) -> Result<T> {
+    pub(crate) async fn await_reply<T: DeserializeOwned>(&mut self) -> Result<T> {
         json::decode("message of another node", &self.awaited().await?)
     }
 
@@ -132,7 +132,7 @@ impl Line {
     }
 }
 
-/// Names the member in an error that came from it, or from the way to it.
+/// Adds the member to an error from it or from the connection to it.
 pub(crate) fn of_member(member: u64) -> impl Fn(Error) -> Error {
     move |error| error.at(format_args!("member {member}"))
 }

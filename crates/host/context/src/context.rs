@@ -1,4 +1,4 @@
-//! The things of a node that one feature gets, and the tasks of that feature.
+//! A feature's access to its node, and its background tasks.
 
 use crate::records::{Record, Records};
 use crate::task::{self, TaskStatus};
@@ -12,10 +12,10 @@ use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::Instrument as _;
 
-/// Between two looks at the leadership. The realm's answer may be as old.
-const LEADER_LOOK: Duration = Duration::from_millis(500);
+/// Interval for polling leadership. The realm's answer may be just as stale.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The node, as one feature has it. All clones share the feature's tasks.
+/// One feature's handle to the node. All clones share the feature's tasks.
 #[derive(Clone)]
 pub struct NodeContext {
     /// The realm that the node runs.
@@ -90,7 +90,7 @@ impl NodeContext {
         });
     }
 
-    /// For the short tasks of requests. The feature's stop waits for them, and no list shows them.
+    /// Tracks short per-request tasks. Stopping the feature waits for them, but they are not listed.
     pub fn tracker(&self) -> &TaskTracker {
         &self.tracker
     }
@@ -104,7 +104,7 @@ impl NodeContext {
     pub async fn while_leader<F: Future<Output = ()>>(&self, mut work: impl FnMut() -> F) {
         let until_leads = |wanted| async move {
             while self.realm.leads() != wanted {
-                sleep(LEADER_LOOK).await;
+                sleep(LEADER_POLL_INTERVAL).await;
             }
         };
         loop {
@@ -119,7 +119,7 @@ impl NodeContext {
         }
     }
 
-    /// Tells the tasks to end, at once. The future waits until they have.
+    /// Cancels the tasks immediately. The future waits until they have ended.
     pub fn stop(&self) -> impl Future<Output = ()> {
         self.stopping.cancel();
         self.tracker.close();

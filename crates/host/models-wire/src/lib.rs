@@ -25,7 +25,7 @@ pub const PROGRAM: &str = "althing-models";
 /// an argument: a node refuses a program with another number.
 pub const GREETING: &str = "althing-models, interface 2\n";
 
-/// The variable that gives a worker for OCR its nice value. Without it, the worker takes the lowest priority.
+/// The environment variable for an OCR worker's nice value. Default: the lowest priority.
 pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
 
 /// The work of a worker.
@@ -67,11 +67,11 @@ pub enum MediaRequest {
 /// The kind and the message of an error.
 pub type Failure = (Kind, String);
 
-/// The meaning of one text.
+/// The embedding of one text.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Meaning {
     /// A vector of length 1.
     pub numbers: Vec<f32>,
-    /// Whether the text goes on behind the part that the model has read.
+    /// Whether the text was truncated before the model read it.
     pub is_cut: bool,
 }

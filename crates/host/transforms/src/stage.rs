@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// If the last batch left this long ago, a piece leaves at once: batches gain nothing for a slow guest.
+/// If the last batch was sent this long ago, a piece is sent immediately: batching does not help a slow guest.
 const BATCH_TIME: Duration = Duration::from_millis(1);
 
 /// Runs `program` over all of `input`. The caller sends the outcome as the last message to `output`.
@@ -47,7 +47,7 @@ pub(crate) fn run(
     outlet.flush()
 }
 
-/// Gives `take` the whole chunks in `rest` and `piece` together, and leaves the other bytes in `rest`.
+/// Calls `take` for each full chunk of `rest` followed by `piece`, and leaves the remainder in `rest`.
 fn whole_chunks(
     rest: &mut Vec<u8>,
     mut piece: &[u8],

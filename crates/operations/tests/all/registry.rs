@@ -11,19 +11,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
-/// Notes what it is asked, and answers as it is told.
+/// A fake authority that records requests and returns preset results.
 #[derive(Default)]
-struct Door {
+struct FakeAuthority {
     asked: Mutex<Vec<RequiredGrant>>,
     ran: Mutex<u32>,
     refusal: Option<Error>,
-    /// Where it sees that there is no reason to refuse any more.
+    /// The freshness at which the grant becomes visible.
     granted: Option<Freshness>,
     reached: Mutex<Option<Freshness>>,
     outcomes: Vec<v1::Outcome>,
 }
 
-impl Authority for Door {
+impl Authority for FakeAuthority {
     fn allow(&self, _: &Caller, need: &RequiredGrant) -> Result<()> {
         self.asked.lock().unwrap().push(need.clone());
         let is_granted = self.granted.is_some() && self.granted == *self.reached.lock().unwrap();
@@ -69,7 +69,7 @@ fn need(input: &Input) -> Result<RequiredGrant> {
     Ok(RequiredGrant::new("sys", "get").at(input.key.as_str()))
 }
 
-fn get(name: &'static str, door: &Arc<Door>) -> Operation {
+fn get(name: &'static str, door: &Arc<FakeAuthority>) -> Operation {
     let door = Arc::clone(door);
     Operation::query(name, "Measures a key.", grant(), need, move |_, input: Input| {
         *door.ran.lock().unwrap() += 1;
@@ -86,12 +86,12 @@ fn set(name: &'static str) -> Operation {
     Operation::action(name, "Writes a key.", grant(), plan, render)
 }
 
-fn run(door: &Arc<Door>, operation: Operation, name: &str, input: Value) -> Result<Value> {
+fn run(door: &Arc<FakeAuthority>, operation: Operation, name: &str, input: Value) -> Result<Value> {
     read(door, operation, name, input, Freshness::Local)
 }
 
 fn read(
-    door: &Arc<Door>,
+    door: &Arc<FakeAuthority>,
     operation: Operation,
     name: &str,
     input: Value,
@@ -99,7 +99,7 @@ fn read(
 ) -> Result<Value> {
     let registry = Registry::new(vec![operation]).unwrap();
     let caller = Caller { key: PublicKey::default(), name: "test".into() };
-    let authority: Arc<dyn Authority> = Arc::<Door>::clone(door);
+    let authority: Arc<dyn Authority> = Arc::<FakeAuthority>::clone(door);
     let context = Context { caller, read, authority };
     block_on(registry.dispatch(context, name, input))
 }
@@ -113,7 +113,7 @@ fn outcome(error: Option<Error>) -> v1::Outcome {
 }
 
 #[test]
-fn a_name_twice_fails() {
+fn a_duplicate_name_fails() {
     let door = Arc::default();
     let twice = vec![get("query:kv.get.v1", &door), get("query:kv.get.v1", &door)];
     let error = Registry::new(twice).unwrap_err();
@@ -146,9 +146,9 @@ fn an_input_that_takes_unknown_fields_fails() {
 }
 
 #[test]
-fn the_grant_is_asked_for_before_anything_runs() {
+fn the_grant_is_checked_before_anything_runs() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
-    let door = Arc::new(Door { refusal: refusal.clone(), ..Door::default() });
+    let door = Arc::new(FakeAuthority { refusal: refusal.clone(), ..FakeAuthority::default() });
     let name = "query:kv.get.v1";
     let answer = run(&door, get(name, &door), name, json!({"key": "/a"}));
     assert_eq!(answer.err(), refusal);
@@ -162,7 +162,7 @@ fn the_grant_is_asked_for_before_anything_runs() {
 }
 
 #[test]
-fn a_node_that_is_behind_refuses_by_what_is_as_fresh_as_the_read() {
+fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
     let name = "query:kv.get.v1";
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
     for (granted, asked_for, is_let_in) in [
@@ -171,7 +171,7 @@ fn a_node_that_is_behind_refuses_by_what_is_as_fresh_as_the_read() {
         (Some(Freshness::Linearizable), Freshness::Local, false),
         (None, Freshness::Linearizable, false),
     ] {
-        let door = Arc::new(Door { refusal: refusal.clone(), granted, ..Door::default() });
+        let door = Arc::new(FakeAuthority { refusal: refusal.clone(), granted, ..FakeAuthority::default() });
         let answer = read(&door, get(name, &door), name, json!({"key": "/a"}), asked_for);
         assert_eq!(answer.is_ok(), is_let_in, "{granted:?} {asked_for:?}");
         assert_eq!(*door.ran.lock().unwrap(), u32::from(is_let_in));
@@ -181,7 +181,7 @@ fn a_node_that_is_behind_refuses_by_what_is_as_fresh_as_the_read() {
 #[test]
 fn a_local_action_asks_for_its_grant_too() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
-    let door = Arc::new(Door { refusal: refusal.clone(), ..Door::default() });
+    let door = Arc::new(FakeAuthority { refusal: refusal.clone(), ..FakeAuthority::default() });
     let never = |_, input: Input| async move {
         assert!(input.key.is_empty(), "ran without a grant");
         Ok(Output { length: 0 })
@@ -193,8 +193,8 @@ fn a_local_action_asks_for_its_grant_too() {
 }
 
 #[test]
-fn an_alias_is_the_operation_itself() {
-    let door = Arc::new(Door { outcomes: vec![outcome(None)], ..Door::default() });
+fn an_alias_resolves_to_its_operation() {
+    let door = Arc::new(FakeAuthority { outcomes: vec![outcome(None)], ..FakeAuthority::default() });
     let answer = run(&door, set("action:kv.set.v1"), "action:kv.set.input.v1", json!({"key": "a"}));
     assert_eq!(answer, Ok(json!({"length": 1})));
     let registry = Registry::new(vec![set("action:kv.set.v1")]).unwrap();
@@ -203,7 +203,7 @@ fn an_alias_is_the_operation_itself() {
 }
 
 #[test]
-fn an_unknown_name_gets_near_ones() {
+fn an_unknown_name_gets_suggestions() {
     let registry = Registry::new(sys::actions()).unwrap();
     let error = registry.resolve("action:kv.putt.v1").unwrap_err();
     assert_eq!(error.kind, Kind::NotFound);
@@ -234,25 +234,25 @@ fn an_unknown_field_is_named() {
 }
 
 #[test]
-fn a_failed_outcome_is_the_answer() {
+fn a_failed_outcome_is_returned_as_the_error() {
     let conflict = Error::conflict("key a: changed; read it again").retry_after_ms(5);
     let outcomes = vec![outcome(Some(conflict.clone()))];
-    let door = Arc::new(Door { outcomes, ..Door::default() });
+    let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
     let name = "action:kv.set.v1";
     assert_eq!(run(&door, set(name), name, json!({"key": "a"})), Err(conflict.clone()));
 
     let outcomes = vec![outcome(None), outcome(Some(conflict)), outcome(None)];
-    let door = Arc::new(Door { outcomes, ..Door::default() });
+    let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
     let error = run(&door, set(name), name, json!({"key": "a,b,c"})).unwrap_err();
     assert_eq!((error.kind, error.retry_after_ms), (Kind::Conflict, Some(5)));
     assert!(error.message.starts_with("instruction 2 of 3 in entry 7: key a: changed"), "{error}");
 }
 
 #[test]
-fn outcomes_that_are_missing_are_a_defect() {
+fn missing_outcomes_are_an_internal_error() {
     let name = "action:kv.set.v1";
     for outcomes in [vec![], vec![outcome(None)], vec![outcome(None); 3]] {
-        let door = Arc::new(Door { outcomes, ..Door::default() });
+        let door = Arc::new(FakeAuthority { outcomes, ..FakeAuthority::default() });
         let error = run(&door, set(name), name, json!({"key": "a,b"})).unwrap_err();
         assert_eq!(error.kind, Kind::Internal);
     }

@@ -1,4 +1,4 @@
-//! What the system says has been touched, collected until it is quiet for a moment.
+//! Collects and debounces file system events.
 
 use super::guard;
 use althing_protocol::{Error, Result};
@@ -19,32 +19,32 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// So long nothing must happen before what happened is looked at.
-const QUIET: Duration = Duration::from_millis(200);
-/// But no longer than this.
+/// Debounce interval.
+const DEBOUNCE: Duration = Duration::from_millis(200);
+/// Maximum delay while events keep arriving.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 /// More paths than this are cheaper to find by walking the tree.
 const PATHS_MAX: usize = 1_024;
-/// The time between two looks whether the root is still the watched folder.
-const LOOK: Duration = Duration::from_secs(3);
-/// After this time, the watch begins anew and reads everything. Network shares send no events.
-const RENEWAL: Duration = Duration::from_secs(10 * 60);
+/// How often to check that the root is still the watched folder.
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
+/// How often to restart the watch and rescan everything, because network shares send no events.
+const RESCAN_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
-/// What to look at again of a path.
+/// How much of a path to rescan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reach {
     /// The file or directory itself.
     Alone,
-    /// With all that is below it.
+    /// The whole subtree.
     Below,
 }
 
-/// What was touched.
+/// The paths that may have changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Touched {
     /// These paths.
     Paths(BTreeMap<PathBuf, Reach>),
-    /// Nobody knows: everything has to be looked at.
+    /// Unknown, so everything must be rescanned.
     Everything,
 }
 
@@ -68,7 +68,7 @@ impl Touched {
         }
     }
 
-    /// Adds what `event` says. What lies in `without` is nobody's business.
+    /// Records the paths in `event`, ignoring those under `without`.
     fn note(&mut self, event: &Event, without: Option<&Path>) {
         if event.need_rescan() {
             *self = Self::Everything;
@@ -85,7 +85,7 @@ impl Touched {
             if without.is_some_and(|without| path.starts_with(without)) {
                 continue;
             }
-            // A name that comes or goes changes its directory too.
+            // Creating or removing a file also changes its directory.
             if let (Reach::Below, Some(parent)) = (reach, path.parent()) {
                 self.add(parent.to_owned(), Reach::Alone);
             }
@@ -93,11 +93,11 @@ impl Touched {
         }
     }
 
-    /// Leaves out what is outside `root`, and what is below another path that is walked anyway.
+    /// Drops paths outside `root`, and paths under another one that is walked anyway.
     pub(crate) fn within(self, root: &Path) -> Self {
         let Self::Paths(mut paths) = self else { return Self::Everything };
         let mut walked: Option<PathBuf> = None;
-        // Paths are ordered by components, so what is below one follows it.
+        // Paths sort by component, so descendants directly follow their ancestor.
         paths.retain(|path, reach| {
             let covered = walked.as_ref().is_some_and(|above| path.starts_with(above));
             let stays = !covered && path.starts_with(root);
@@ -110,26 +110,26 @@ impl Touched {
     }
 }
 
-/// Follows a tree.
+/// Watches a directory tree.
 pub struct Watch {
     root: PathBuf,
     without: Option<PathBuf>,
     shared: Arc<Shared>,
     /// Watches until it is dropped.
     watcher: Option<RecommendedWatcher>,
-    watched: Place,
+    watched: RootIdentity,
     begun: Instant,
 }
 
 /// The system watches folders, not paths. If one of these facts changes, a path may name another folder.
 #[derive(PartialEq)]
-struct Place {
+struct RootIdentity {
     root: Option<String>,
-    /// The lines of the table of mounts that name the root, or a folder in it.
+    /// The mount table's lines for the root and the folders under it.
     mounts: Vec<String>,
 }
 
-impl Place {
+impl RootIdentity {
     fn of(root: &Path) -> Self {
         let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
         let (table, name) = (String::from_utf8_lossy(&table), root.to_string_lossy());
@@ -146,13 +146,13 @@ struct Shared {
 }
 
 impl Watch {
-    /// Begins to follow `root`, except for what lies in `without`.
+    /// Starts watching `root`, excluding `without`.
     ///
     /// # Errors
-    /// `exhausted` when the system follows no more directories, `unavailable` when it cannot follow.
+    /// `exhausted` if the system's watch limit is reached; `unavailable` if watching fails otherwise.
     pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
-        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
+        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), RootIdentity::of(root));
         let note = move |event: notify::Result<Event>| {
             match event {
                 Ok(event) => noted.touched.lock().note(&event, ignored.as_deref()),
@@ -170,18 +170,18 @@ impl Watch {
         Ok(Self { root, without, shared, watcher, watched, begun: Instant::now() })
     }
 
-    /// Waits for the next change. If events may have been missed, watches anew, and reports everything.
+    /// Waits for the next change. If events may have been missed, restarts the watch and reports everything.
     pub async fn next(&mut self) -> Result<Touched> {
         loop {
-            let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();
+            let touched = timeout(POLL_INTERVAL, self.touched()).await.unwrap_or_default();
             let is_root_touched = matches!(&touched, Touched::Paths(paths) if paths.get(&self.root) == Some(&Reach::Below));
             if is_root_touched
-                || self.begun.elapsed() > RENEWAL
-                || self.watched != Place::of(&self.root)
+                || self.begun.elapsed() > RESCAN_INTERVAL
+                || self.watched != RootIdentity::of(&self.root)
             {
-                // Two watchers at once could pass the system's limit.
+                // Two watchers at once could exceed the system's limit.
                 drop(self.watcher.take());
-                // The pass names a root that is gone.
+                // If the root is missing, the next pass reports it.
                 if self.root.is_dir() {
                     *self = Self::start(&self.root, self.without.take())?;
                 }
@@ -193,7 +193,7 @@ impl Watch {
         }
     }
 
-    /// Waits for something to be touched, and then for quiet.
+    /// Waits for an event, then debounces.
     async fn touched(&self) -> Touched {
         loop {
             while self.shared.touched.lock().is_empty() {
@@ -201,8 +201,8 @@ impl Watch {
             }
             let end = Instant::now() + WAIT_MAX;
             let quiet =
-                async { while timeout(QUIET, self.shared.news.notified()).await.is_ok() {} };
-            // Whether it got quiet or the time is up: now is the time.
+                async { while timeout(DEBOUNCE, self.shared.news.notified()).await.is_ok() {} };
+            // Continue either way, whether events stopped or the deadline passed.
             let _ = timeout_at(end, quiet).await;
             let touched = std::mem::take(&mut *self.shared.touched.lock()).within(&self.root);
             if !touched.is_empty() {
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn events_say_what_to_look_at() {
+    fn events_determine_the_paths_to_rescan() {
         use Reach::{Alone, Below};
         let data = EventKind::Modify(ModifyKind::Data(DataChange::Any));
         assert_eq!(touched(data, "/t/a"), paths(&[("/t/a", Alone)]));
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_walked_anyway_is_left_out() {
+    fn paths_under_a_rescanned_directory_are_dropped() {
         use Reach::{Alone, Below};
         let all = paths(&[
             ("/", Alone),
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_paths_are_everything() {
+    fn too_many_paths_trigger_a_full_rescan() {
         let mut touched = Touched::default();
         for n in 0..=PATHS_MAX {
             touched.add(format!("/t/{n}").into(), Reach::Alone);
@@ -305,7 +305,7 @@ mod tests {
         for (swapped, away) in [("disk/in", "first"), ("disk", "second")] {
             fs::rename(home.join(swapped), home.join(away)).unwrap();
             fs::create_dir_all(&root).unwrap();
-            let mut next = async || timeout(10 * LOOK, watch.next()).await.unwrap().unwrap();
+            let mut next = async || timeout(10 * POLL_INTERVAL, watch.next()).await.unwrap().unwrap();
             assert_eq!(next().await, Touched::Everything, "{swapped}");
             fs::write(root.join("new"), "x").unwrap();
             let Touched::Paths(paths) = next().await else { panic!("everything") };

@@ -9,7 +9,7 @@ use std::{fs, path::Path};
 use walkdir::{DirEntry, WalkDir};
 
 /// Directories that are never inputs of a build.
-const MADE: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
+const IGNORED_DIRS: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
 /// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
 const PARTS: [(&str, &str); 8] = [
@@ -22,11 +22,11 @@ const PARTS: [(&str, &str); 8] = [
     ("task", "althing/task"),
     ("task", "src/task"),
 ];
-/// The declarations of the SDK for JavaScript. They change with each new operation, and reach no component.
+/// The JavaScript SDK's type declarations. They change with each new operation, but do not affect components.
 const TYPES: &str = "types";
 
-/// Runs `build` unless `component` was built of the same files, with the same `tools`. `build` says which
-/// folder of `wit` has the world of the component; the other worlds are no inputs.
+/// Runs `build` unless `component` was built from the same files and `tools`. `build` returns the folder in `wit` that
+/// defines the component's world. Other worlds do not count as inputs.
 pub(crate) fn unless_fresh(
     project: &Project,
     tools: &str,
@@ -79,7 +79,7 @@ fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
 }
 
 fn is_written(entry: &DirEntry) -> bool {
-    !MADE.iter().any(|made| entry.file_name() == *made)
+    !IGNORED_DIRS.iter().any(|made| entry.file_name() == *made)
 }
 
 #[cfg(test)]
@@ -89,7 +89,7 @@ mod tests {
     use std::cell::Cell;
 
     #[test]
-    fn what_is_made_of_the_same_is_not_made_again() {
+    fn unchanged_inputs_skip_the_build() {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
         let write = |name: &str, text: &str| {

@@ -1,7 +1,7 @@
-//! A first look at a text, without making a value of it: most of what fits is known to fit after it.
+//! A streaming fast path that accepts most valid JSON without building a value.
 //!
-//! What cannot be told on the way, such as which of some forms a value has, is read into a value there
-//! and checked in full. Why something does not fit is not for this look to say.
+//! Parts that cannot be checked while streaming, such as alternatives, are parsed into a value and checked in full.
+//! This pass does not explain failures.
 
 use super::{
     ANNOTATIONS, DEPTH_MAX, Schema,
@@ -14,22 +14,22 @@ use serde::de::{
 use serde_json::{Map, Number, Value};
 use std::{cmp::Ordering, collections::BTreeMap, fmt};
 
-/// A schema, ready to be looked through.
+/// A schema compiled for the fast path.
 #[derive(Debug)]
 pub(crate) struct Plan {
     schema: Value,
-    /// Its parts, the whole of it first. They refer to each other by their places.
+    /// The subschemas, root first. They refer to each other by index.
     nodes: Vec<Node>,
 }
 
-/// What is demanded of a value.
+/// The constraints on a value.
 #[derive(Debug)]
 enum Node {
-    /// Nothing.
+    /// No constraints.
     Any,
-    /// What can be told one after the other.
+    /// Constraints that can be checked while streaming.
     Plain(Box<Plain>),
-    /// What only the full check can tell.
+    /// Constraints that need the full validator.
     Full(Value),
 }
 
@@ -43,7 +43,7 @@ struct Plain {
     object: Size,
     item: Option<usize>,
     named: BTreeMap<String, Field>,
-    /// The bits of all fields that must be there.
+    /// A bit mask of the required fields.
     required: u64,
     other: Other,
 }
@@ -56,7 +56,7 @@ const STRING: u8 = 16;
 const ARRAY: u8 = 32;
 const OBJECT: u8 = 64;
 
-/// Whether a number is within, by how it compares with the limit.
+/// Whether a number is in bounds, given how it compares with the limit.
 type Bound = fn(Ordering) -> bool;
 
 #[derive(Debug, Default)]
@@ -71,15 +71,15 @@ impl Size {
     }
 }
 
-/// A field with a name.
+/// A field declared in the schema.
 #[derive(Clone, Copy, Debug)]
 struct Field {
     node: usize,
-    /// Of a field that must be there; else none.
+    /// The field's bit if it is required, otherwise 0.
     bit: u64,
 }
 
-/// What a field without a name may be.
+/// The rule for undeclared fields.
 #[derive(Clone, Copy, Debug)]
 enum Other {
     Any,
@@ -89,41 +89,41 @@ enum Other {
 
 impl Plan {
     pub(crate) fn new(schema: Value) -> Self {
-        let mut maker = Maker { root: &schema, nodes: Vec::new(), referred: BTreeMap::new() };
+        let mut maker = PlanBuilder { root: &schema, nodes: Vec::new(), referred: BTreeMap::new() };
         maker.add(&schema);
         let nodes = maker.nodes;
         Self { schema, nodes }
     }
 
-    /// What it was made of.
+    /// The source schema.
     pub(crate) fn schema(&self) -> &Value {
         &self.schema
     }
 
-    /// Whether the JSON `text` is known to fit. If not, it may fit nevertheless.
+    /// Whether `text` is definitely valid. If this returns false, it may still be valid.
     pub(crate) fn surely_fits(&self, text: &str) -> bool {
         let mut json = serde_json::Deserializer::from_str(text);
         self.at(0).deserialize(&mut json).is_ok() && json.end().is_ok()
     }
 
-    fn at(&self, place: usize) -> Look<'_> {
-        Look { plan: self, node: &self.nodes[place] }
+    fn at(&self, place: usize) -> ValueCheck<'_> {
+        ValueCheck { plan: self, node: &self.nodes[place] }
     }
 
-    fn at_or_any(&self, place: Option<usize>) -> Look<'_> {
-        place.map_or(Look { plan: self, node: &Node::Any }, |place| self.at(place))
+    fn at_or_any(&self, place: Option<usize>) -> ValueCheck<'_> {
+        place.map_or(ValueCheck { plan: self, node: &Node::Any }, |place| self.at(place))
     }
 }
 
-struct Maker<'a> {
+struct PlanBuilder<'a> {
     root: &'a Value,
     nodes: Vec<Node>,
-    /// Parts that others refer to, and their places.
+    /// The indices of referenced subschemas.
     referred: BTreeMap<String, usize>,
 }
 
-impl Maker<'_> {
-    /// The place of `schema`.
+impl PlanBuilder<'_> {
+    /// Compiles `schema` and returns its index.
     fn add(&mut self, schema: &Value) -> usize {
         let reference = reference(schema);
         if let Some(place) = reference.and_then(|to| self.referred.get(to)) {
@@ -149,7 +149,7 @@ impl Maker<'_> {
         place
     }
 
-    /// None when there is a keyword that takes the full check.
+    /// Returns `None` if a keyword needs the full validator.
     fn plain(&mut self, keywords: &Map<String, Value>) -> Option<Plain> {
         let mut plain = Plain {
             types: u8::MAX,
@@ -183,7 +183,7 @@ impl Maker<'_> {
                 }
                 ("additionalProperties", Value::Bool(false)) => plain.other = Other::Nothing,
                 ("additionalProperties", rule) => plain.other = Other::Node(self.add(rule)),
-                // Below, once all names are known.
+                // Handled below, once all names are known.
                 ("required", _) => {}
                 (name, _) if ANNOTATIONS.contains(&name) => {}
                 _ => return None,
@@ -199,7 +199,7 @@ impl Maker<'_> {
     }
 }
 
-/// What `schema` refers to, if it does nothing else.
+/// The target of `schema`, if it is only a reference.
 fn reference(schema: &Value) -> Option<&str> {
     let keywords = schema.as_object()?;
     let is_alone =
@@ -237,14 +237,14 @@ fn size(rule: &Value) -> Option<usize> {
     rule.as_u64().and_then(|size| size.try_into().ok())
 }
 
-/// A look at one value.
+/// Checks one value.
 #[derive(Clone, Copy)]
-struct Look<'a> {
+struct ValueCheck<'a> {
     plan: &'a Plan,
     node: &'a Node,
 }
 
-impl<'de> DeserializeSeed<'de> for Look<'_> {
+impl<'de> DeserializeSeed<'de> for ValueCheck<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
@@ -349,7 +349,7 @@ impl<'de> Visitor<'de> for Visit<'_> {
     }
 }
 
-/// A look at the name of a field.
+/// Looks up a field name.
 struct Name<'a>(&'a BTreeMap<String, Field>);
 
 impl<'de> DeserializeSeed<'de> for Name<'_> {

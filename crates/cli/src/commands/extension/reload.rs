@@ -83,7 +83,7 @@ fn project(source: &Path) -> Result<Project> {
     }
 }
 
-/// A reload never adds an extension, also not after a typing error in the manifest's name.
+/// A reload never installs a new extension, even after a typo in the manifest's name.
 async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> Result<Package> {
     let package = Files { manifest, ..Files::default() }.package(remote.out, source).await?;
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)
@@ -100,7 +100,7 @@ async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
 async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     check_is_installed(remote, project.name()).await?;
     let mut tail = Tail::new(project.name());
-    tail.print_news(remote, 0).await?;
+    tail.print_new_lines(remote, 0).await?;
     let mut choices = choices.clone();
     choices.answers = choices.answers.unattended();
     let mut signals = Signals::new()?;

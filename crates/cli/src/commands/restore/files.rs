@@ -65,7 +65,7 @@ impl Job {
         let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
         let scratch = private.map_err(|error| file_error(std::env::temp_dir(), &error))?;
         let found = Extraction::open(place, backup, key.as_ref(), top, *wanted, scratch.path())
-            .map_err(|error| super::with_way_out(error, place, backup, key.as_ref()))?;
+            .map_err(|error| super::with_remedy(error, place, backup, key.as_ref()))?;
         drop(scratch);
         if found.capsules.is_empty() {
             let files = match wanted {
@@ -101,7 +101,7 @@ impl Job {
     }
 }
 
-/// Makes `file`, whole or not at all, and gives its size. None for the mark of a folder.
+/// Writes `file` atomically, and returns its size. `None` for a folder marker.
 fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u64>> {
     if capsule.path.ends_with('/') {
         return Ok(None);
@@ -131,7 +131,7 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
         bytes += chunk.len() as u64;
     }
     let modified = UNIX_EPOCH + Duration::from_micros(capsule.modified_us);
-    // Some file systems take no times.
+    // Some file systems do not support timestamps.
     drop(temporary.as_file().set_modified(modified));
     temporary.as_file().sync_data().map_err(failed)?;
     temporary.persist(file).map_err(|error| failed(error.error))?;

@@ -2,7 +2,7 @@
 
 use super::{
     Actors,
-    history::{Happened, append},
+    history::{NewStep, append},
     records,
     running::{check_upgrade, unknown},
 };
@@ -14,11 +14,11 @@ use v1::{actor_info::Status, actor_step::Kind};
 
 /// One `actor/remove` ends at most this many timers, and as many subscriptions.
 const FORGET_MAX: usize = 256;
-/// When to try again, while messages for a stopped actor become dead letters, in milliseconds.
+/// Retry delay while a stopped actor's messages are turned into dead letters, in milliseconds.
 const RETRY_MS: u64 = 200;
 
 impl Actors<'_> {
-    /// Makes an actor, in the state that the program's `init` gives.
+    /// Creates an actor with the state that the program's `init` returns.
     pub(super) fn spawn(
         &mut self,
         author: &PublicKey,
@@ -49,7 +49,7 @@ impl Actors<'_> {
         let turn = running.compiled.actor_init(&info.actor, &running.limits)?;
         let fuel = self.used(&info, &turn);
         let happened =
-            Happened::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
+            NewStep::new(Kind::Begun(v1::ActorBegun {}), turn.result?.state.into(), fuel);
         append(self.scope, &mut info, self.at, &running.image, happened)?;
         of.actors += 1;
         queue.actors += 1;

@@ -39,20 +39,20 @@ const _: () = assert!(
 
 /// The notifications of one entry so far.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct Notifications {
     messages: usize,
     bytes: usize,
-    /// Prefixes and subscriptions that were looked at.
+    /// The number of prefixes and subscriptions examined.
     looks: usize,
     /// Whether the entry has reached a limit, and sends no further notification.
     full: bool,
-    /// Subscriptions whose missed notification is noted already.
+    /// Subscriptions whose missed notification has already been reported.
     noted: BTreeSet<Key>,
-    /// Topics whose subscriptions were all noted, by program. Each has the subscriptions added since.
+    /// Topics for which every subscription has been reported as missed, by program, with the subscriptions added since.
     ended: BTreeMap<String, BTreeMap<String, Vec<Subscriber>>>,
 }
 
-impl Told {
+impl Notifications {
     /// The subscriptions that match `key`, or `None` if the entry has used up its look-ups.
     fn look<'a>(
         &mut self,
@@ -167,7 +167,7 @@ impl Actors<'_> {
         &mut self,
         program: &str,
         events: &[v1::Event],
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Halt> {
         if program == ACTOR && !told.ended.is_empty() {
             told.came(&self.scope.changes()?)?;
@@ -193,7 +193,7 @@ impl Actors<'_> {
         &mut self,
         events: &[v1::Event],
         changes: &[Change],
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Fault> {
         let topics = self.topics()?;
         let table = self.contracts.grants.get(&*self.scope)?;
@@ -228,7 +228,7 @@ impl Actors<'_> {
         news: &News<'_>,
         table: &GrantTable,
         asked: &mut Asked<'_>,
-        told: &mut Told,
+        told: &mut Notifications,
     ) -> Result<(), Fault> {
         asked.may_know.clear();
         let now_us = self.at.timestamp_us;
@@ -279,7 +279,7 @@ impl Actors<'_> {
 
     /// Reports a missed notification in a dead letter without data: at most once an entry, and only if no earlier such
     /// letter is kept. The subscription may have ended earlier in the same instruction.
-    fn note(&mut self, to: &Subscriber, told: &mut Told) -> Result<(), Fault> {
+    fn note(&mut self, to: &Subscriber, told: &mut Notifications) -> Result<(), Fault> {
         let key = records::subscribed_key(&to.topic);
         if told.noted.contains(&key) {
             return Ok(());
@@ -312,7 +312,7 @@ mod tests {
     use std::cell::Cell;
 
     #[test]
-    fn an_author_is_asked_about_once_for_each_news_and_a_subscription_once() {
+    fn grants_are_checked_once_per_author_and_key_and_once_per_subscription() {
         let author = PublicKey([1; 32]);
         let subscriber = |n: usize| {
             let (actor, program, topic) = (format!("a/{n}"), "sys".to_owned(), "kv".to_owned());

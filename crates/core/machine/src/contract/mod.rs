@@ -9,7 +9,7 @@ mod streams;
 use crate::{
     Contents, Context, Fault, Halt, Images,
     actor::TopicCache,
-    capsules::Brought,
+    capsules::CallCapsules,
     context::{Events, Logs},
     explain::Trace,
     grants::GrantCache,
@@ -36,7 +36,7 @@ pub(crate) struct Work {
     pub(crate) logs: Logs,
     /// The number of nested calls so far.
     pub(crate) nested: u32,
-    /// Only when the run is to be explained.
+    /// Set only when the run is being explained.
     pub(crate) trace: Option<Box<Trace>>,
 }
 
@@ -60,13 +60,13 @@ struct Run<'a> {
     method: &'a str,
     args: &'a [u8],
     caller: Caller,
-    /// Programs that wait for this one, the outermost first.
+    /// The callers on the stack, outermost first.
     waiting: Vec<String>,
     /// A fuel limit that applies in addition to the manifest's.
     fuel_max: u64,
     /// Set only for a query outside an entry.
     deadline: Option<Deadline>,
-    brought: Option<Arc<Brought>>,
+    brought: Option<Arc<CallCapsules>>,
 }
 
 impl<'a> Run<'a> {
@@ -115,7 +115,7 @@ impl Contracts {
         self.run(work, context.clone(), run)
     }
 
-    /// Asks a contract's `query` about `view`.
+    /// Runs a contract's `query` against `view`.
     pub(crate) fn query(
         self: &Arc<Self>,
         view: View,
@@ -190,11 +190,11 @@ pub(crate) fn migrate(
     run_within(call, Run { export: Export::Migrate, ..run }).map(drop)
 }
 
-/// Runs `instruction` for a native program, as if the author had sent it. Asks for no grant.
+/// Runs `instruction` for a native program, as if the author had sent it. Does not check grants.
 pub(crate) fn call(
     call: &mut native::Call<'_>,
     instruction: &v1::Instruction,
-    brought: Brought,
+    brought: CallCapsules,
 ) -> Result<Vec<u8>, Fault> {
     let image = programs::contract(&*call.scope, &instruction.program_id)??;
     let compiled = call.guests.contracts.compiled(&image)?;

@@ -22,27 +22,27 @@ const HAND_OVER_RETRY_MS: u64 = 500;
 const ASKS_MAX: usize = 4;
 const ASK_PAUSE: Duration = Duration::from_millis(250);
 
-/// The word of the other voters on the time.
+/// What this node knows about the other voters' clocks.
 #[derive(Debug, Default)]
-pub(super) struct Witness(Mutex<Word>);
+pub(super) struct PeerClocks(Mutex<PeerTime>);
 
 #[derive(Clone, Copy, Debug, Default)]
-enum Word {
+enum PeerTime {
     /// This node is the only voter.
     #[default]
-    Nobody,
+    SoleVoter,
     /// No other voter has answered yet.
-    Unheard,
+    NoAnswerYet,
     /// The latest of their clocks.
     Latest(Reading),
 }
 
-impl Word {
-    /// As much of `own_us` as this word confirms.
+impl PeerTime {
+    /// Caps `own_us` at the time that the other voters' clocks confirm.
     fn confirms(self, own_us: u64) -> u64 {
         match self {
-            Self::Nobody => own_us,
-            Self::Unheard => 0,
+            Self::SoleVoter => own_us,
+            Self::NoAnswerYet => 0,
             Self::Latest(clock) => match clock.now_us() {
                 theirs if own_us.saturating_sub(theirs) > DIFFERENCE_US_MAX.unsigned_abs() => {
                     theirs
@@ -93,9 +93,9 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
     off_by(others.map(|(_, us)| us.saturating_sub(own_us)).collect(), quorum).is_some()
 }
 
-/// The clock of voter `id` less this node's. One missed answer of a busy voter must not let a wrong clock into
-/// the log, whose time never goes back.
-async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
+/// The offset of voter `id`'s clock from this node's, with retries. One missed answer from a busy voter must not let a
+/// wrong clock into the log, whose time never goes back.
+async fn poll_offset(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
         if let Ok(heard) = hear(cluster, id).await {
             return Ok(heard.offset_us);
@@ -106,26 +106,26 @@ async fn hear_patiently(cluster: &Cluster, id: u64) -> Result<i64> {
 }
 
 impl Cluster {
-    /// The time by which this node leads: that of the log, without a leap that no other voter shares.
+    /// The time that this node uses as leader: the log's clock, without any jump that no other voter shares.
     pub(crate) fn leading_time_us(&self, clock: &LogClock) -> u64 {
-        let word = *self.witness.0.lock();
-        clock.at_least(word.confirms(crate::now_us()))
+        let peer_time = *self.witness.0.lock();
+        clock.at_least(peer_time.confirms(crate::now_us()))
     }
 
-    /// Notes the latest clock of the other `voters`. While none of them answers, the last one runs on.
-    pub(super) fn note_witness(&self, voters: &BTreeSet<u64>) {
+    /// Records the latest clock of the other `voters`. While none of them answers, the last reading is extrapolated.
+    pub(super) fn record_peer_clocks(&self, voters: &BTreeSet<u64>) {
         let fresh = self.pulse.fresh();
         let clocks = voters.iter().filter_map(|id| Some(fresh.get(id)?.clock()));
-        let mut word = self.witness.0.lock();
-        *word = match (clocks.max_by_key(Reading::now_us), *word) {
-            _ if voters.iter().all(|id| *id == self.me) => Word::Nobody,
-            (Some(latest), _) => Word::Latest(latest),
-            (None, Word::Nobody) => Word::Unheard,
+        let mut peer_time = self.witness.0.lock();
+        *peer_time = match (clocks.max_by_key(Reading::now_us), *peer_time) {
+            _ if voters.iter().all(|id| *id == self.me) => PeerTime::SoleVoter,
+            (Some(latest), _) => PeerTime::Latest(latest),
+            (None, PeerTime::SoleVoter) => PeerTime::NoAnswerYet,
             (None, last) => last,
         };
     }
 
-    /// The times that the clocks of the other members show now, as far as these have answered lately.
+    /// The current time on the clock of each other member that has answered recently.
     pub(crate) fn other_clocks_us(&self) -> Vec<u64> {
         self.pulse.fresh().values().map(|heard| heard.clock().now_us()).collect()
     }
@@ -146,7 +146,7 @@ impl Cluster {
     /// matter.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.me);
-        let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
+        let mut asked: FuturesUnordered<_> = others.map(|id| poll_offset(self, *id)).collect();
         let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
         let is_confirmed =
             |offsets_us: &[i64]| offsets_us.iter().any(|us| *us >= -DIFFERENCE_US_MAX);
@@ -155,7 +155,7 @@ impl Cluster {
         {
             offsets_us.extend(heard.ok());
         }
-        self.note_witness(voters);
+        self.record_peer_clocks(voters);
         self.pulse.clock_is(off_by(offsets_us, quorum).map(words));
         self.check_clock_verdict()
     }
@@ -210,18 +210,18 @@ mod tests {
     }
 
     #[test]
-    fn only_a_lone_voter_enters_a_leap_that_no_other_voter_shares() {
+    fn only_a_sole_voter_logs_an_unconfirmed_clock_jump() {
         const HOUR_US: u64 = 3_600_000_000;
-        let other = Word::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
+        let other = PeerTime::Latest(Reading { us: 100 * HOUR_US, at: Instant::now() });
         assert_eq!(other.confirms(140 * HOUR_US) / HOUR_US, 100);
         assert_eq!(other.confirms(100 * HOUR_US + 7), 100 * HOUR_US + 7);
         assert_eq!(other.confirms(60 * HOUR_US), 60 * HOUR_US);
-        assert_eq!(Word::Unheard.confirms(140 * HOUR_US), 0);
-        assert_eq!(Word::Nobody.confirms(140 * HOUR_US), 140 * HOUR_US);
+        assert_eq!(PeerTime::NoAnswerYet.confirms(140 * HOUR_US), 0);
+        assert_eq!(PeerTime::SoleVoter.confirms(140 * HOUR_US), 140 * HOUR_US);
     }
 
     #[test]
-    fn who_leads_waits_for_no_clock_that_cannot_matter() {
+    fn the_leader_does_not_wait_for_clocks_that_cannot_matter() {
         for (others_s, missing, voters, may) in [
             (&[][..], 0, 1, false),
             // Of two voters, neither is a majority.
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn who_is_to_lead_asks_the_others_what_time_it_is() {
+    async fn a_new_leader_checks_its_clock_against_the_other_voters() {
         for (others_s, is_off) in
             [([100, 101], true), ([-100, -100], true), ([0, 100], false), ([0, 0], false)]
         {

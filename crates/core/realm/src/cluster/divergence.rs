@@ -23,7 +23,7 @@ use tokio::time::sleep;
 
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(2);
 /// Pause before the search for the first difference is repeated.
-const ASK_AGAIN: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A node's chains after an entry; empty when it does not know them.
 #[derive(Clone, PartialEq, Message)]
@@ -143,7 +143,7 @@ pub(crate) async fn run(realm: Weak<Realm>) {
             Err(error) => tracing::error!(%error, "writing the report on the divergence failed"),
         }
         drop(realm);
-        sleep(ASK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 
@@ -205,7 +205,7 @@ mod tests {
     /// Member 1 sends a snapshot whose result chain is 1. Each case: the answers of the others, and the expected
     /// refusal, if any.
     #[test]
-    fn a_snapshot_is_what_most_of_those_who_know_have() {
+    fn a_snapshot_must_match_most_nodes_that_know_the_chains() {
         let silent = || Err(Error::unavailable("member: not reached"));
         let unknown = || Ok(Chains::default());
         let cases = [

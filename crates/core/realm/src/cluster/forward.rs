@@ -19,18 +19,18 @@ use prost::Message;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// How long a caller's envelope is tried: several elections.
+/// How long to retry a caller's envelope: long enough for several elections.
 const SUBMIT_WAIT: Duration = Duration::from_secs(10);
 /// Timeout for the leader's answer. The leader may have to compile an image. The connection reports a lost leader
 /// sooner.
 const ANSWER_WAIT: Duration = Duration::from_secs(120);
-/// How long a question to the leader is tried.
+/// How long to retry a read request to the leader.
 const READ_WAIT: Duration = Duration::from_secs(5);
-/// Between two tries.
+/// The delay between attempts.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// While nobody leads, how often this node looks whether the voters answer.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
+/// While there is no leader, how often to check whether the voters respond.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest time until a voter that has come back is heard.
 const AWAY_WAIT: Duration = Duration::from_millis(2_500);
 /// How long callers are asked to wait while too few voters answer, in milliseconds: a person must act.
@@ -101,7 +101,7 @@ fn unknown(error: Error) -> Error {
 }
 
 impl Core {
-    /// Brings an envelope into the log, through whichever node leads, and waits for its outcomes.
+    /// Submits an envelope through the current leader, and waits for its outcomes.
     ///
     /// # Errors
     /// The refusals of the leader's intake; `unavailable` when the outcome is unknown.
@@ -154,7 +154,7 @@ impl Core {
     ) -> Result<Vec<v1::Outcome>, Failed> {
         self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_intake(envelope, origin).await;
-        if entered.as_ref().is_err_and(is_by_the_state) {
+        if entered.as_ref().is_err_and(depends_on_state) {
             // Only a majority can confirm that this node leads.
             let leads = async { Ok(self.cluster.log()?.read_index().await?) };
             leads.boxed().await.map_err(Failed::NotBegun)?;
@@ -206,7 +206,7 @@ impl Cluster {
         let begun = Instant::now();
         let until = begun + READ_WAIT;
         loop {
-            // A read that waits for the last other voter fails when that voter goes. The next try needs nobody.
+            // A read that waits for the only other voter fails if that voter leaves. The retry needs no other node.
             let was_alone = self.is_alone();
             let tried = match self.leader()? {
                 _ if self.history.has_gone_back() => Err(history::not_caught_up()),
@@ -304,7 +304,7 @@ impl Cluster {
         })
     }
 
-    /// Does something that takes a majority. A leader that has lost its majority would wait for ever.
+    /// Runs an operation that needs a majority. A leader that has lost its majority would otherwise wait for ever.
     ///
     /// # Errors
     /// `unavailable`, once half of the voters or more are away.
@@ -312,7 +312,7 @@ impl Cluster {
         let begun = Instant::now();
         let away = async {
             loop {
-                sleep(LOOK_AGAIN).await;
+                sleep(POLL_INTERVAL).await;
                 if let Some(away) = self.quorum_is_away(begun) {
                     return away;
                 }
@@ -324,14 +324,14 @@ impl Cluster {
         }
     }
 
-    /// Pauses, then waits for a leader, at most for `LOOK_AGAIN` or until `until`.
+    /// Pauses, then waits for a leader, at most for `POLL_INTERVAL` or until `until`.
     async fn wait_for_leader(&self, until: Instant) {
         sleep(PAUSE).await;
         let Ok(log) = self.log() else { return };
         let mut watch = log.watch();
         let led = watch.wait_for(|now| now.leader.is_some());
         // On timeout, the error of the last try gives the reason.
-        let _ = timeout_at(until.min(Instant::now() + LOOK_AGAIN), led).await;
+        let _ = timeout_at(until.min(Instant::now() + POLL_INTERVAL), led).await;
     }
 }
 
@@ -343,7 +343,7 @@ fn read(answer: Outcomes) -> Result<Vec<v1::Outcome>, Failed> {
 }
 
 /// Whether the refusal may depend on the state.
-fn is_by_the_state(error: &Error) -> bool {
+fn depends_on_state(error: &Error) -> bool {
     matches!(error.kind, Kind::Denied | Kind::NotFound | Kind::Conflict | Kind::Invalid)
 }
 
@@ -374,7 +374,7 @@ mod tests {
 
     /// Each case: a series of failures, and the step after each.
     #[test]
-    fn a_try_that_may_have_been_done_makes_no_later_refusal_certain() {
+    fn a_refusal_after_an_uncertain_attempt_is_an_unknown_outcome() {
         let said = |kind| Failed::Said(Error::new(kind, "x"));
         let not_begun = || Failed::NotBegun(no_leader());
         let full = || Failed::Said(Error::exhausted("x").retry_after_ms(50));
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn who_may_lead_no_more_refuses_nobody() {
+    async fn an_unconfirmed_leader_does_not_refuse_envelopes() {
         let Three { dir: _dir, first, second, third } = Three::new().await;
         run(&first, sys::put("/a", "1")).await;
         let leader = first.standing().unwrap().leader.unwrap();

@@ -24,7 +24,7 @@ const STATE_WAIT: Duration = Duration::from_secs(2);
 /// How long an activation is held for a quorum. Less than a command waits, so that its user sees the reason.
 const QUORUM_WAIT: Duration = Duration::from_secs(50);
 /// Pause between two polls of the voters' readiness.
-const ASK_AGAIN: Duration = Duration::from_millis(200);
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Asks for a part of a blob, or of the file of a state.
 #[derive(Clone, PartialEq, Message)]
@@ -54,7 +54,7 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
-/// Answers whether an image is ready here. If not, starts to prepare it and says how far it is.
+/// Answers whether an image is ready here. If not, starts preparing it and reports the progress.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
     let answer = move |images: &NodeImages| match images.prepare_from_anywhere(&hash)?.state {
@@ -66,7 +66,7 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(blocking_with(&core.execution.images, answer).await?.into())
 }
 
-/// Brings a blob here from another node, unless it is here. Such transfers take turns.
+/// Fetches a blob from another node, unless it is already stored. Only one such transfer runs at a time.
 ///
 /// # Errors
 /// `not-found` when no node that answers has it.
@@ -74,7 +74,7 @@ pub(crate) async fn fetch_blob(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
-    // The turn comes before the claim: apply never waits for a claim whose transfer still queues.
+    // Take the lock before the claim, so that apply never waits for a claim whose transfer is still queued.
     let _turn = core.cluster.fetching.lock().await;
     fetch_out_of_turn(core, hash).await
 }
@@ -103,14 +103,14 @@ async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     )))
 }
 
-/// Lets images that are not here come from other nodes, if there may be any.
+/// Enables fetching missing images from other nodes, if this node can have peers.
 pub(crate) fn fetch_images(core: &Arc<Core>) {
     if core.cluster.identity.is_none() {
         return;
     }
     // Weak, because the core owns `images`, which keeps the closure.
     let (weak, runtime) = (Arc::downgrade(core), tokio::runtime::Handle::current());
-    core.execution.images.come_from(Box::new(move |hash, lane| {
+    core.execution.images.set_source(Box::new(move |hash, lane| {
         let core = weak.upgrade().ok_or_else(|| internal("the realm has ended"))?;
         match lane {
             Lane::Apply => runtime.block_on(fetch_out_of_turn(&core, hash)),
@@ -158,13 +158,13 @@ pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
             let text = format!("image {hash}: most voters must be ready, but {members}; try again");
             return Err(Error::unavailable(text).retry_after_ms(5_000));
         }
-        sleep(ASK_AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
     Ok(())
 }
 
-/// Has all voters and the members `also` prepare an image at once, and gives the progress of each. Empty once these
-/// members and most voters are ready.
+/// Asks all voters and the members in `also` to prepare an image concurrently, and returns the progress of each. Empty
+/// once those members and a majority of the voters are ready.
 pub(crate) async fn distribute(core: &Arc<Core>, hash: &Hash, also: &[u64]) -> Result<Vec<String>> {
     let voters = core.cluster.standing()?.members.voters;
     let ids: BTreeSet<u64> = voters.iter().chain(also).copied().collect();

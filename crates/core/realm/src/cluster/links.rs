@@ -1,4 +1,4 @@
-//! How this node reaches the others of its realm: questions and pipes by member id.
+//! Connections to the other members of the realm: requests and pipes by member id.
 
 use super::{directory::MemberDirectory, hints::Hints, history::Gate, kind, snapshots};
 use crate::{replica::RealmLog, transfer::Outbox};
@@ -49,7 +49,7 @@ impl Links {
     }
 
     /// Replaces the directory, and disconnects the removed members.
-    pub(crate) fn members_are(&self, directory: MemberDirectory) {
+    pub(crate) fn set_directory(&self, directory: MemberDirectory) {
         let directory = Arc::new(directory);
         self.directory.store(Arc::clone(&directory));
         if let Some(peers) = &*self.peers.load() {

@@ -26,8 +26,8 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 /// An entry may wait this long for a chunk. No other member is asked, so only a slow disk or bucket can help.
 const CHUNK_WAIT: Duration = Duration::from_secs(10);
-/// Between two looks whether apply stands still.
-const LOOK: Duration = Duration::from_millis(10);
+/// How often to check whether apply has stalled.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of a survivor's recovery.
 #[derive(Clone, Debug)]
@@ -72,10 +72,10 @@ pub struct Replayed {
 }
 
 impl Opening {
-    /// Runs all entries of the log, and meets no other node. The directory must be a copy. Blocks.
+    /// Runs all entries of the log without contacting other nodes. The directory must be a copy. Blocks.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// Disk errors.
     pub fn replay_all(self) -> Result<Replayed> {
         let core = Arc::new(self.core);
         let stuck = run_rest(&core)?;
@@ -95,7 +95,7 @@ impl Opening {
     /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
     ///
     /// # Errors
-    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; the errors of the disk.
+    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; disk errors.
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
         let core = Arc::new(self.core);
         let identity = core.cluster.identity.as_ref();
@@ -125,14 +125,14 @@ impl Opening {
     }
 }
 
-/// Refuses a recovery that would split a realm which still works. Gives the members that answer.
+/// Refuses a recovery that would split a working realm. Returns the members that respond.
 fn check_lost(
     core: &Core,
     others: &[v1::Member],
     answers: Vec<Answer>,
 ) -> Result<BTreeMap<u64, u64>> {
     let mut answering = BTreeMap::new();
-    // A voter that has gone back may be waiting for the very machine that is lost.
+    // A rolled-back voter may be waiting for the very machine that is lost.
     let mut gone_back =
         Vec::from_iter(core.cluster.history.has_gone_back().then_some(core.cluster.me));
     for (v1::Member { id, address, .. }, answer) in others.iter().zip(answers) {
@@ -169,7 +169,7 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
     // Without a source, apply would halt at an absent image, and that would look like any other fault.
     let images = &core.execution.images;
-    images.come_from(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
+    images.set_source(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
     let flusher = core.store.flusher();
     let flusher = spawn("althing-flush", 2 << 20, core, move |core| flusher::run(core, flusher))?;
     let (applier, (work_in, work)) = (apply::Shared::new(core), std::sync::mpsc::channel());
@@ -189,7 +189,7 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     Ok(fed?.map(|why| Stuck { first, last, why }))
 }
 
-/// Hands all entries to the apply thread. If an entry cannot run on this machine, gives the reason.
+/// Sends all entries to the apply thread. If an entry cannot run on this machine, returns the reason.
 fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<String>> {
     let ended = || internal("apply has ended");
     loop {
@@ -205,9 +205,9 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
                 Ok(Ok(_)) => break,
                 Ok(Err(halt)) => return stuck.map(Some).ok_or_else(|| Error::unavailable(halt.0)),
                 Err(TryRecvError::Closed) => return Err(ended()),
-                Err(TryRecvError::Empty) => thread::sleep(LOOK),
+                Err(TryRecvError::Empty) => thread::sleep(POLL_INTERVAL),
             }
-            stuck = stuck.or_else(|| stands_still(core, &mut went_on));
+            stuck = stuck.or_else(|| stall_reason(core, &mut went_on));
             if stuck.is_some() {
                 core.execution.close();
             }
@@ -215,8 +215,8 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
     }
 }
 
-/// The reason why apply will never go on, if there is one. `went_on` is the last time that it had no wait.
-fn stands_still(core: &Core, went_on: &mut Instant) -> Option<String> {
+/// The reason why apply is stuck for good, if it is. `went_on` is the last time that it was not waiting.
+fn stall_reason(core: &Core, went_on: &mut Instant) -> Option<String> {
     if let Some(image) = core.execution.images.nowhere() {
         return Some(format!("it waits for image {image}"));
     }

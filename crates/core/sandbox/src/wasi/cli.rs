@@ -1,4 +1,4 @@
-//! Standard streams and the end of a program.
+//! Standard streams and program exit.
 //!
 //! A guest's output is split into log lines, which share one limit with `log.log`. A write is never refused, so a guest
 //! behaves the same whether its log is full or not.
@@ -119,7 +119,7 @@ fn method<P: ComponentNamedList + Lift + 'static, T: Lower + 'static>(
     })
 }
 
-/// Defines the method that gives the pollable of a stream, which is always ready.
+/// Defines the method that returns a stream's pollable, which is always ready.
 fn subscribe<P: ComponentNamedList + Lift + 'static>(
     io: &mut LinkerInstance<'_, State>,
     name: &'static str,
@@ -152,14 +152,14 @@ fn write_zeroes(on: &mut Entered<'_>, (this, len): (Out, u64)) -> Result<Closed<
 }
 
 fn exit(cli: &mut LinkerInstance<'_, State>) -> Result<()> {
-    const RATHER: &str = "return from the exported function instead, with an error if it failed";
+    const HINT: &str = "return from the exported function instead, with an error if it failed";
     cli.func_wrap("exit", |store, (status,): (std::result::Result<(), ()>,)| {
         Entered::new(store, "exit.exit", price::STREAM)?;
         let how = if status.is_ok() { "as if it had succeeded" } else { "as failed" };
-        Err::<(), _>(broken(format!("ended itself {how}; {RATHER}")))
+        Err::<(), _>(broken(format!("ended itself {how}; {HINT}")))
     })?;
     cli.func_wrap("exit-with-code", |store, (code,): (u8,)| {
         Entered::new(store, "exit.exit-with-code", price::STREAM)?;
-        Err::<(), _>(broken(format!("ended itself with code {code}; {RATHER}")))
+        Err::<(), _>(broken(format!("ended itself with code {code}; {HINT}")))
     })
 }

@@ -1,4 +1,5 @@
-//! Whether the name is this realm's. A newcomer leaves it to whoever has it. A holder keeps it, and reports the rival.
+//! Tracks whether this realm owns the name. A new realm yields to the current owner. An owner keeps the name and
+//! reports the conflict.
 
 use crate::{Silence, Standing};
 use std::{net::Ipv4Addr, time::Duration};
@@ -6,12 +7,12 @@ use tokio::time::Instant;
 
 /// Long enough for the answer of another realm whose first member is dead.
 const LISTEN: Duration = Duration::from_secs(2);
-/// Between two questions for the name. Without them, two holders might never hear each other.
-const CALM: Duration = Duration::from_secs(60);
-/// The same while something is wrong.
-const TROUBLED: Duration = Duration::from_secs(5);
+/// Interval between probes for the name. Without probes, two owners might never notice each other.
+const PROBE_INTERVAL: Duration = Duration::from_secs(60);
+/// The probe interval while there is a problem.
+const FAST_PROBE_INTERVAL: Duration = Duration::from_secs(5);
 /// A rival that has not answered for this long is gone.
-const RIVAL_LASTS: Duration = Duration::from_secs(14);
+const RIVAL_TTL: Duration = Duration::from_secs(14);
 
 pub(super) struct Claim {
     next_question: Instant,
@@ -50,10 +51,10 @@ impl Claim {
             return true;
         }
         self.is_listening = false;
-        self.rival.take_if(|(_, heard)| now >= *heard + RIVAL_LASTS);
+        self.rival.take_if(|(_, heard)| now >= *heard + RIVAL_TTL);
         let is_calm = self.has_heard && self.rival.is_none();
         self.is_held |= is_calm;
-        self.next_question = now + if is_calm { CALM } else { TROUBLED };
+        self.next_question = now + if is_calm { PROBE_INTERVAL } else { FAST_PROBE_INTERVAL };
         true
     }
 
@@ -69,7 +70,7 @@ impl Claim {
     pub(super) fn note_rival(&mut self, address: Ipv4Addr, now: Instant) {
         // The first address stays, or the members of another realm would change the report with each turn.
         self.rival = Some((self.rival.map_or(address, |(first, _)| first), now));
-        self.next_question = self.next_question.min(now + TROUBLED);
+        self.next_question = self.next_question.min(now + FAST_PROBE_INTERVAL);
     }
 
     pub(super) fn is_held(&self) -> bool {
@@ -118,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holder_and_its_new_members_go_on_beside_a_rival() {
+    fn an_owner_and_its_new_members_keep_answering_despite_a_conflict() {
         let (mut holder, mut member) = (asked(), asked());
         assert_eq!(after(1, &mut holder), Standing::Answers { rival: None });
         member.note_member();
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deaf_node_claims_nothing() {
+    fn a_node_that_receives_no_packets_claims_nothing() {
         let standing = after(3, &mut Claim::new(Instant::now()));
         assert!(matches!(standing, Standing::Silent(Silence::NoMulticast(_))), "{standing:?}");
     }

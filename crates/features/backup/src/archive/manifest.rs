@@ -17,7 +17,7 @@ use std::{
 /// This is enough for about 15 TB in one backup.
 pub(super) const MANIFEST_BYTES_MAX: u64 = 256 << 20;
 /// The hash of the rest follows on the same line.
-const FIRST_WORDS: &str = "althing backup 1 ";
+const MAGIC: &str = "althing backup 1 ";
 /// The end of the year 9999.
 const SECONDS_MAX: u64 = 253_402_300_799;
 
@@ -98,11 +98,11 @@ impl Manifest {
         let bytes = medium.get(Group::Backups, name, 0..*bytes)?;
         let (first, json) =
             str::from_utf8(&bytes).ok().and_then(|it| it.split_once('\n')).ok_or_else(damaged)?;
-        let (words, hash) = first.split_at_checked(FIRST_WORDS.len()).ok_or_else(damaged)?;
+        let (words, hash) = first.split_at_checked(MAGIC.len()).ok_or_else(damaged)?;
         if hash != Hash::of(json.as_bytes()).to_string() {
             return Err(damaged());
         }
-        if words != FIRST_WORDS {
+        if words != MAGIC {
             return Err(refused(
                 "has a newer format, or its header has been altered; use a newer althing",
             ));
@@ -116,16 +116,16 @@ impl Manifest {
     pub(super) fn store(&self, medium: &dyn Medium) -> Result<()> {
         let json = serde_json::to_string(self)
             .map_err(|error| Error::internal(format!("manifest: {error}")))?;
-        let text = format!("{FIRST_WORDS}{}\n{json}", Hash::of(json.as_bytes()));
+        let text = format!("{MAGIC}{}\n{json}", Hash::of(json.as_bytes()));
         if text.len() as u64 > MANIFEST_BYTES_MAX {
             return Err(Error::exhausted("backup: has too many packs; take it with --no-capsules"));
         }
         medium.put(Group::Backups, &self.backup.id, text.into_bytes())
     }
 
-    /// The catalog's key is wrapped for these bytes. So the key does not open under another header or catalog.
+    /// The context for wrapping the catalog key, which binds the key to this header and catalog.
     pub(super) fn context(&self) -> Vec<u8> {
-        // Versions that know no gaps must come to the same bytes.
+        // Versions without the `gaps` field must compute the same bytes.
         let backup = Backup { gaps: 0, ..self.backup.clone() };
         serde_json::to_vec(&(&backup, &self.catalog)).unwrap_or_default()
     }
@@ -136,7 +136,7 @@ impl Manifest {
     }
 }
 
-/// Without a recipient, the key lies in the clear. So both kinds of backup have one format.
+/// Without a recipient, the key is stored in plaintext, so both kinds of backup share one format.
 pub(super) fn wrap(recipient: Option<&PublicKey>, context: &[u8], key: &Key) -> Result<String> {
     let Some(recipient) = recipient else { return Ok(BASE64.encode(&**key)) };
     wrap_key(recipient, context, key)?.ok_or_else(|| {
@@ -160,7 +160,7 @@ pub(super) fn new_id(number: u64, time_us: u64, run: Run) -> String {
     format!("{number:06}-{time}-{:04x}", run.0 >> 48)
 }
 
-/// None if `id` is no id of a backup.
+/// None if `id` is not a backup id.
 pub(super) fn number_of(id: &str) -> Option<u64> {
     match id.split('-').collect::<Vec<_>>()[..] {
         [number, time, random] if time.len() == 16 && random.len() == 4 => number.parse().ok(),

@@ -1,4 +1,4 @@
-//! Makes one health out of the layouts and the backlogs of the members.
+//! Computes overall health from the layouts and the members' backlogs.
 
 use super::{
     Affected, Care, Census, Drained, Fleet, Health, MemberHealth, Presence, State, Warning,
@@ -70,7 +70,7 @@ pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) ->
     match shape.moving_from.as_ref().map(|from| of(from.layout.as_ref())) {
         None => target,
         Some(State::Whole) => State::Whole,
-        // If the source has too little, the members of the target find that out, and say so.
+        // If the source has too few parts, the target's members detect and report that.
         Some(_) if target == State::Whole => State::BeingRepaired,
         Some(source) => source,
     }
@@ -130,12 +130,12 @@ fn member(fleet: &Fleet, member: u64, backlog: &Result<RepairBacklog>) -> Member
     MemberHealth { member, state, left_bytes, obstacle }
 }
 
-/// The state of each capsule: by its shape, unless a member knows worse.
+/// The state of each capsule, derived from its shape unless a member reports a worse one.
 struct Verdicts<'a> {
     census: &'a Census,
     by_shape: HashMap<&'a Shape, State>,
     by_members: BTreeMap<Uuid, State>,
-    /// For each state, the most capsules that one member has counted and not named.
+    /// For each state, the most capsules that any member counted without listing their ids.
     unnamed: BTreeMap<State, u64>,
 }
 

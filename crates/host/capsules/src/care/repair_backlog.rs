@@ -8,11 +8,11 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-/// Capsules of each kind that a backlog names.
+/// Maximum capsules of each kind that a backlog lists by id.
 const NAMED_MAX: usize = 1_000;
-/// A report waits so long for the checks and decisions that are due, and looks so often.
+/// Timeout and poll interval for a report that waits for pending checks and decisions.
 const CHECK_WAIT: Duration = Duration::from_secs(1);
-const CHECK_LOOK: Duration = Duration::from_millis(25);
+const CHECK_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RepairBacklog {
@@ -30,7 +30,7 @@ pub(crate) struct RepairBacklog {
     pub(super) repairing: Sample,
     /// The same, if the last try failed.
     pub(super) stuck: Sample,
-    /// Capsules with a chunk of which the members that answered had too little.
+    /// Capsules with a chunk that the responding members could not rebuild.
     pub(super) unreadable: Sample,
     /// Capsules with a chunk that no member has.
     pub(super) damaged: Sample,
@@ -45,7 +45,7 @@ pub(crate) struct RepairBacklog {
     pub(super) to_read_back: u64,
 }
 
-/// Some capsules, and the number of further ones.
+/// Some capsule ids, and the number of capsules omitted.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Sample {
     pub(super) ids: Vec<Uuid>,
@@ -66,7 +66,7 @@ impl FromIterator<Uuid> for Sample {
 }
 
 impl Care {
-    /// The backlog once this node has noted the capsules up to entry `index`.
+    /// The backlog once this node has indexed the capsules up to entry `index`.
     pub(crate) async fn repair_backlog(self: &Arc<Self>, index: u64) -> Result<RepairBacklog> {
         self.records.catch_up(Freshness::AtLeast(index)).await?;
         self.reviewer.queue_decisions().await?;
@@ -77,7 +77,7 @@ impl Care {
         blocking_with(self, look).await?;
         let (mark, until) = (Mark::now(), Instant::now() + CHECK_WAIT);
         while self.has_due(mark) && Instant::now() < until {
-            sleep(CHECK_LOOK).await;
+            sleep(CHECK_POLL_INTERVAL).await;
         }
         // This comes first: a capsule that is decided meanwhile then counts as moving.
         let undecided = self.balancer.undecided().await?;

@@ -9,16 +9,16 @@ use althing_realm::{Freshness, Realm, blocking_with};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Between two looks at the beginning of the log.
-const LOOK: Duration = Duration::from_secs(1);
-/// After a sweep, the node rests this many times as long as the sweep took.
-const REST: u32 = 20;
+/// Interval for polling the start of the log.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause after a sweep is this many times the sweep's duration.
+const PAUSE_FACTOR: u32 = 20;
 
-/// Sweeps when the log was cut, and when a grace has ended. So an idle node reads no directory.
+/// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.
 pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
     let (mut swept_to, mut due) = (None, None);
     loop {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
         let Ok(first_kept) = realm.first_kept() else { continue };
         let begun = Instant::now();
         if due.is_none() && supplier.stock.take_news() {
@@ -33,11 +33,11 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
             true
         });
         (swept_to, due) = (Some(first_kept), has_more.then(|| Instant::now() + GRACE));
-        sleep(GRACE.min(begun.elapsed() * REST)).await;
+        sleep(GRACE.min(begun.elapsed() * PAUSE_FACTOR)).await;
     }
 }
 
-/// Says whether a capsule stays only because of a recent use.
+/// Returns whether any capsule is kept only because it was used recently.
 async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Result<bool> {
     let look = blocking_with(supplier, move |this| {
         let (mut unneeded, mut has_more) = (Vec::new(), false);

@@ -1,7 +1,7 @@
 //! The audit: a search through the log for instructions, with the grants under which they ran.
 //!
-//! The log has author, time and instruction. Only the grant is kept apart, as a note. One search looks at a
-//! bounded part of the log, and says where the next one goes on.
+//! The log has the author, time and instruction. Only the grant is stored separately, as a note. A search scans a
+//! bounded part of the log, and returns a cursor for the next one.
 
 mod grants;
 #[cfg(test)]
@@ -12,7 +12,7 @@ use crate::{
         audit::{AuditInput, AuditPage, AuditRecord},
         page_limit,
     },
-    show::{failure, is_of_machines, outcomes, summary_of},
+    show::{failure, is_upkeep_instruction, outcomes, summary_of},
 };
 use althing_machine::Granted;
 use althing_operations::text;
@@ -24,12 +24,12 @@ use std::{ops::Range, sync::Arc};
 /// Entries that are read at once, and their bytes.
 const WINDOW_ENTRIES: u64 = 250;
 const WINDOW_BYTES: usize = 4 << 20;
-const LOOKED_ENTRIES_MAX: u64 = 10_000;
-/// A search ends once it has looked at so many bytes of entries.
-const LOOKED_BYTES_MAX: usize = 64 << 20;
-/// A page ends once the texts of its records have so many bytes.
+const SCANNED_ENTRIES_MAX: u64 = 10_000;
+/// A search ends after scanning this many bytes of entries.
+const SCANNED_BYTES_MAX: usize = 64 << 20;
+/// A page ends once the text of its records reaches this size.
 const PAGE_BYTES_MAX: usize = 1 << 20;
-/// Records after which a page ends, at most.
+/// The highest allowed limit on records per page.
 const PAGE_RECORDS_MAX: usize = 1_000;
 
 pub(crate) async fn page(
@@ -99,7 +99,7 @@ impl AuditInput {
     }
 }
 
-/// A search on its way through the log.
+/// A search in progress.
 #[derive(Default)]
 struct Scan {
     search: AuditInput,
@@ -119,11 +119,11 @@ impl Scan {
         self.left.is_empty()
             || self.records.len() >= self.limit
             || self.record_bytes >= PAGE_BYTES_MAX
-            || self.looked_entries >= LOOKED_ENTRIES_MAX
-            || self.looked_bytes >= LOOKED_BYTES_MAX
+            || self.looked_entries >= SCANNED_ENTRIES_MAX
+            || self.looked_bytes >= SCANNED_BYTES_MAX
     }
 
-    /// `entries` lie at the end of `left` at which the search goes on.
+    /// `entries` come from the end of `left` at which the search continues.
     fn examine(&mut self, realm: &Realm, mut entries: Vec<LogEntry>) -> Result<()> {
         if self.search.is_backwards() {
             entries.reverse();
@@ -160,7 +160,7 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
         let outcome = outcomes.next();
         // A retry has the outcome of the entry in which the instruction ran, and is listed there.
         let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
-        if is_retry || (search.upkeep != Some(true) && is_of_machines(&instruction)) {
+        if is_retry || (search.upkeep != Some(true) && is_upkeep_instruction(&instruction)) {
             continue;
         }
         let grants = granted.as_deref().map(|granted| grants_at(granted, position));

@@ -21,7 +21,7 @@ async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, u
     }
 }
 
-/// Lets key 2 put below `prefix`. Gives the id of the grant.
+/// Lets key 2 put below `prefix`. Returns the id of the grant.
 async fn grant(realm: &Realm, prefix: &str) -> u64 {
     let grant = v1::Grant {
         subject: format!("key:{}", key(2).public()),
@@ -30,7 +30,7 @@ async fn grant(realm: &Realm, prefix: &str) -> u64 {
         prefix: prefix.into(),
         ..v1::Grant::default()
     };
-    // The second place in its entry, so that the id has a position.
+    // Second in its entry, so that the id has a nonzero position.
     let instructions = vec![sys::put("/before", ""), sys::grant(&grant)];
     realm.submit_as(&key(1), instructions).await.unwrap()[1].index << 8 | 1
 }
@@ -122,8 +122,8 @@ async fn a_search_that_finds_nothing_ends_at_its_limits() {
         scan.examine(&realm, entries).unwrap();
         scan.left.start
     };
-    assert_eq!(left_after(v1::Entry::default()), LOOKED_ENTRIES_MAX);
+    assert_eq!(left_after(v1::Entry::default()), SCANNED_ENTRIES_MAX);
     let large = v1::Entry { seed: vec![0; 1 << 20], ..v1::Entry::default() };
-    assert_eq!(left_after(large), (LOOKED_BYTES_MAX >> 20) as u64);
+    assert_eq!(left_after(large), (SCANNED_BYTES_MAX >> 20) as u64);
     realm.shutdown().await.unwrap();
 }

@@ -2,7 +2,7 @@
 //! have mail take turns, one message a turn.
 
 use super::{
-    file::{Actor, Beginning},
+    file::{Actor, InitialState},
     run::Cast,
 };
 use crate::Done;
@@ -10,10 +10,10 @@ use althing_protocol::{ActorId, Error, Result, limits};
 use althing_sandbox::{Halt, Sent, Turn};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Messages among actors that one message from outside may cause. A realm bounds the length of each
-/// chain and goes on; here somebody waits for the end.
+/// Maximum deliveries caused by one external message. A realm only limits the length of each chain, but here a user is
+/// waiting for the run to finish.
 pub(super) const DELIVERIES_MAX: usize = 10_000;
-/// Lines that are kept of what one message from outside made actors log.
+/// Log lines kept per external message.
 const LOG_LINES_MAX: usize = 1_000;
 
 /// The actors.
@@ -31,25 +31,25 @@ struct Mail {
     hops: u32,
 }
 
-/// What a message from outside came to, with all that it caused.
+/// The result of an external message, including everything it caused.
 #[derive(Debug, Default)]
-pub(super) struct Came {
+pub(super) struct Delivery {
     /// Why it was refused.
     pub(super) error: Option<Error>,
-    /// What its receiver sent.
+    /// The messages that the receiver sent.
     pub(super) sends: Vec<Sent>,
     /// Fuel that its receiver used.
     pub(super) fuel: u64,
-    /// Lines that were logged, with who did.
+    /// Log lines, each with the actor that wrote it.
     pub(super) logs: Vec<(String, String)>,
-    /// What could not be delivered to others: whom it was for, and why.
+    /// Dead letters: the recipient and the error.
     pub(super) letters: Vec<(String, Error)>,
-    /// Whether more waits than is delivered: the actors send and send.
+    /// Whether the actors were still sending when the delivery limit was reached.
     pub(super) is_endless: bool,
 }
 
 impl<'a> Stage<'a> {
-    /// Puts the actors on it, each with its first state. An actor that cannot begin gives a failed step instead.
+    /// Creates the actors with their initial states. If one fails to initialise, returns a failed step instead.
     pub(super) fn new(
         cast: &'a Cast,
         actors: &BTreeMap<String, Actor>,
@@ -58,9 +58,9 @@ impl<'a> Stage<'a> {
         let mut states = BTreeMap::new();
         for (id, Actor { line, begins }) in actors {
             let turn = match begins {
-                Beginning::Init => image.actor_init(id, limits),
-                Beginning::State(state) => image.actor_check(id, state, limits),
-                Beginning::Migrated { state, from_version } => {
+                InitialState::Init => image.actor_init(id, limits),
+                InitialState::State(state) => image.actor_check(id, state, limits),
+                InitialState::Migrated { state, from_version } => {
                     image.actor_migrate(id, state, from_version, limits)
                 }
             };
@@ -73,22 +73,22 @@ impl<'a> Stage<'a> {
                 }
             };
             let state = match begins {
-                Beginning::State(state) => state.clone(),
-                Beginning::Init | Beginning::Migrated { .. } => next.state,
+                InitialState::State(state) => state.clone(),
+                InitialState::Init | InitialState::Migrated { .. } => next.state,
             };
             states.insert(id.clone(), state);
         }
         Ok(Ok(Self { cast, states, inboxes: BTreeMap::new(), turns: VecDeque::new() }))
     }
 
-    /// The state of an actor that there is.
+    /// The state of an existing actor.
     pub(super) fn state(&self, actor: &str) -> &[u8] {
         self.states.get(actor).map_or(b"null", Vec::as_slice)
     }
 
     /// Delivers a message to an actor, and then all that actors send each other, until none is left.
-    pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Came> {
-        let mut came = Came::default();
+    pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Delivery> {
+        let mut came = Delivery::default();
         match self.turn(to, message, 0, &mut came)? {
             (fuel, Ok(sends)) => (came.fuel, came.sends) = (fuel, sends),
             (fuel, Err(error)) => (came.fuel, came.error) = (fuel, Some(error)),
@@ -108,13 +108,13 @@ impl<'a> Stage<'a> {
         Ok(came)
     }
 
-    /// One message to one actor: the fuel, and what it sent, which is in the mailboxes already.
+    /// Delivers one message. Returns the fuel used and the outgoing messages, which are already queued.
     fn turn(
         &mut self,
         actor: &str,
         message: &[u8],
         hops: u32,
-        came: &mut Came,
+        came: &mut Delivery,
     ) -> Result<(u64, Result<Vec<Sent>>)> {
         let (state, Cast { image, limits }) = (self.state(actor), self.cast);
         let turn = image.actor_turn(actor, message, state, limits).map_err(halted)?;
@@ -160,7 +160,7 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// What keeps this machine from running a component.
+/// The error for a component that this machine cannot run.
 pub(super) fn halted(halt: Halt) -> Error {
     Error::unavailable(format!("this machine: {halt}"))
 }

@@ -19,14 +19,14 @@ use std::{
 use tokio::sync::Semaphore;
 
 pub(crate) const REALM: RealmId = RealmId([9; 32]);
-/// Long enough for everything that is to succeed.
+/// A timeout long enough for anything that should succeed.
 pub(crate) const SOON: Duration = Duration::from_secs(20);
 
 /// Echoes a call, or the frames of a pipe.
 pub(crate) const ECHO: Kind = Kind(1);
 /// Fails.
 pub(crate) const FAIL: Kind = Kind(2);
-/// Echoes a call, or one frame of a pipe, for each permit of [`Does::gate`].
+/// Echoes a call, or one frame of a pipe, for each permit of [`TestHandler::gate`].
 pub(crate) const GATED: Kind = Kind(3);
 pub(crate) const PANIC: Kind = Kind(4);
 /// The one kind that strangers may send.
@@ -35,7 +35,7 @@ pub(crate) const JOIN: Kind = Kind(5);
 pub(crate) const URGENT: Kind = Kind(6);
 
 #[derive(Default)]
-pub(crate) struct Does {
+pub(crate) struct TestHandler {
     members: Mutex<HashSet<PublicKey>>,
     removed: Mutex<HashSet<PublicKey>>,
     pub(crate) running: Arc<AtomicUsize>,
@@ -60,7 +60,7 @@ impl Drop for Running {
     }
 }
 
-impl Does {
+impl TestHandler {
     pub(crate) fn add(&self, key: PublicKey) {
         self.members.lock().unwrap().insert(key);
     }
@@ -77,7 +77,7 @@ impl Does {
     }
 }
 
-impl Handler for Does {
+impl Handler for TestHandler {
     fn standing(&self, key: &PublicKey) -> Result<PeerRole, Error> {
         if self.removed.lock().unwrap().contains(key) {
             return Err(Error::denied(format!("node {key}: was removed; join with a new key")));
@@ -148,7 +148,7 @@ impl Handler for Does {
 
 pub(crate) struct Node {
     pub(crate) key: SecretKey,
-    pub(crate) does: Arc<Does>,
+    pub(crate) does: Arc<TestHandler>,
     pub(crate) peers: Peers,
 }
 
@@ -160,7 +160,7 @@ impl Node {
 
     pub(crate) async fn start_on(seed: u8, listen: Option<std::net::SocketAddr>) -> Self {
         let key = SecretKey::from_seed(&[seed; 32]);
-        let does = Arc::new(Does::default());
+        let does = Arc::new(TestHandler::default());
         let peers = Peers::start(listen, &key, does.clone()).await.unwrap();
         Self { key, does, peers }
     }
@@ -216,7 +216,7 @@ pub(crate) async fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     tokio::time::timeout(SOON, poll).await.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
-/// The error names all of `words`.
+/// Asserts that the error contains all of `words`.
 pub(crate) fn check_error<T: std::fmt::Debug>(result: Result<T, Error>, words: &[&str]) {
     let error = result.expect_err("an error").to_string();
     for word in words {

@@ -1,4 +1,4 @@
-//! When a node that has gone back may take part again.
+//! Decides when a rolled-back node may take part again.
 //!
 //! It does not know which entries it acknowledged. But each committed one is on a majority. So once the node has heard
 //! from another voter of every possible majority, the newest of their logs has them all. The end of that log is the
@@ -14,36 +14,36 @@ use std::{
 };
 
 /// What this node knows about another member.
-enum Witness {
+enum PeerStatus {
     Silent,
     /// It answers, but its release cannot describe its log.
     Older,
-    /// Its writes can no longer be caught up with.
+    /// Its history has forked, so this node cannot catch up with it.
     Forked,
     Told(Box<Account>),
 }
 
 impl History {
-    /// Whether this node, which has gone back, may take entries from `member`, or help to elect it. With two voters,
-    /// there would otherwise be no leader to catch up from.
+    /// Whether this rolled-back node may accept entries from `member`, or vote for it. With two voters, there would
+    /// otherwise be no leader to catch up from.
     pub(super) fn may_follow(&self, member: u64) -> bool {
         let Some(floor) = *self.floor.lock() else { return false };
         let has_all = |account: &Account| account.last >= Some(floor);
         self.compared.lock().get(&member).is_some_and(|it| it.account.as_ref().is_none_or(has_all))
     }
 
-    fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, Witness> {
+    fn witnesses(&self, members: Vec<u64>) -> BTreeMap<u64, PeerStatus> {
         let witness = |id| match self.recent(id).map(|compared| compared.account) {
-            _ if self.fork(id).is_some() => (id, Witness::Forked),
-            Some(Some(account)) => (id, Witness::Told(Box::new(account))),
-            Some(None) => (id, Witness::Older),
-            None => (id, Witness::Silent),
+            _ if self.fork(id).is_some() => (id, PeerStatus::Forked),
+            Some(Some(account)) => (id, PeerStatus::Told(Box::new(account))),
+            Some(None) => (id, PeerStatus::Older),
+            None => (id, PeerStatus::Silent),
         };
         members.into_iter().map(witness).collect()
     }
 }
 
-/// Ends this node's setback, if it has one and has caught up. Runs after each poll.
+/// Clears this node's rollback status once it has caught up. Runs after each poll.
 pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
     let (cluster, history) = (&core.cluster, &core.cluster.history);
     let Some(setback) = history.memory.get().past.setback else { return Ok(()) };
@@ -78,26 +78,26 @@ pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
 }
 
 /// None while too few `others` have answered. This node is known to have `held` that entry.
-fn floor(own: &Account, held: u64, others: &BTreeMap<u64, Witness>) -> Option<Id> {
+fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option<Id> {
     let me = own.side.member;
     let accounts = others.values().filter_map(|witness| match witness {
-        Witness::Told(account) => Some(&**account),
+        PeerStatus::Told(account) => Some(&**account),
         _ => None,
     });
     let accounts = Vec::from_iter(accounts.chain([own]));
     // The voters may have changed since the copy was made.
     let voters = &accounts.iter().max_by_key(|account| account.last)?.voters;
 
-    let witness = |id| others.get(id).unwrap_or(&Witness::Silent);
+    let witness = |id| others.get(id).unwrap_or(&PeerStatus::Silent);
     let follows = |id| accounts.iter().any(|it| !it.has_gone_back && it.followers.contains(id));
     let other_voters = || voters.iter().filter(|id| **id != me);
     let remembering = other_voters().filter(|id| match witness(id) {
-        Witness::Told(account) => !account.has_gone_back,
-        Witness::Silent => follows(id),
-        Witness::Older | Witness::Forked => true,
+        PeerStatus::Told(account) => !account.has_gone_back,
+        PeerStatus::Silent => follows(id),
+        PeerStatus::Older | PeerStatus::Forked => true,
     });
     let meets_each_majority = remembering.count() * 2 >= voters.len();
-    if !meets_each_majority && other_voters().any(|id| matches!(witness(id), Witness::Silent)) {
+    if !meets_each_majority && other_voters().any(|id| matches!(witness(id), PeerStatus::Silent)) {
         return None;
     }
 
@@ -107,8 +107,8 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, Witness>) -> Option<Id
         false => it.applied,
     };
     let floor = accounts.iter().filter_map(end).max()?;
-    let may_turn_up = others.values().any(|it| matches!(it, Witness::Silent))
-        && !others.values().any(|it| matches!(it, Witness::Forked));
+    let may_turn_up = others.values().any(|it| matches!(it, PeerStatus::Silent))
+        && !others.values().any(|it| matches!(it, PeerStatus::Forked));
     (floor.index >= held || !may_turn_up).then_some(floor)
 }
 
@@ -124,10 +124,10 @@ mod tests {
         account
     }
 
-    /// The floor of member 1, which has gone back from entry 15 to entry 10.
+    /// The floor of member 1, which was rolled back from entry 15 to entry 10.
     fn floor_among(members: u64, voters: u64, told: Vec<Account>) -> Option<u64> {
-        let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, Witness::Silent)));
-        others.extend(told.into_iter().map(|it| (it.side.member, Witness::Told(Box::new(it)))));
+        let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, PeerStatus::Silent)));
+        others.extend(told.into_iter().map(|it| (it.side.member, PeerStatus::Told(Box::new(it)))));
         let own = Account { has_gone_back: true, ..account(1, 10, voters) };
         floor(&own, 15, &others).map(|floor| floor.index)
     }
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn voters_that_went_back_too_count_only_once_all_have_answered() {
+    fn other_rolled_back_voters_count_only_once_all_have_answered() {
         let back = |id, voters| Account { has_gone_back: true, ..account(id, 12, voters) };
         assert_eq!(floor_among(5, 5, vec![back(2, 5), account(3, 20, 5), account(4, 20, 5)]), None);
         assert_eq!(floor_among(3, 3, vec![back(2, 3), back(3, 3)]), Some(12));

@@ -35,7 +35,7 @@ fn with_capsules(store: &Store, bytes: &[u8]) -> Result<Backup> {
 }
 
 #[test]
-fn puts_lists_and_gets_outlast_a_passing_fault() {
+fn puts_lists_and_gets_survive_a_transient_fault() {
     let (store, server) = bucket();
     fail(&server, "PUT /b/packs", 503, FAILURES);
     let backup = store.take(&[b"bytes"]);
@@ -46,7 +46,7 @@ fn puts_lists_and_gets_outlast_a_passing_fault() {
 }
 
 #[test]
-fn a_refusal_a_wrong_address_a_stop_and_the_time_end_the_retries() {
+fn retries_end_on_rejection_wrong_address_stop_or_timeout() {
     let ((store, server), stop) = (bucket(), CancellationToken::new());
     let ends = |status, time| {
         fail(&server, "", status, FAILURES);
@@ -75,7 +75,7 @@ fn the_next_run_sends_only_the_packs_that_a_failed_or_killed_run_has_left_out() 
         assert!(backup.added_bytes < 3 * MIB as u64, "{backup:?}");
         store.archive.retain(&NEWEST_ONLY).unwrap();
         store.gives(&backup, &[&film]);
-        assert_eq!(count(&server, index::ENDING), 0);
+        assert_eq!(count(&server, index::SUFFIX), 0);
     }
 }
 
@@ -84,7 +84,7 @@ fn the_packs_of_failed_runs_are_bounded_and_serve_no_other_key() {
     let (store, server) = bucket();
     for run in 0..index::RUNS_MAX + 5 {
         let objects =
-            ["", index::ENDING].map(|end| (format!("packs/{run:016x}-000000{end}"), vec![1]));
+            ["", index::SUFFIX].map(|end| (format!("packs/{run:016x}-000000{end}"), vec![1]));
         server.lock().objects.extend(objects);
     }
     fail(&server, "PUT /b/backups", 403, 1);

@@ -13,8 +13,8 @@ use uuid::Uuid;
 pub(super) struct Planner {
     pub(super) rooms: Rooms,
     pub(super) silent: Vec<u64>,
-    /// While rebalancing: the room that the realm can reach. A keeper with more has room that no new file can use, so
-    /// it takes copies from those with less.
+    /// While rebalancing: the free space that the realm can achieve. New files cannot use a keeper's space beyond that,
+    /// so such a keeper takes copies from those with less.
     pub(super) level: Option<u64>,
 }
 
@@ -24,7 +24,7 @@ pub(super) struct Subject<'a> {
     pub(super) shape: &'a Shape,
     pub(super) seed: Uuid,
     pub(super) size: u64,
-    /// Whether only the trash has it, and only for a time.
+    /// Whether it exists only in the trash, and will expire.
     pub(super) is_deleted: bool,
     /// The members that should have it, and have no room to fetch it.
     pub(super) blocked: &'a [u64],
@@ -55,7 +55,7 @@ impl Planner {
             is_thinned = self.thin(subject.seed, &mut to);
         }
         is_thinned |= is_deleted && !blocked.is_empty() && to.len() == COPIES_MIN;
-        // The first keepers go on trying by themselves, which needs no row.
+        // The first keepers keep retrying on their own, which needs no row.
         let gains_nothing =
             shape.layout.is_none() && !is_thinned && to.iter().all(|id| home.contains(id));
         if gains_nothing || (to == home && is_thinned == was_thinned) {
@@ -65,7 +65,7 @@ impl Planner {
         Some(Move { from, to: Layout::copies(to), is_thinned })
     }
 
-    /// Counts a move of `size` bytes in the rooms.
+    /// Updates the free space for a move of `size` bytes.
     pub(super) fn book(&mut self, from: &Layout, to: &Layout, size: u64) {
         for (id, free) in &mut self.rooms.free {
             match (from.members.contains(id), to.members.contains(id)) {
@@ -95,7 +95,7 @@ impl Planner {
         Some(home)
     }
 
-    /// `home`, with others in the place of absent and blocked members. None if it is better to wait.
+    /// `home` with absent and blocked members replaced. None if it is better to wait.
     fn mend(&self, subject: Subject<'_>, home: &[u64], copies: usize) -> Option<Vec<u64>> {
         let (Subject { shape, seed, size, blocked, .. }, fleet) = (subject, &self.rooms.fleet);
         let source = shape.moving_from.as_ref().map(|from| fleet.resolve(from.layout.as_ref()));
@@ -122,7 +122,7 @@ impl Planner {
         };
         // A copy that fits nowhere else stays, which keeps its member from leaving.
         let retiring = home.iter().chain(&earlier).copied().filter(is_retiring);
-        // Of several that are leaving, all but one may yet be refused.
+        // If several are leaving, all removals but one may still be refused.
         let leaving = fleet.willing.iter().filter(|id| is_retiring(id)).count();
         let needed = copies.min(home.len()).min(self.rooms.free.len() + leaving.saturating_sub(1));
         fill(&mut to, needed, retiring);
@@ -132,7 +132,7 @@ impl Planner {
         if all_stay && shape.moving_from.is_none() && to.iter().all(|id| home.contains(id)) {
             return Some(home.to_vec());
         }
-        // After a restore, the chunks may lie on a member that has no room for them a second time.
+        // After a restore, the chunks may be on a member that has no room for a second copy.
         if to.is_empty() && blocked.is_empty() {
             to.extend(self.rooms.roomiest().first());
         }

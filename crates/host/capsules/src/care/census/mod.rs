@@ -37,7 +37,7 @@ pub(super) struct Shape {
     pub(super) moving_from: Option<Source>,
     /// If the default placement chooses the members, the copies that it aims for.
     pub(super) copies: Option<usize>,
-    /// Whether a placement program has had a say, even one that failed.
+    /// Whether a placement program was consulted, even if it failed.
     pub(super) is_placed: bool,
     pub(super) is_waiting: bool,
     pub(super) fault: Option<Fault>,
@@ -81,7 +81,7 @@ pub(super) struct Job {
     pub(super) has_all: bool,
     /// Whether the last try failed.
     pub(super) is_stuck: bool,
-    /// Whether the members that answered had too little of a chunk.
+    /// Whether the responding members had too few parts to rebuild a chunk.
     pub(super) is_unreadable: bool,
 }
 
@@ -100,7 +100,7 @@ packed_fields!(Entry { record, row });
 struct Named {
     size: u64,
     shape: Number,
-    /// Most capsules have no other.
+    /// Most capsules have only one name.
     first_name: ShortName,
 }
 
@@ -115,7 +115,7 @@ struct RowFacts {
 packed_fields!(RowFacts { shape, waits_since_us });
 
 impl Entry {
-    /// Whether a placement program has had a say in the layout, or a row has outlived its capsule.
+    /// Whether a placement program was consulted for the layout, or a row has outlived its capsule.
     fn is_placed(&self, shapes: &Numbering<Shape>) -> bool {
         self.shape(shapes).is_none_or(|shape| shape.is_placed || shape.is_waiting)
     }
@@ -138,7 +138,7 @@ impl Entry {
 #[derive(Default)]
 pub(crate) struct Census {
     entries: PackedMap<Entry>,
-    /// The [keys](Name::key) of the names behind the first of each capsule.
+    /// The [keys](Name::key) of each capsule's names after the first.
     further_names: PackedMap<()>,
     folders: Folders,
     shapes: Numbering<Shape>,
@@ -170,7 +170,7 @@ impl Census {
     pub(crate) fn add(&mut self, name: Name, record: &Record) {
         let id = record.details.id;
         let first = match self.first_name(id) {
-            Some(old) => self.put_later_behind(id, old, name),
+            Some(old) => self.store_later_name(id, old, name),
             None => name,
         };
         let named = Named {
@@ -182,8 +182,8 @@ impl Census {
         self.check(id);
     }
 
-    /// Makes the later of two names a further name, and gives the earlier.
-    fn put_later_behind(&mut self, id: Uuid, one: Name, other: Name) -> Name {
+    /// Stores the later of two names in `further_names`, and returns the earlier.
+    fn store_later_name(&mut self, id: Uuid, one: Name, other: Name) -> Name {
         let (earlier, later) = match one.key(id).cmp(&other.key(id)) {
             Ordering::Equal => return one,
             Ordering::Less => (one, other),
@@ -210,7 +210,7 @@ impl Census {
         self.damaged.remove(&id);
     }
 
-    /// Puts a further name in the place of the first.
+    /// Makes one of the additional names the first name.
     fn promote(&mut self, id: Uuid, name: Name) {
         let Some(mut entry) = self.entry(id) else { return };
         let Some(record) = &mut entry.record else { return };
@@ -245,8 +245,8 @@ impl Census {
         }
     }
 
-    /// With other members, this node may have become a keeper, or may be one no longer. While a member leaves, the
-    /// check reads the copies back.
+    /// A membership change may alter whether this node is a keeper. While a member is leaving, the check reads the
+    /// copies back.
     pub(crate) fn set_fleet(&mut self, fleet: Fleet) {
         let is_new = self.fleet.resolve(None) != fleet.resolve(None)
             || self.fleet.is_keeper_leaving() != fleet.is_keeper_leaving();
@@ -308,7 +308,7 @@ impl Census {
         self.select(test).into_iter().for_each(|id| self.check(id));
     }
 
-    /// Has this node read its parts of a capsule, unless other work on the capsule waits.
+    /// Queues verification of this node's parts of a capsule, unless other work on it is pending.
     pub(super) fn doubt(&mut self, id: Uuid) {
         if let Some(record) = self.entry(id).and_then(|entry| entry.record)
             && !self.has_work(id)
@@ -325,7 +325,7 @@ impl Census {
         };
     }
 
-    /// Whether this node has all parts that the layout in force gives it.
+    /// Whether this node has all parts that the current layout assigns to it.
     pub(super) fn is_complete(&self, id: Uuid) -> bool {
         self.shape(id).is_some() && !self.has_work(id) && !self.damaged.contains_key(&id)
     }
@@ -341,7 +341,7 @@ impl Census {
 
     /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.
     pub(super) fn decide_all(&mut self, has_programs: bool) {
-        // Most realms have no placement at all. They are spared the unpacking of each entry.
+        // Most realms use no placement programs, so skip unpacking every entry.
         if !has_programs && self.rows == 0 && self.count(|shape| shape.is_placed) == 0 {
             return;
         }
@@ -376,7 +376,7 @@ impl Census {
         let (mut loads, mut sum) = (BTreeMap::new(), 0);
         // A version with two copies neither moves nor gets a third.
         for (shape, tally) in self.tally.iter().filter(|(it, _)| it.copies == Some(COPIES_MAX)) {
-            // A move has changed the disks for sure only once it has ended.
+            // A move's effect on disk usage is certain only once it has finished.
             let layout = shape.moving_from.as_ref().map_or(&shape.layout, |from| &from.layout);
             for member in self.fleet.resolve(layout.as_ref()).members {
                 *loads.entry(member).or_default() += tally.bytes;

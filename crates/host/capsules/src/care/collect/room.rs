@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 /// A client may keep trying. After a collection that freed nothing, the pause is this many times as long as it took.
 const PAUSE_FACTOR: u32 = 10;
 
-/// The pause after a collection that freed nothing. It ends early if the capsules become fewer.
+/// The pause after a collection that freed nothing. It ends early if the number of capsules drops.
 #[derive(Clone, Copy)]
 pub(super) struct Rest {
     until: Instant,
@@ -32,7 +32,7 @@ impl Reclaim for Collector {
                 return self.make_room(shortage).await;
             }
             let request = Request::Care(Question::MakeRoom(shortage));
-            self.store.ask(member, &request).await?.hear_at_last().await
+            self.store.ask(member, &request).await?.await_reply().await
         })
     }
 }
@@ -58,7 +58,7 @@ impl Collector {
             if !may_expire {
                 break;
             }
-            // The first collection may free enough. If it fails, no version goes in vain.
+            // The first collection may free enough. If it fails, no version is evicted needlessly.
             if is_collected {
                 self.trash.cut(&versions).await?;
             }
@@ -68,7 +68,7 @@ impl Collector {
         Ok(())
     }
 
-    /// The versions to give up for `lack` bytes. A put that would not fit even then costs none.
+    /// The versions to evict to free `lack` bytes. Empty if the put still would not fit.
     async fn versions_for(self: &Arc<Self>, lack: u64) -> Result<Vec<Position>> {
         self.trash.catch_up(Freshness::Linearizable).await?;
         let index = *self.records.realm.applied().borrow();
@@ -81,7 +81,7 @@ impl Collector {
         Ok(oldest)
     }
 
-    /// A put has found no room, and its first chunks take what was left.
+    /// Records that a put ran out of space, leaving its first chunks on disk.
     pub(crate) fn note_refusal(&self) {
         self.has_leftovers.store(true, Ordering::Relaxed);
     }
@@ -98,7 +98,7 @@ impl Collector {
         Ok(())
     }
 
-    /// A bucket lacks nothing, and neither does a disk that is not mounted.
+    /// The shortfall is zero for a bucket or an unmounted disk.
     async fn lack(&self, bytes: u64) -> Result<u64> {
         Ok(self.store.local_chunks.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
     }

@@ -1,6 +1,7 @@
 //! Before a node deletes parts, the other members note the chunks that their running work holds.
 //!
-//! The node calls the witnesses, reads the records, and then hears the witnesses. So it misses no hold in between.
+//! The node registers the witnesses, reads the records, and then collects their reports, so it misses no hold in
+//! between.
 
 use super::Collector;
 use crate::{
@@ -16,7 +17,7 @@ use std::{collections::HashSet, sync::Arc};
 /// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
 pub(crate) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
-/// Makes `member` a witness, until the line is heard or dropped.
+/// Makes `member` a witness until its report is read or the connection is dropped.
 pub(crate) async fn call(store: &Store, member: u64) -> Result<Line> {
     let mut line = store.ask(member, &Request::Witness).await?;
     line.hear::<()>().await.map(|()| line)
@@ -27,17 +28,17 @@ pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<V
     let (index, names) = unrecorded.unzip();
     line.say(&index).await?;
     line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
-    line.hear_at_last::<()>().await?;
+    line.await_reply::<()>().await?;
     let links = Link::decode_all(&line.list().await?);
     links.ok_or_else(|| Error::invalid("list of chunks: is truncated"))
 }
 
 impl Collector {
-    /// The other side of [`call`] and [`hear`].
+    /// The server side of [`call`] and [`hear`].
     pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         let witness = self.store.ledger.witness();
         line.say(&()).await?;
-        let (index, list): (Option<u64>, _) = (line.hear_at_last().await?, line.list().await?);
+        let (index, list): (Option<u64>, _) = (line.await_reply().await?, line.list().await?);
         let names = list.chunks(size_of::<Hash>()).map(Hash::try_from);
         let names = names.collect::<Result<Vec<_>>>()?;
         let held = self.testify(witness, index.zip(Some(&names[..]))).await?;

@@ -22,15 +22,15 @@ pub(super) fn confine() -> io::Result<()> {
     limit(Resource::Core, 0)?;
     if cfg!(target_os = "linux") {
         limit(Resource::Data, WORKER_BYTES_MAX)?;
-        // If the machine runs out of memory, the kernel should end this process and not the node.
-        // Some containers forbid this write, and the worker does without it.
+        // If the machine runs out of memory, the kernel should kill this process rather than the node. Some containers
+        // forbid this write, so a failure is ignored.
         let _ = fs::write("/proc/self/oom_score_adj", "1000");
     }
     Ok(())
 }
 
-/// Has the kernel end this process after `more` processor time. Unlike a deadline by the clock,
-/// this never blames a file for a busy machine.
+/// Makes the kernel kill this process after `more` CPU time. Unlike a wall-clock deadline, this never fails a file just
+/// because the machine is busy.
 pub(super) fn allow_cpu(more: Duration) {
     let used = clock_gettime(ClockId::ProcessCPUTime).tv_sec.unsigned_abs() + 1;
     // If the kernel refuses, the node's deadline still holds.

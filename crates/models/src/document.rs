@@ -20,7 +20,7 @@ pub(crate) enum Document {
 }
 
 impl Document {
-    /// The bytes decide the format. Names and media types are often wrong.
+    /// Detects the format from the content, because names and media types are often wrong.
     pub(crate) fn open(bytes: Vec<u8>) -> Result<Self> {
         match image::guess_format(&bytes) {
             Ok(format @ (Jpeg | Png | WebP)) => Picture::decode(&bytes, format).map(Self::Picture),
@@ -43,7 +43,7 @@ impl Document {
         Ok(Outline { page_count, attachments })
     }
 
-    /// Reads the page `number`, from 1. Calls `decoded` once only the model's work is left.
+    /// Reads page `number` (1-based). Calls `decoded` when only inference remains.
     pub(crate) fn read(
         &self,
         number: u32,

@@ -15,13 +15,13 @@ pub(super) struct Engine {
 impl Engine {
     pub(super) fn load(model: Vec<u8>, tokenizer: &[u8]) -> Result<Self> {
         let mut tokenizer = Tokenizer::from_bytes(tokenizer).map_err(failed)?;
-        // The file pads and cuts each text to 128 tokens.
+        // The tokenizer file would pad and truncate each text to 128 tokens.
         tokenizer.with_padding(None).with_truncation(None).map_err(failed)?;
         let model = ModelOptions::with_all_ops().prepack_weights(true).load(model);
         Ok(Self { model: model.map_err(failed)?, tokenizer })
     }
 
-    /// Each text runs alone. The model rounds by the range of its whole input, so a batch would change a text's
+    /// Embeds one text at a time. The model quantizes by the range of its whole input, so batching would change the
     /// vector.
     pub(super) fn read(&self, text: &str) -> Result<Meaning> {
         let encoding = self.tokenizer.encode_fast(text, true).map_err(failed)?;

@@ -1,4 +1,4 @@
-//! Places on a page. The axis y points down, so positive angles turn clockwise.
+//! Page geometry. The y axis points down, so positive angles are clockwise.
 
 use hayro::kurbo::{Affine, Point, Rect, Size, Vec2};
 use std::f64::consts::{PI, TAU};
@@ -7,7 +7,7 @@ use std::f64::consts::{PI, TAU};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Strip {
     pub(crate) center: Point,
-    /// The width lies along the text.
+    /// The width is measured along the text.
     pub(crate) size: Size,
     /// The direction of reading, in radians.
     pub(crate) angle: f64,
@@ -21,14 +21,14 @@ impl Strip {
             * Affine::translate(-self.size.to_vec2() / 2.0)
     }
 
-    /// The strip after `map`, which must keep shapes.
+    /// Applies `map`, which must preserve shapes.
     pub(crate) fn mapped(self, map: Affine) -> Self {
         let center = map * self.center;
         let along = map * (self.center + Vec2::from_angle(self.angle)) - center;
         Self { center, size: self.size * along.hypot(), angle: along.atan2() }
     }
 
-    /// The same place, read upside down.
+    /// The same rectangle, rotated by 180 degrees.
     pub(crate) fn flipped(self) -> Self {
         Self { angle: wrap(self.angle + PI, TAU), ..self }
     }
@@ -37,7 +37,7 @@ impl Strip {
         self.to_page().transform_rect_bbox(self.size.to_rect())
     }
 
-    /// The width in heights, which is about half the number of characters.
+    /// Width divided by height, which is about half the number of characters.
     pub(crate) fn aspect(self) -> f64 {
         self.size.width / self.size.height
     }
@@ -48,7 +48,7 @@ pub(crate) fn wrap(angle: f64, period: f64) -> f64 {
     angle - (angle / period).round() * period
 }
 
-/// The median of pairs of a value and its weight.
+/// The weighted median of `(value, weight)` pairs.
 pub(crate) fn median(pairs: impl Iterator<Item = (f64, f64)>) -> Option<f64> {
     let mut pairs: Vec<_> = pairs.collect();
     pairs.sort_by(|a, b| a.0.total_cmp(&b.0));

@@ -8,12 +8,12 @@ use std::f64::consts::TAU;
 
 /// Radians. A steeper line is a stamp or a note in the margin, and gets a row of its own.
 const SLANT_MAX: f64 = 0.3;
-/// So many lines above and below a line tell the slope of the paper there.
+/// The number of lines above and below a line that are used to estimate the local slope.
 const NEIGHBOURS: usize = 12;
-/// The middles of the lines of a row differ by at most this part of a line's height.
+/// The centres of the lines in a row differ by at most this fraction of the line height.
 const ROW_SPREAD_MAX: f64 = 0.5;
 
-/// A line of text at its place.
+/// A line of text and its position.
 #[derive(Clone, Debug)]
 pub(crate) struct Piece {
     pub(crate) text: String,
@@ -62,7 +62,7 @@ fn line(piece: Piece, page: u32, row: u32) -> OcrLine {
 }
 
 fn tenths(value: f64) -> f64 {
-    // Adding 0 makes 0 of -0.
+    // Adding 0 turns -0 into 0.
     (value * 10.0).round() / 10.0 + 0.0
 }
 
@@ -93,8 +93,8 @@ fn slope(strips: &[Strip], y: f64) -> f64 {
     sum / strips.iter().map(weight).sum::<f64>().max(f64::MIN_POSITIVE)
 }
 
-/// Cuts at the widest step between two levels until each part is a row. So a line between two
-/// rows goes to the nearer row, and never joins the two.
+/// Splits at the widest vertical gap until each part is a row. A line between two rows therefore goes to the nearer
+/// one, and never merges them.
 fn rows(placed: Vec<Placed>) -> Vec<Vec<Piece>> {
     let mut rows = Vec::new();
     let mut parts = vec![placed.as_slice()];

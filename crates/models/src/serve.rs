@@ -50,7 +50,7 @@ pub(crate) fn serve(model: Option<Model>) -> io::Result<()> {
     Ok(())
 }
 
-/// However the node ends, stdin closes. A thread of its own sees that even in the middle of a page.
+/// Stdin closes however the node exits. A separate thread detects that even in the middle of a page.
 fn listen() -> io::Result<Receiver<Vec<u8>>> {
     let (sender, frames) = mpsc::channel();
     thread::Builder::new().spawn(move || {
@@ -92,7 +92,7 @@ impl Server {
                 Ok(Vec::new())
             }
             Request::Open => {
-                // The file before must not count against the memory of this one.
+                // The previous file must not count against this file's memory limit.
                 self.document = None;
                 json(&self.document.insert(Document::open(file())?).outline()?)
             }

@@ -27,7 +27,7 @@ fn read_date(file: impl Read + Seek) -> Option<Moment> {
         MediaKind::Track => {
             let track = parser.parse_track(source).ok()?;
             let moment = match track.get(TrackInfoTag::CreateDate)?.as_datetime()? {
-                // A container has UTC. Only Apple's own field names the zone.
+                // Containers store UTC. Only Apple's own field includes the time zone.
                 ExifDateTime::Aware(time) if time.offset().local_minus_utc() == 0 => {
                     Moment::Utc(time.to_utc())
                 }
@@ -42,7 +42,7 @@ fn read_date(file: impl Read + Seek) -> Option<Moment> {
 struct Reader<'a> {
     excerpt: &'a Excerpt,
     position: u64,
-    /// The first offset that was asked for, and that the excerpt lacks.
+    /// The first requested offset that is missing from the excerpt.
     gap: Option<u64>,
 }
 

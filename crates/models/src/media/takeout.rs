@@ -4,7 +4,7 @@ use althing_models_wire::Moment;
 use serde_json::Value;
 
 pub(crate) fn takeout_date(file: &[u8]) -> Option<Moment> {
-    // A title in another encoding must not cost the date. Without its zeros, the ASCII of UTF-16 is readable too.
+    // A title in another encoding must not make the date unreadable. Dropping zero bytes also handles UTF-16.
     let ascii = Vec::from_iter(file.iter().copied().filter(|byte| matches!(byte, 1..0x80)));
     let notes: Value = serde_json::from_slice(&ascii).ok()?;
     // `creationTime` beside it is the time of the upload to Google.
@@ -28,7 +28,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_and_unset_times_give_no_date() {
+    fn other_files_and_unset_times_have_no_date() {
         for file in [
             "",
             "[]",

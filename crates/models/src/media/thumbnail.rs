@@ -1,4 +1,4 @@
-//! A small, upright JPEG of a picture or a page. It has no Exif data, so it does not tell where a photo was taken.
+//! A small, upright JPEG of a picture or a page. It has no Exif data, so it does not reveal where a photo was taken.
 
 use crate::{document::Document, pdf, pixels::Picture};
 use althing_models_wire::{Thumbnail, ThumbnailSize};
@@ -11,7 +11,7 @@ use std::io::Cursor;
 
 const QUALITY: u8 = 82;
 const TILE_SHORT_SIDE: f64 = 256.0;
-/// Bounds the tile of a panorama.
+/// Limits the tile size for panoramas.
 const TILE_LONG_SIDE: f64 = 1024.0;
 const SCREEN_LONG_SIDE: f64 = 1600.0;
 /// The profiles of cameras and phones are far smaller.
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
     use std::fs;
 
-    /// Seen upright, each of these pictures has 96 x 64 pixels and the `QUARTERS`.
+    /// When upright, each of these pictures is 96 x 64 pixels and has the colours in `QUARTERS`.
     const PICTURES: &str = "../../packages/tasks/photo-thumbnails/tests/pictures";
     const QUARTERS: [[u8; 3]; 4] = [[200, 30, 30], [30, 200, 30], [30, 30, 200], [255, 255, 255]];
 

@@ -33,7 +33,7 @@ pub(crate) fn attachments(pdf: &Pdf) -> Result<Vec<OcrAttachment>> {
     Ok(found)
 }
 
-/// The files that the catalog associates with the document, and the files in its tree of names.
+/// The catalog's associated files, and the files in its name tree.
 fn specifications(pdf: &Pdf) -> Vec<Dict<'_>> {
     let Some(catalog) = pdf.xref().get::<Dict>(pdf.xref().root_id()) else { return Vec::new() };
     let mut files = dictionaries(&catalog, "AF");
@@ -62,7 +62,7 @@ fn xml_file<'a>(specification: &Dict<'a>) -> Option<(String, Stream<'a>)> {
     name.to_ascii_lowercase().ends_with(".xml").then_some((name, stream))
 }
 
-/// UTF-16 if a mark says so, else UTF-8 if the bytes are valid, else Latin-1.
+/// Decodes as UTF-16 if there is a byte order mark, else as UTF-8 if valid, else as Latin-1.
 fn decode(bytes: &[u8]) -> String {
     let wide = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();

@@ -1,4 +1,4 @@
-//! The text layer of a page. A PDF has only glyphs at places; their distances make words and lines.
+//! The text layer of a page. A PDF only has positioned glyphs, so words and lines are inferred from their spacing.
 
 use super::{rubbish::is_rubbish, size};
 use crate::{geometry::Strip, layout::Piece};
@@ -15,19 +15,19 @@ use hayro::{
 };
 use std::collections::HashSet;
 
-/// The units of a glyph in one em, the size of the font.
+/// Glyph units per em (the font size).
 const UNITS: f64 = 1000.0;
 /// A wider gap, in ems, is a space.
 const LETTER_GAP_MAX: f64 = 0.16;
 /// A wider gap, in ems, ends the line.
 const WORD_GAP_MAX: f64 = 0.9;
-/// So many glyphs beside a scan may be only a caption, like the name of the scanner's app.
+/// Up to this many glyphs next to a scan may be just a caption, like the name of the scanner app.
 const CAPTION_GLYPHS_MAX: usize = 200;
-/// Pictures that cover this part of the page may be a scan.
+/// Pictures that cover this fraction of the page may be a scan.
 const SCAN_SHARE_MIN: f64 = 0.15;
-/// A picture that covers this part of the page hides the glyphs that were drawn before it.
+/// A picture that covers this fraction of the page hides the glyphs drawn before it.
 const COVER_SHARE_MIN: f64 = 0.7;
-/// So many curves may be text that was turned into outlines.
+/// This many curves may be text that was converted to outlines.
 const OUTLINE_CURVES_MIN: usize = 2000;
 
 /// The lines of `page`. None if the layer is missing or rubbish, or is only the caption of a scan.
@@ -58,7 +58,7 @@ struct Run {
     text: String,
     start: Point,
     end: Point,
-    /// The direction of reading, of length 1.
+    /// The reading direction, as a unit vector.
     along: Vec2,
     em: f64,
 }
@@ -109,7 +109,7 @@ impl Run {
     }
 }
 
-/// A character as a search or a terminal needs it.
+/// Normalizes a character for search and terminal output.
 fn plain(character: char) -> String {
     match character {
         '\u{fb00}'..='\u{fb04}' => {
@@ -129,14 +129,14 @@ fn plain(character: char) -> String {
     }
 }
 
-/// Notes the marks of a page instead of drawing them.
+/// Records what a page draws instead of rendering it.
 #[derive(Default)]
 struct Marks {
     area: Rect,
     runs: Vec<Run>,
-    /// Each glyph with its place, in twentieths of an em.
+    /// Each glyph with its position, in twentieths of an em.
     glyphs: HashSet<(u32, i64, i64)>,
-    /// The number of glyphs that nobody sees: invisible, transparent, or below a picture.
+    /// The number of glyphs that are invisible, transparent, or covered by a picture.
     hidden: usize,
     has_paths: bool,
     curves: usize,

@@ -36,7 +36,7 @@ const LONG_SIDE_MAX: f64 = 60_000.0;
 /// The pixels of a page.
 pub(crate) struct Drawing {
     pub(crate) picture: Picture,
-    /// Pixels for each point.
+    /// Pixels per point.
     pub(crate) scale: f64,
     /// Whether a picture on the page could not be decoded.
     pub(crate) has_gap: bool,
@@ -56,7 +56,7 @@ pub(crate) fn open(bytes: Vec<u8>) -> Result<Pdf> {
     }
 }
 
-/// The page `number`, from 1.
+/// Returns page `number` (1-based).
 pub(crate) fn page(pdf: &Pdf, number: u32) -> Result<&Page<'_>> {
     let page = number.checked_sub(1).and_then(|at| pdf.pages().get(at as usize));
     let page = page.ok_or_else(|| Error::internal("the PDF has no such page"))?;

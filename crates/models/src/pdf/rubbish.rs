@@ -1,9 +1,9 @@
-//! Tells text from the rubbish that a font with a missing or wrong table of characters gives.
+//! Detects the garbled text produced by a font with a missing or wrong character map.
 
-/// Whether `text` is no writing of any language. This needs no model, and finds only clear cases.
+/// Whether `text` is gibberish in any language. This needs no model, and detects only clear cases.
 pub(super) fn is_rubbish(text: &str) -> bool {
     let count = |test: fn(char) -> bool| text.chars().filter(|c| test(*c)).count();
-    // Rules and leaders may fill most of a sound page.
+    // Ruled lines and dot leaders may fill most of a valid page.
     let all = count(|c| !" -=_.*#~+|·…–—".contains(c) && !('\u{2500}'..='\u{259f}').contains(&c));
     let unknown = count(|c| c == char::REPLACEMENT_CHARACTER);
     let accented = count(|c| ('\u{a1}'..='\u{ff}').contains(&c));
@@ -20,7 +20,7 @@ mod tests {
     use super::is_rubbish;
 
     #[test]
-    fn languages_and_tables_are_text_and_wrong_tables_of_characters_are_not() {
+    fn accepts_languages_and_tables_but_rejects_wrong_character_maps() {
         for text in
             ["Größe 5,85 €", "Итого 120 руб.", "合計 1,200円", "Tea ........ 1.20", "12/03 (4)"]
         {

@@ -1,5 +1,4 @@
-//! Finds lines of text. For each pixel, the model gives the probability that the pixel lies in the
-//! core of a line.
+//! Finds lines of text. For each pixel, the model outputs the probability that it is in the core of a line.
 
 use super::{Picture, failed};
 use crate::geometry::{Strip, direction, wrap};
@@ -17,7 +16,7 @@ const TILE: usize = 1024;
 const RIM: usize = 32;
 /// A pixel above this probability belongs to a core.
 const PIXEL_MIN: f32 = 0.25;
-/// A core below this mean probability is dirt.
+/// A core below this mean probability is noise.
 const CORE_MIN: f32 = 0.45;
 /// A line reaches beyond its core by this factor times the core's area over its perimeter.
 const GROWTH: f64 = 1.6;
@@ -69,7 +68,7 @@ impl Detector {
         let input = picture.cut(tile.mapped(map.to_page), xs.len(), ys.len());
         let output = self.0.run_one(input.into(), None).map_err(failed)?;
         let output: NdTensor<f32, 4> = output.try_into().map_err(failed)?;
-        // The tile before has filled the near rim, and the next tile overwrites the far rim.
+        // The previous tile has filled the leading margin, and the next tile overwrites the trailing one.
         let inner = |range: &Range<usize>| range.start.min(RIM)..range.len();
         for y in inner(&ys) {
             for x in inner(&xs) {
@@ -88,7 +87,7 @@ fn tiles(length: usize) -> impl Iterator<Item = Range<usize>> {
 }
 
 impl Map {
-    /// The groups of likely pixels that touch each other.
+    /// The connected components of likely text pixels.
     fn cores(mut self) -> Vec<Vec<Point>> {
         let mut cores = Vec::new();
         let mut open = Vec::new();

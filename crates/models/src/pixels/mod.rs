@@ -17,25 +17,25 @@ use recognise::Recogniser;
 use rten::ModelOptions;
 use std::{f64::consts::TAU, fmt::Display};
 
-/// The detector's time grows with its pixels. This many are enough for most receipts.
+/// Detection time grows with the pixel count. This is enough for most receipts.
 const GLANCE_PIXELS: f64 = 500_000.0;
 /// A long receipt gets more pixels, so that its short side keeps this length.
 const GLANCE_SIDE_MIN: f64 = 448.0;
-/// The most pixels that the detector sees of a page at one look.
+/// The maximum number of pixels in one detection pass over a page.
 const LOOK_PIXELS_MAX: f64 = 8_000_000.0;
-/// If lines are lower than this many pixels, the detector loses some and joins others.
+/// Below this line height in pixels, the detector misses some lines and merges others.
 const LINE_HEIGHT_MIN: f64 = 16.0;
-/// The height of lines at the second look.
+/// The target line height for the second pass.
 const LINE_HEIGHT: f64 = 20.0;
-/// Radians. A page that is turned further gets a second look, upright.
+/// In radians. A page with more skew is straightened for a second pass.
 const SKEW_MAX: f64 = 0.15;
 /// A line below this confidence is a logo, a fold or dirt.
 const CONFIDENCE_MIN: f64 = 0.5;
 /// Any speck resembles some character. So a lone character needs more confidence.
 const LONE_CONFIDENCE_MIN: f64 = 0.75;
-/// One way up wins once it leads by so many legible characters.
+/// An orientation wins once it leads by this many legible characters.
 const LEAD_MIN: f64 = 12.0;
-/// So many lines stand for a page in a spot check.
+/// The number of lines sampled in a spot check of a page.
 const SAMPLES: usize = 3;
 
 pub(crate) struct Engine {
@@ -63,9 +63,8 @@ impl Engine {
         Ok(pieces)
     }
 
-    /// Whether the pixels clearly show other words than most samples of a text layer claim.
-    /// A scanner's guess needs no samples: it stands only if the model lacks its script.
-    /// `scale` is the number of pixels for each point of the layer.
+    /// Whether the pixels clearly contradict most samples of a text layer. A scanner's own OCR text is not sampled: it
+    /// is kept only if the model does not support its script. `scale` is in pixels per point.
     pub(crate) fn refutes(&self, picture: &Picture, layer: &[Piece], scale: f64) -> Result<bool> {
         if !layer.is_empty() && layer.iter().all(|piece| piece.confidence == 0.0) {
             return Ok(!self.lacks_script_of(layer));
@@ -93,7 +92,7 @@ impl Engine {
         2 * unknown.flatten().count() > letters.len()
     }
 
-    /// Takes a glance at the whole page. If the text is small or turned, takes a second look.
+    /// Runs a quick pass over the whole page, and a second pass if the text is small or skewed.
     fn find(&self, picture: &Picture) -> Result<Vec<Strip>> {
         let size = picture.size();
         let page = Strip { center: size.to_rect().center(), size, angle: 0.0 };
@@ -135,12 +134,12 @@ impl Engine {
     }
 }
 
-/// About the number of letters and digits that are beyond doubt. Dashes read well both ways.
+/// Estimates the number of confidently read letters and digits. Dashes look the same upside down.
 fn legibility(piece: &Piece) -> f64 {
     piece.text.chars().filter(|c| c.is_alphanumeric()).count() as f64 * piece.confidence.powi(4)
 }
 
-/// `scale`, unless the detector would get too many pixels or no more detail.
+/// Caps `scale` where the detector would get too many pixels or no extra detail.
 fn affordable(size: Size, scale: f64) -> f64 {
     // However thin the page is, the detector's input has whole cells of the grid.
     let length_max = LOOK_PIXELS_MAX / (8 * GRID) as f64;

@@ -1,4 +1,4 @@
-//! Decodes a picture, and cuts the inputs of the models from it.
+//! Decodes a picture, and crops the model inputs from it.
 
 use crate::geometry::Strip;
 use althing_models_wire::limits::PICTURE_PIXELS_MAX;
@@ -55,7 +55,7 @@ impl Picture {
         later.try_fold(1, |count, page| page.map(|()| count + 1)).map_err(damaged)
     }
 
-    /// The page `number`, from 1.
+    /// Decodes page `number` (1-based).
     pub(crate) fn tiff(bytes: &[u8], number: u32) -> Result<Self> {
         let mut file = Decoder::new(Cursor::new(bytes)).map_err(damaged)?;
         file.seek_to_image(number.saturating_sub(1) as usize).map_err(damaged)?;
@@ -116,7 +116,7 @@ impl Picture {
         NdTensor::from_data([1, 3, height, width], values)
     }
 
-    /// Interpolates between four pixels. Outside the picture, the edge goes on.
+    /// Bilinear interpolation. Points outside the picture are clamped to the edge.
     fn at(&self, point: Point) -> [f32; 3] {
         let between = |place: f64, count: u32| {
             let place = (place - 0.5).clamp(0.0, f64::from(count - 1));
@@ -153,7 +153,7 @@ fn is_whole_jpeg(mut bytes: &[u8]) -> bool {
     }
 }
 
-/// Lays a transparent picture on white. If all its ink is bright, the ground is black.
+/// Flattens a transparent picture onto white, or onto black if all its ink is bright.
 fn opaque(image: DynamicImage) -> RgbImage {
     if !image.color().has_alpha() {
         return image.into_rgb8();

@@ -1,4 +1,4 @@
-//! Reads one line. For each step along the line, the model gives a probability for each character.
+//! Reads one line. For each step along the line, the model outputs a probability for each character.
 
 use super::{Picture, failed};
 use crate::{geometry::Strip, layout::Piece};
@@ -8,7 +8,7 @@ use rten_tensor::{NdTensor, prelude::*};
 
 /// The height of the model's input, in pixels.
 const HEIGHT: usize = 48;
-/// The model takes one step for so many pixels.
+/// Pixels per model step.
 const STEP: usize = 8;
 /// A longer line is squeezed. This width holds about 250 characters.
 const WIDTH_MAX: usize = 4096;
@@ -59,7 +59,7 @@ fn likeliest(probabilities: &[f32]) -> (usize, f32) {
     classes.fold((0, 0.0), |best, class| if class.1 > best.1 { class } else { best })
 }
 
-/// The model takes widely spaced print for the full-width forms of ASCII.
+/// The model mistakes widely spaced print for full-width ASCII forms.
 fn narrow(character: char) -> char {
     match character {
         '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(character) - 0xfee0) as u8),

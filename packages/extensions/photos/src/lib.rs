@@ -1,6 +1,6 @@
 //! The extension `photos`: keeps the thumbnail of each picture below `/photos` as a sidecar.
 //!
-//! A sidecar has the rights of its picture, moves with it, and goes with it.
+//! A sidecar shares its picture's permissions, and is moved and deleted with it.
 
 use althing_sdk::{extension, extension::*, warn};
 use serde::Deserialize;

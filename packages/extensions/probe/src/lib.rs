@@ -1,4 +1,4 @@
-//! An extension that does what its settings say. It does without the SDK, which would keep it from misbehaving.
+//! An extension scripted by its settings. It avoids the SDK, which would keep it from misbehaving.
 //!
 //! Each setting is a list of [`Step`]s in JSON. Its name says when they run: `init`, `cleanup`, or the path or topic of an
 //! event. A resync has the empty path. With the setting `quiet`, the probe does nothing at events.
@@ -32,7 +32,7 @@ enum Step {
     Repeat(String, String, usize),
     /// Logs a text, many times.
     Log(String, usize),
-    /// Takes this many bytes.
+    /// Allocates this many bytes.
     Grow(usize),
     Spin,
     Trap,

@@ -1,4 +1,4 @@
-//! A person's correction. It has a namespace of its own, which the extension never writes.
+//! Manual corrections. They have their own namespace, which the extension never writes.
 
 use crate::{
     read::tax_fits,
@@ -7,11 +7,11 @@ use crate::{
 };
 use serde_json::{Map, Value};
 
-/// Wrong fields of one correction that are reported.
+/// The maximum number of invalid fields reported per correction.
 const FAULTS_MAX: usize = 8;
 
-/// Lays `correction` over the reading of the bytes `content`. A wrong field changes nothing and
-/// becomes a doubt. Returns the corrected fields.
+/// Applies `correction` to the values read from `content`. An invalid field is ignored and flagged for review. Returns
+/// the corrected fields.
 pub(crate) fn apply(
     correction: &Map<String, Value>,
     content: &str,
@@ -38,7 +38,7 @@ pub(crate) fn apply(
     corrected
 }
 
-/// The tax was read for another total.
+/// Rechecks the tax, which was read against a different total.
 fn check_tax(receipt: &mut Receipt) {
     if let (Some(tax), Some(total)) = (&receipt.tax, &receipt.total)
         && !tax_fits(tax.value, total.value)
@@ -48,7 +48,7 @@ fn check_tax(receipt: &mut Receipt) {
     }
 }
 
-/// A person has typed the total of an unreadable file. Only the missing values remain in doubt.
+/// The user has entered the total of an unreadable file, so only the missing values still need review.
 fn ask_for_the_rest(receipt: &mut Receipt) {
     let doubts = &mut receipt.needs_review;
     doubts.retain(|doubt| doubt.field != Subject::File);

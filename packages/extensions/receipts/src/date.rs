@@ -1,9 +1,9 @@
-//! Days of the calendar.
+//! Calendar dates.
 
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
-/// A day that exists. JSON has it as `2026-03-04`.
+/// A valid date, serialized as `2026-03-04`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Date {
@@ -15,7 +15,7 @@ pub struct Date {
 impl Date {
     pub(crate) fn new(year: u32, month: u32, day: u32) -> Option<Self> {
         let days = match month {
-            // The range of years has no exception to this rule.
+            // This rule has no exception in the supported range of years.
             2 if year.is_multiple_of(4) => 29,
             2 => 28,
             4 | 6 | 9 | 11 => 30,

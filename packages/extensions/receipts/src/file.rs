@@ -1,6 +1,6 @@
 //! One file of the folder, with its sidecars and its metadata.
 //!
-//! The summary is written last. So if an instance ends halfway, the next one does the file again.
+//! The summary is written last, so if an instance stops halfway, the next one reprocesses the file.
 
 use crate::{
     correction,
@@ -20,17 +20,17 @@ use serde_json::{Map, Value, json};
 /// The namespaces of the metadata.
 const SUMMARY: &str = "receipts";
 const CORRECTION: &str = "receipts_correction";
-/// The cause of the error of a node that lacks the program for OCR.
+/// The error cause that a node reports when the OCR program is missing.
 const NO_PROGRAM: &str = "models-program-missing";
 const READING: &str = "reading.json";
 
-/// The values before any correction. With this sidecar, a correction and its undoing need no OCR.
+/// The uncorrected values. This sidecar lets a correction be applied or undone without OCR.
 #[derive(Serialize, Deserialize)]
 struct Reading {
     content: String,
     edition: Option<String>,
     receipt: Receipt,
-    /// The paths of the further receipts of a mail.
+    /// The paths of an email's additional receipts.
     #[serde(default)]
     unpacked: Vec<String>,
 }
@@ -39,7 +39,7 @@ struct Reading {
 pub(crate) struct Updated {
     /// None if the file is gone.
     pub(crate) summary: Option<Summary>,
-    /// The paths of the further receipts of a mail.
+    /// The paths of an email's additional receipts.
     pub(crate) unpacked: Vec<String>,
 }
 
@@ -50,13 +50,13 @@ pub(crate) struct File<'a> {
 }
 
 impl File<'_> {
-    /// The summary that the file has now, if it is of the present bytes.
+    /// The stored summary, if it matches the file's current content.
     pub(crate) fn summary(&self) -> Option<Summary> {
         let summary = Summary::deserialize(json!(self.entry.metadata.get(SUMMARY)?)).ok()?;
         (summary.content == self.entry.hash).then_some(summary)
     }
 
-    /// Whether `summary` is by this reader, and includes the present correction.
+    /// Whether `summary` comes from this edition of the reader and includes the current correction.
     pub(crate) fn is_current(&self, summary: &Summary) -> bool {
         summary.edition == Some(self.settings.edition()) && summary.correction == self.correction()
     }
@@ -106,7 +106,7 @@ impl File<'_> {
             Ok(read) => (read, edition),
             Err(error) if error.kind() == Kind::Invalid => (unread(error), edition),
             Err(error) if error.kind() == Kind::Denied => return Err(error),
-            // No event tells when that program is back, so this event must come again.
+            // No event announces that the program is back, so this event must be redelivered.
             Err(error) if error.cause() == Some(NO_PROGRAM) => {
                 return Err(Error::new(error.message()));
             }
@@ -121,7 +121,7 @@ impl File<'_> {
             warn!("{}: is read without a model until the next reload: {error}", self.entry.path);
             edition = Some(Settings { asks_model: false, ..self.settings.clone() }.edition());
         }
-        // No reader has this edition, so the install of OCR's model starts another reading.
+        // This edition matches no reader, so the file is read again once the OCR model is installed.
         if is_guess(&scan) {
             edition = edition.map(|edition| edition + " guess");
         }
@@ -158,7 +158,7 @@ impl File<'_> {
         self.client.send(&input).map(drop)
     }
 
-    /// The revision keeps the values of old bytes away from new bytes.
+    /// The revision check prevents attaching stale values to new content.
     fn write(&self, name: &str, data: &[u8]) -> Result<()> {
         let input = ops::WriteSidecar {
             entry: self.entry.path.clone(),

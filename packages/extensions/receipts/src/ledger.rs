@@ -13,10 +13,10 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Receipts with the same date and total that a receipt is compared with.
+/// The maximum number of receipts with the same date and total to compare against.
 const TWINS_MAX: usize = 100;
 
-/// Content, lack of a correction, age, path: of equal bytes, the first file counts.
+/// Content, whether uncorrected, age, path. Among identical files, the first one counts.
 type ContentKey = (String, bool, u64, String);
 /// Date and total, age, path.
 type PurchaseKey = ((Date, Money), u64, String);
@@ -27,13 +27,13 @@ pub(crate) struct Ledger {
     by_content: BTreeSet<ContentKey>,
     /// Without copies and ignored files.
     by_purchase: BTreeSet<PurchaseKey>,
-    /// The sellers that a person has named, by age and path.
+    /// The sellers that a user has named, by age and path.
     named: BTreeMap<(u64, String), (Seller, String)>,
     pub(crate) totals: Totals,
 }
 
 impl Ledger {
-    /// Enters the summary of `path`, or removes it. Returns the summary that was there.
+    /// Inserts or removes the summary of `path`. Returns the previous summary.
     pub(crate) fn set(&mut self, path: &str, new: Option<Summary>) -> Option<Summary> {
         let old = self.files.remove(path);
         if let Some(old) = &old {
@@ -89,7 +89,7 @@ impl Ledger {
         })
     }
 
-    /// The name that a person has given to the seller of `summary`, on the newest other receipt.
+    /// The name that a user gave this seller on the newest other receipt.
     pub(crate) fn taught(&self, path: &str, summary: &Summary) -> Option<String> {
         let mut others = self.named.iter().rev().filter(|((_, other), _)| other != path);
         let (_, (_, name)) = others.find(|(_, (seller, _))| seller.is_same(&summary.seller))?;
@@ -146,7 +146,7 @@ fn purchase_key(path: &str, summary: &Summary) -> Option<PurchaseKey> {
     Some((summary.date.zip(summary.total).filter(|_| is_purchase)?, summary.since, path.into()))
 }
 
-/// Date and total are equal already. A value that one of the photos lacks tells nothing.
+/// Date and total already match. A value that is missing from either photo is ignored.
 fn is_same_purchase(a: &Summary, b: &Summary) -> bool {
     let same = |a: &Option<String>, b: &Option<String>| Some(a.as_ref()? == b.as_ref()?);
     // OCR misreads a long number more often than a time.

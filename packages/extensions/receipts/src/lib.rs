@@ -6,12 +6,12 @@
 //!   mail         the receipts in a mail
 //!   model        asks a model about values in doubt
 //!   read/        from the output of OCR to a `Receipt`, pure
-//!   correction   a person's values, laid over the reading
+//!   correction   manual overrides of the extracted values
 //!   summary      the short form of a receipt, in the file's metadata
 //!   ledger       all summaries in memory: copies, duplicates, `totals`
 //! ```
 //!
-//! The realm has all lasting data. A new instance builds its ledger from the summaries.
+//! All persistent data is in the realm. A new instance rebuilds its ledger from the summaries.
 
 mod correction;
 mod date;

@@ -1,6 +1,6 @@
 //! Finds the receipts in a mail: in its PDFs and photos, else in its text.
 //!
-//! The entry of the mail carries the first receipt. Each further receipt becomes a file of its own.
+//! The first receipt is recorded on the email itself. Each additional receipt becomes a separate file.
 
 use crate::{
     read::{Envelope, Scan, is_labelled, read, read_mail},
@@ -12,15 +12,15 @@ use althing_sdk::extension::{
     ops::{MailAttachment, ParseMail, ParsedMail},
 };
 
-/// PDFs and photos of one mail that are read.
+/// The maximum number of PDFs and photos read per email.
 const DOCUMENTS_MAX: usize = 20;
 /// A smaller picture inside the text is a logo.
 const PHOTO_BYTES_MIN: u64 = 20_000;
 /// In a longer text, the pictures are decoration.
 const NOTE_CHARS_MAX: usize = 500;
-/// Many senders know no media type for these pictures.
+/// Many mail clients do not know the media type of these pictures.
 const ENDINGS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
-/// The folder of the further receipts, beside the mail.
+/// The folder for additional receipts, next to the email.
 const FOLDER: &str = "attachments";
 
 pub(crate) fn is_mail(path: &str, content_type: Option<&str>) -> bool {
@@ -48,7 +48,7 @@ pub(crate) struct Mail<'a> {
 }
 
 impl Mail<'_> {
-    /// The mail's own receipt, and the paths of the further receipts.
+    /// Returns the email's own receipt, and the paths of the additional ones.
     pub(crate) fn read(&self) -> Result<(Found, Vec<String>)> {
         let scan = Scan { text: self.parsed.text.clone(), ..Scan::default() };
         let text = Found { receipt: read_mail(&scan, &self.envelope(), self.settings), scan };
@@ -81,7 +81,7 @@ impl Mail<'_> {
         }
     }
 
-    /// The documents that show a total, by their numbers. Each purchase comes once.
+    /// The documents that show a total, by attachment number, with one per purchase.
     fn purchases(
         &self,
         documents: &[&MailAttachment],
@@ -117,7 +117,7 @@ impl Mail<'_> {
         Ok(Found { scan, receipt })
     }
 
-    /// The folder lies beside the mail, so that the mail's policy covers the files too.
+    /// The folder is next to the email, so that the same policy covers the files.
     fn unpack(&self, numbers: Vec<u32>) -> Result<Vec<String>> {
         if numbers.is_empty() {
             return Ok(Vec::new());

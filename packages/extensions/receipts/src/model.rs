@@ -9,16 +9,16 @@ use althing_sdk::extension::{Client, Kind, Result, ops};
 use serde::Deserialize as _;
 use serde_json::json;
 
-/// Small models read no more at once.
+/// The input limit of small models.
 const TEXT_CHARS_MAX: usize = 8_000;
 const ASKED: [Subject; 4] = [Subject::Merchant, Subject::Date, Subject::Total, Subject::Currency];
 const PROMPT: &str = "The text is a receipt. Give the seller's name as merchant, the day of the \
     purchase as date (YYYY-MM-DD), the price of the whole purchase as total (digits and a decimal \
     point), and the ISO 4217 code as currency. If the text lacks a value, give an empty string.";
 
-/// Lets a model's values into `receipt`, as far as they pass the checks.
+/// Merges the model's values into `receipt` if they pass the checks.
 ///
-/// After an error, `receipt` is unchanged, and a later try may work. An answer that is no use is no error.
+/// On error, `receipt` is unchanged and a retry may succeed. An unusable answer is not an error.
 pub(crate) fn consult(
     client: &Client,
     settings: &Settings,

@@ -1,4 +1,4 @@
-//! Amounts of money, exact.
+//! Exact amounts of money.
 
 use serde::{Deserialize, Serialize};
 use std::{
@@ -11,7 +11,7 @@ use std::{
 /// Digits before the point. With this limit, no sum of receipts can overflow.
 const DIGITS_MAX: usize = 12;
 
-/// An amount in thousandths, since some currencies have three decimals. JSON has it as text.
+/// An amount in thousandths, since some currencies have three decimals. Serialized as a string.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Money(i128);
@@ -28,12 +28,11 @@ impl Money {
         (self.0 - other.0).abs() <= cents * 10
     }
 
-    /// Whether the smallest coin that is needed for this amount is worth `cents` or more.
     pub(crate) fn is_multiple_of(self, cents: i128) -> bool {
         self.0 % (cents * 10) == 0
     }
 
-    /// A share of this amount, for checks of plausibility.
+    /// A fraction of this amount, for plausibility checks.
     pub(crate) fn times(self, factor: f64) -> Self {
         Self((self.0 as f64 * factor) as i128)
     }

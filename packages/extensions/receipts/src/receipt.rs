@@ -3,9 +3,9 @@
 use crate::{date::Date, money::Money};
 use serde::{Deserialize, Serialize};
 
-/// Items of one receipt. A longer list is cut.
+/// The maximum number of items per receipt. A longer list is truncated.
 pub(crate) const ITEMS_MAX: usize = 500;
-/// Characters of a merchant, a category or an item's name.
+/// The maximum length of a merchant, category or item name.
 pub(crate) const NAME_CHARS_MAX: usize = 120;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -14,14 +14,14 @@ pub struct Receipt {
     #[serde(default)]
     pub seller: Seller,
     pub date: Option<Field<Date>>,
-    /// Hour and minute. Time and number tell equal purchases of one day apart.
+    /// Hour and minute. Time and number distinguish identical purchases on the same day.
     pub time: Option<Field<String>>,
-    /// The merchant's number of the receipt.
+    /// The merchant's receipt number.
     pub number: Option<Field<String>>,
     /// Negative for a refund.
     pub total: Option<Field<Money>>,
     pub tax: Option<Field<Money>>,
-    /// A code of ISO 4217.
+    /// An ISO 4217 code.
     pub currency: Option<Field<String>>,
     pub category: Option<Field<String>>,
     pub items: Vec<Item>,
@@ -29,14 +29,14 @@ pub struct Receipt {
     /// The name of the mail's attachment that has the values.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attachment: Option<String>,
-    /// The file is a mail, and no receipt.
+    /// The file is an email that is not a receipt.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_letter: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub model: Option<Advice>,
 }
 
-/// Tells a seller without its name. The numbers have only their last digits.
+/// Identifies a seller without its name. Only the last digits of each number are kept.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Seller {
     pub tax_number: Option<String>,
@@ -45,14 +45,14 @@ pub struct Seller {
 }
 
 impl Seller {
-    /// The strongest key that both have decides: the shops of a mall share their address.
+    /// Compares the strongest key that both have, because the shops in a mall share an address.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         let [a, b] = [self, other].map(|one| [&one.tax_number, &one.telephone, &one.address]);
         a.iter().zip(b).find_map(|(a, b)| Some(a.as_ref()? == b.as_ref()?)) == Some(true)
     }
 }
 
-/// The part that a model had in a reading.
+/// What a model contributed to the result.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Advice {
     pub provider: String,
@@ -64,7 +64,7 @@ pub struct Advice {
 }
 
 impl Receipt {
-    /// The receipt of a file that gave no values.
+    /// The receipt for a file from which no values could be read.
     pub(crate) fn unread(reason: &str) -> Self {
         Self { needs_review: vec![Doubt::new(Subject::File, reason)], ..Self::default() }
     }
@@ -77,7 +77,7 @@ pub struct Field<T> {
 }
 
 impl<T> Field<T> {
-    /// A value that stands on no line of the receipt.
+    /// A value that does not come from a line of the receipt.
     pub(crate) fn given_by(origin: &str, value: T) -> Self {
         Self { value, source: Source { line: None, text: origin.into() } }
     }
@@ -95,7 +95,7 @@ pub(crate) fn name(text: &str) -> String {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Source {
-    /// The line of `ocr.txt`, from 1.
+    /// The 1-based line number in `ocr.txt`.
     pub line: Option<usize>,
     pub text: String,
 }
@@ -107,7 +107,7 @@ pub struct Item {
     pub source: Source,
 }
 
-/// A question for a person.
+/// An uncertainty that needs manual review.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Doubt {
     pub field: Subject,

@@ -1,4 +1,4 @@
-//! The owner's settings. They decide only where the receipt does not.
+//! The owner's settings. They apply only where the receipt is ambiguous.
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     pub date_order: Order,
-    /// The code of the currency at home.
+    /// The code of the home currency.
     pub currency: Option<String>,
     /// A model gets the text of each receipt that has a value in doubt.
     pub asks_model: bool,
@@ -44,7 +44,7 @@ impl Settings {
         Ok(Self { date_order, currency, asks_model })
     }
 
-    /// Names the reader with its settings. If the name changes, all files are read again.
+    /// Identifies the reader and its settings. If this changes, all files are read again.
     pub(crate) fn edition(&self) -> String {
         let currency = self.currency.as_deref().unwrap_or("-");
         let model = if self.asks_model { " model" } else { "" };
@@ -52,7 +52,7 @@ impl Settings {
     }
 }
 
-/// `text` as a code of ISO 4217.
+/// Parses `text` as an ISO 4217 code.
 pub(crate) fn currency_code(text: &str) -> Result<String, String> {
     let is_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
     is_code.then(|| text.to_ascii_uppercase()).ok_or_else(|| "wants a code like EUR".into())

@@ -20,11 +20,11 @@ pub(crate) enum Status {
     Copy,
     /// Another file shows the same purchase.
     Duplicate,
-    /// A person has said that the file is no receipt.
+    /// A user has marked the file as not a receipt.
     Ignored,
     /// OCR cannot run now, for example without its model.
     Waiting,
-    /// The file is a mail, and no receipt.
+    /// The file is an email that is not a receipt.
     Letter,
 }
 
@@ -56,14 +56,14 @@ pub(crate) struct Summary {
     pub(crate) correction: serde_json::Map<String, serde_json::Value>,
     /// The hash of the bytes.
     pub(crate) content: String,
-    /// The revision at which the bytes came. Of two equal receipts, the older one counts.
+    /// The revision at which the content was written. Of two equal receipts, the older one counts.
     pub(crate) since: u64,
     /// Version and settings of the reader. None while the file waits for OCR.
     pub(crate) edition: Option<String>,
 }
 
 impl Summary {
-    /// The values of `receipt`, and defaults for the facts of its file.
+    /// The values of `receipt`, with defaults for the fields that describe its file.
     pub(crate) fn of(receipt: &Receipt) -> Self {
         Self {
             merchant: value(&receipt.merchant),
@@ -82,18 +82,18 @@ impl Summary {
         }
     }
 
-    /// A person's answer to `ignore` or `duplicate`.
+    /// The user's answer to `ignore` or `duplicate`.
     pub(crate) fn answer(&self, question: &str) -> Option<bool> {
         self.correction.get(question)?.as_bool()
     }
 
-    /// The name that a person has given to the seller of these bytes.
+    /// The seller name that a user entered for this content.
     pub(crate) fn given_name(&self) -> Option<&String> {
         let is_stale = self.correction.get("content").is_some_and(|hash| *hash != self.content);
         self.merchant.as_ref().filter(|_| self.corrected.contains(&Subject::Merchant) && !is_stale)
     }
 
-    /// Takes the ledger's verdict. A file that does not count has no doubts about its values.
+    /// Applies the ledger's verdict. The values of a file that does not count need no review.
     pub(crate) fn settle(&mut self, (status, same_as): (Status, Option<String>)) {
         if matches!(status, Status::Copy | Status::Duplicate | Status::Ignored) {
             self.needs_review.retain(|doubt| doubt.field == Subject::Correction);

@@ -1,4 +1,4 @@
-//! Totals by month and currency, kept up receipt by receipt.
+//! Totals by month and currency, updated incrementally.
 
 use crate::{
     money::Money,
@@ -13,7 +13,7 @@ pub(crate) struct Totals {
     months: BTreeMap<[Option<String>; 2], BTreeMap<String, Sum>>,
     needs_review: i64,
     waiting: i64,
-    /// The reason of the file that began to wait last.
+    /// Why the most recently blocked file is waiting.
     waits_for: Option<String>,
 }
 

@@ -12,27 +12,27 @@ use althing_sdk::{
 use std::collections::BTreeSet;
 
 const FOLDER: &str = "/receipts/";
-/// Outside the folder, so that a sync of the folder does not meet the report.
+/// Outside the folder, so that syncing the folder does not pick up the report.
 const REPORT: &str = "/reports/receipts/totals.json";
 /// Notes, and files that systems and unfinished downloads leave in folders.
 const OTHER_ENDINGS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
-/// After so many tries, a file no longer holds up the other files.
+/// After this many attempts, a file no longer blocks the others.
 const TRIES_MAX: u32 = 3;
 
 #[derive(Default)]
 pub struct Receipts {
     settings: Settings,
     ledger: Ledger,
-    /// The ledger has the whole folder.
+    /// The whole folder has been loaded into the ledger.
     is_listed: bool,
-    /// The end of the last page that the ledger has.
+    /// The end of the last page loaded into the ledger.
     after: Option<String>,
     /// Paths to update before the event is done.
     queue: BTreeSet<String>,
-    /// Tries at the first path of the queue.
+    /// Attempts so far for the first path in the queue.
     tries: u32,
-    /// The next call brings the same event again.
+    /// The next call redelivers the same event.
     is_in_event: bool,
     /// The report that this instance wrote last.
     report: Vec<u8>,
@@ -93,7 +93,7 @@ impl Receipts {
         match self.update(client, &path) {
             Ok(Updated { summary, unpacked }) => {
                 self.queue.extend(self.ledger.change(&path, summary));
-                // An extension does not hear of its own writes.
+                // An extension gets no events for its own writes.
                 self.queue.extend(unpacked.into_iter().filter(|path| is_receipt(path)));
             }
             // The file has changed meanwhile, or it has no room for more metadata or sidecars.
@@ -130,10 +130,10 @@ impl Receipts {
     }
 }
 
-/// An unknown ending counts: a photo in a format that OCR lacks must not vanish in silence.
+/// Unknown file extensions are included, so that a photo in an unsupported format is not silently skipped.
 fn is_receipt(path: &str) -> bool {
     let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
-    // Clients of S3 make an empty object with a slash at its end for each folder.
+    // S3 clients create an empty object with a trailing slash for each folder.
     let is_file = path.starts_with(FOLDER) && !path.ends_with('/');
     is_file && !path.contains("/.") && !OTHER_ENDINGS.contains(&ending.as_str())
 }

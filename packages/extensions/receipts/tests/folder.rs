@@ -1,4 +1,4 @@
-//! The extension against a tree in memory. OCR gives the text of a file, with a row for each `|`.
+//! Tests the extension against an in-memory tree. The fake OCR returns a file's text, with `|` separating rows.
 #![allow(clippy::unwrap_used)]
 
 use althing_sdk::extension::{
@@ -80,7 +80,7 @@ impl Folder {
 }
 
 #[test]
-fn the_same_bytes_are_one_receipt() {
+fn identical_files_count_as_one_receipt() {
     let mut folder = Folder::new();
     folder.put("b", BREAD);
     assert_eq!(folder.put("a", BREAD)["same_as"], path("b"));
@@ -118,7 +118,7 @@ fn a_correction_outlives_a_move_new_settings_and_new_bytes() {
 }
 
 #[test]
-fn a_corrected_merchant_names_the_other_receipts_of_its_seller() {
+fn a_corrected_merchant_applies_to_other_receipts_from_that_seller() {
     let mut folder = Folder::new();
     let paper = |head: &str, total: u8| format!("{head}|2025-03-24|Total £{total}.00");
     folder.put("a", &paper("HPx|9 Dock Road|Tel 020 7946 0111|VAT No 123 4567 89", 1));
@@ -221,7 +221,7 @@ fn a_file_stays_queued_while_the_node_lacks_the_program_for_ocr() {
 }
 
 #[test]
-fn a_file_at_which_ocr_fails_holds_up_no_other_file() {
+fn an_ocr_failure_does_not_block_other_files() {
     let mut folder = Folder::new();
     folder.host.answer(OCR, |_| Err(error(Kind::Internal, "crashed")));
     folder.owner.put_capsule(&path("a"), b"").unwrap();
@@ -251,7 +251,7 @@ proptest! {
     })]
 
     #[test]
-    fn after_any_changes_a_new_instance_finds_nothing_to_mend(
+    fn after_any_changes_a_new_instance_finds_nothing_to_repair(
         steps in prop::collection::vec((0..11_usize, "[a-d]", "[a-d]", any::<bool>()), 0..30)
     ) {
         let mut folder = Folder::new();

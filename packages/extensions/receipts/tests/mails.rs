@@ -16,7 +16,7 @@ const CLASSIFY: &str = "query:ai.classify_text.v1";
 const BREAD: &str = "Bäckerei Kern|24.03.2025 08:15|Summe 4,50 €";
 const NAILS: &str = "Eisen Roth GmbH|25.03.2025|Summe 7,00 €";
 const TERMS: &str = "Terms|A reminder costs 5,00 €";
-/// No label is known, so the reader takes the greatest amount, and the date has two readings.
+/// No label is recognized, so the reader takes the largest amount. The date is ambiguous.
 const FOREIGN: &str = "Kauppa Oy|03/04/2025|Bonusraja 90,00 €|Loppuhinta 12,40 €";
 
 struct Inbox {
@@ -60,7 +60,7 @@ impl Inbox {
     fn new(model: &str) -> Self {
         let host = MockHost::new().setting("model", model);
         let inbox = Self { owner: host.owner(), extension: host.start().unwrap(), host };
-        // As on a node, the extension does not hear of the files that it unpacks.
+        // As on a node, the extension gets no events for the files that it unpacks.
         let client = inbox.host.client();
         inbox.host.answer("query:mail.parse.v1", move |input| parse(&client, input));
         inbox.provide_ocr();
@@ -149,7 +149,7 @@ fn a_mail_with_one_purchase_is_one_receipt() {
 }
 
 #[test]
-fn sender_and_day_of_a_mail_fill_gaps_unless_it_was_passed_on() {
+fn sender_and_date_fill_gaps_unless_the_mail_was_forwarded() {
     let mut inbox = Inbox::new("off");
     for text in ["Hi Ada,|Total 9.00 SGD", "Hi Ada,|04/03/2025|Total 9.00 CAD"] {
         let receipt = inbox.receive(&mail("Thanks", text, &[]));
@@ -188,7 +188,7 @@ fn a_mail_with_a_photo_waits_for_ocr() {
 }
 
 #[test]
-fn a_model_chooses_among_printed_values_and_the_review_stays() {
+fn a_model_chooses_among_printed_values_and_they_still_need_review() {
     let mut inbox = Inbox::new("on");
     inbox.model_says(
         json!({"total": "12.4", "currency": "eur", "date": "2025-03-04", "merchant": ""}),
@@ -252,7 +252,7 @@ fn without_a_model_the_extension_reads_by_itself_and_asks_again_after_a_reload()
 }
 
 #[test]
-fn a_picture_counts_by_its_media_type_or_by_its_ending() {
+fn pictures_are_detected_by_media_type_or_extension() {
     let unknown = "application/octet-stream";
     for (name, kind) in [("a", "image/heic"), ("a.HEIC", unknown), ("a.tif", unknown)] {
         let mut mail = mail("Photo", "", &[(name, BREAD)]);

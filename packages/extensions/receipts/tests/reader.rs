@@ -59,7 +59,7 @@ fn each_field_has_its_source_line() {
 }
 
 #[test]
-fn amounts_are_read_in_every_spelling() {
+fn amounts_are_read_in_every_format() {
     check(
         "total currency",
         &[
@@ -170,7 +170,7 @@ fn taxes_come_from_tables_and_add_up() {
 }
 
 #[test]
-fn other_days_are_not_the_date() {
+fn other_dates_are_not_the_purchase_date() {
     check(
         "date",
         &[
@@ -197,7 +197,7 @@ fn a_weak_choice_of_the_merchant_needs_review() {
 }
 
 #[test]
-fn a_merchant_is_sure_only_if_more_than_its_place_confirms_it() {
+fn position_alone_does_not_confirm_a_merchant() {
     check(
         "merchant",
         &[
@@ -296,7 +296,7 @@ fn a_word_that_countries_share_does_not_outvote_the_city() {
 }
 
 #[test]
-fn a_total_from_pixels_is_sure_only_if_the_paper_confirms_it() {
+fn an_ocr_total_needs_review_unless_other_amounts_confirm_it() {
     for (text, wanted) in [
         ("Total 12.00", "12.00?"),
         ("Tea 5.00|Cake 7.00|Total 12.00", "12.00"),
@@ -310,7 +310,7 @@ fn a_total_from_pixels_is_sure_only_if_the_paper_confirms_it() {
 }
 
 #[test]
-fn worn_print_still_gives_date_and_total() {
+fn date_and_total_are_read_from_worn_print() {
     for (text, wanted) in [
         ("24.O3.2O25|Summe 1O,50|Karte 10,50", "2025-03-24 10.50"),
         ("24,03,2025|Summe 1,50|Karte 1,50", "2025-03-24? 1.50"),
@@ -349,7 +349,7 @@ fn two_receipts_in_one_picture_need_review() {
 }
 
 #[test]
-fn a_picture_without_amounts_is_no_receipt() {
+fn a_picture_without_amounts_is_not_a_receipt() {
     check("file total", &[("", "-? -"), ("Our cat, 3 years old", "-? -")]);
 }
 
@@ -372,7 +372,7 @@ fn currency_language_and_address_decide_the_order_of_day_and_month() {
 }
 
 #[test]
-fn the_owners_settings_decide_last() {
+fn the_owners_settings_are_the_last_resort() {
     let open = "Corner Shop|03/04/2025|Total 1.00";
     assert_eq!(receipt(open)["needs_review"][1]["candidates"], json!(["2025-04-03", "2025-03-04"]));
     let settings =
@@ -382,7 +382,7 @@ fn the_owners_settings_decide_last() {
 }
 
 #[test]
-fn dates_are_read_in_every_spelling() {
+fn dates_are_read_in_every_format() {
     for text in [
         "2025-03-24T10:15:00",
         "24. März 2025",
@@ -422,7 +422,7 @@ fn with_xml(xml: &str) -> String {
 }
 
 #[test]
-fn embedded_xml_comes_before_the_pages() {
+fn embedded_xml_takes_precedence_over_the_pages() {
     assert_eq!(with_xml(INVOICE), "- Holz & Leim 2025-03-04 119.00 19.00 CHF");
     let first_version = INVOICE
         .replace("ExchangedDocument", "HeaderExchangedDocument")
@@ -498,7 +498,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn a_source_is_a_line_of_any_text(
+    fn sources_point_to_a_line_for_any_input(
         text in "(Total|VAT|Cash|Change|Mär|sold by|€|RM|[0-9]{1,4}|[0-9],[0-9]{2}|\
             [-.,:/'%( |]|\\PC){0,80}"
     ) {

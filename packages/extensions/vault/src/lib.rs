@@ -64,7 +64,7 @@ fn lock_away(client: &Client, entry: &Entry) -> Result<()> {
     Ok(())
 }
 
-/// After an error the event comes again, so the file moves once the owner has mended the policy.
+/// The event is redelivered after an error, so the file moves once the owner has fixed the policy.
 fn check_is_encrypted(client: &Client, path: &str) -> Result<()> {
     let rule: Value = client.call("query:policy.get.v1", &json!({ "path": path }))?;
     if rule["policy"]["encryption"].as_str().is_some_and(|cipher| cipher != "none") {

@@ -4,13 +4,13 @@ use super::{currency, figures};
 use crate::money::Money;
 use std::ops::Range;
 
-/// Amounts of one row that are read.
+/// The maximum number of amounts read per row.
 const AMOUNTS_MAX: usize = 12;
 
 #[derive(Clone, Debug)]
 pub(super) struct Amount {
     pub(super) value: Money,
-    /// The place of the digits in the row.
+    /// The position of the digits in the row.
     pub(super) span: Range<usize>,
 }
 
@@ -18,7 +18,7 @@ pub(super) fn of(text: &str) -> Vec<Amount> {
     numbers(text).filter_map(|span| amount(text, span)).take(AMOUNTS_MAX).collect()
 }
 
-/// The numbers of `text` that may be a rate of tax, each with whether `%` follows it.
+/// The numbers in `text` that may be tax rates, and whether `%` follows each.
 pub(super) fn rates(text: &str) -> impl Iterator<Item = (f64, bool)> {
     numbers(text).filter_map(|span| {
         let rate: f64 = text[span.clone()].replace(',', ".").parse().ok()?;
@@ -48,7 +48,7 @@ fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> {
                     '€'.len_utf8()
                 }
                 [b' ', ..] if is_whole && may_group && digits(end + 1) == 3 => 1,
-                // OCR sees a blank beside the narrow point of a till's font.
+                // OCR inserts a space next to the narrow decimal point of a till font.
                 [b'.' | b',', b' ', ..] | [b' ', b'.' | b',', ..]
                     if is_whole && digits(end + 2) == 2 && digits(end + 5) == 0 =>
                 {
@@ -66,7 +66,7 @@ fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// Whether `span`, like "7 50", is the last column but for a code of tax. Then its point has faded.
+/// Whether `span`, like "7 50", is the last column apart from a tax code. If so, its decimal point has faded.
 fn lost_point(text: &str, span: Range<usize>) -> bool {
     let rest = text[span.end..].trim();
     text[..span.start].ends_with("  ") && rest.len() <= 2 && rest.chars().all(char::is_alphabetic)
@@ -102,7 +102,7 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
     Some(Amount { value: if is_negative { -value } else { value }, span })
 }
 
-/// The digits of a whole number, if its groups are thousands or the lakhs of India.
+/// The digits of an integer, if it is grouped in thousands or Indian lakhs.
 fn ungrouped(whole: &str) -> Option<String> {
     let groups: Vec<_> = whole.split(['.', ',', '\'', ' ']).collect();
     let is_grouped = match groups[..] {

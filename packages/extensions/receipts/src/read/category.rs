@@ -6,7 +6,7 @@ use super::{
 };
 use crate::receipt::{Field, Receipt};
 
-/// Rows in which goods are looked for.
+/// The maximum number of rows searched for goods.
 const ROWS_MAX: usize = 80;
 
 /// Each category, with words for its trades and words for its goods.

@@ -1,14 +1,14 @@
-//! The arithmetic of a receipt: which figures bear an amount out.
+//! Arithmetic checks: which figures on a receipt confirm an amount.
 
 use super::figures::{Figure, Role, values};
 use crate::money::Money;
 
-/// Figures between two sums that are tried in every combination.
+/// The maximum number of figures between two sums to try in every combination.
 const STEPS_MAX: usize = 7;
-/// Payments, changes and subtotals that are combined with each other.
+/// The maximum number of payments, change amounts and subtotals to combine.
 const TERMS_MAX: usize = 8;
 
-/// The amounts that result if the change is taken from the money given.
+/// The possible values of the amount tendered minus the change.
 pub(super) fn settled(figures: &[Figure]) -> Vec<Money> {
     let given = values(figures, Role::Cash).chain(values(figures, Role::Paid));
     let mut given: Vec<_> = given.take(TERMS_MAX).collect();
@@ -57,7 +57,7 @@ pub(super) fn is_rounded(from: Money, to: Money) -> bool {
     !from.is_multiple_of(5) && to.is_multiple_of(5) && from.is_near(to, 4)
 }
 
-/// Whether a subtotal leads to the figure at `at`. None, if no subtotal stands above the figure.
+/// Whether a subtotal leads to the figure at `at`. `None` if there is no subtotal above it.
 pub(super) fn follows_from_net(figures: &[Figure], at: usize) -> Option<bool> {
     let nets = (0..at).rev().filter(|net| figures[*net].role == Role::Net).take(TERMS_MAX);
     let total = figures[at].value;

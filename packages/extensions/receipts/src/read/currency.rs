@@ -18,16 +18,16 @@ use std::{
     sync::LazyLock,
 };
 
-/// Each currency of ISO 4217, also the ended ones: code, decimals and signs.
+/// All ISO 4217 currencies, including withdrawn ones: code, decimals and signs.
 const CURRENCIES: &str = include_str!("../../lists/currencies.txt");
 const SIGNS: &str = include_str!("../../lists/signs.txt");
-/// A review offers so many currencies.
+/// The maximum number of currencies suggested in a review.
 const GUESSES_MAX: usize = 4;
 
 /// The currencies that a code or a sign can mean, the likeliest first.
 pub(super) type Codes = &'static [&'static str];
 
-/// Codes like ALL, CUP and PEN are words too, so only `SIGNS` adds marks of letters.
+/// Codes like ALL, CUP and PEN are also words, so alphabetic marks come only from `SIGNS`.
 static MARKS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
     let mut marks = BTreeMap::<_, Vec<_>>::new();
     for [code, _, signs] in records(CURRENCIES) {
@@ -55,7 +55,7 @@ pub(super) fn is_outside_mark(c: char) -> bool {
     !c.is_alphabetic() && !matches!(c, '$' | '£' | '¥' | '֏' | '฿' | '₠'..='⃀' | '￠'..='￦')
 }
 
-/// No blank stands between a label and its sign in Chinese and Japanese, or if OCR has lost it.
+/// A label and its sign have no space between them in Chinese and Japanese, or if OCR dropped it.
 pub(super) fn without_label(word: &str) -> &str {
     if MARKS.contains_key(word) { word } else { word.trim_matches(char::is_alphabetic) }
 }
@@ -71,7 +71,7 @@ pub(super) fn mark_beside<'a>(before: &'a str, after: &'a str) -> Option<&'a str
     left.into_iter().chain(right).find(|mark| MARKS.contains_key(mark))
 }
 
-/// Drops the amounts below the first total that are in another currency. They only inform.
+/// Drops the amounts below the first total that are in another currency. They are only informational.
 pub(super) fn drop_converted(rows: &mut [Row]) {
     let mut own = None;
     for Row { text, words, amounts, .. } in rows {

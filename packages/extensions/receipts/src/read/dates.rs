@@ -16,20 +16,20 @@ const DATED: &str = include_str!("../../lists/dated.txt");
 const OTHER: &str = include_str!("../../lists/other_days.txt");
 /// Below these headings, a date is the day of one item.
 const ITEM_COLUMNS: &str = "description|charges|beschreibung|bezeichnung|leistung|designation";
-/// The eras of Japan, each with the year before its first.
+/// The Japanese eras, each with the year before it began.
 const ERAS: [(&str, u32); 2] = [("令和", 2018), ("平成", 1988)];
 
-/// A date with a lower score has the label of another day, or stands inside a code.
+/// A date with a lower score is labelled as some other date, or is part of a code.
 const SCORE_MIN: i32 = -1;
 
-/// A printed date. If the print leaves no choice, both readings are the same or one is missing.
+/// A printed date. If it is unambiguous, both interpretations are equal or one is missing.
 struct Printed<'a> {
     row: &'a Row,
     day_first: Option<Date>,
     month_first: Option<Date>,
     /// The reading of 25/03/24 in China, Japan and Sweden.
     year_first: Option<Date>,
-    /// A point is lost or misread, so the numbers may be no date.
+    /// A dot is missing or misread, so the numbers may not be a date.
     is_worn: bool,
     score: i32,
 }
@@ -80,7 +80,7 @@ pub(super) fn find(rows: &[Row], leaning: Leaning, doubts: &mut Vec<Doubt>) -> O
     Some(best.row.field(date))
 }
 
-/// The order that a date like 24/03/2026 shows for the other dates of the receipt.
+/// The day/month order that an unambiguous date like 24/03/2026 implies for the other dates.
 fn shown_order(dates: &[Printed]) -> Option<Leaning> {
     let is_day_first = dates.iter().any(|date| date.month_first.is_none());
     let is_month_first = dates.iter().any(|date| date.day_first.is_none());
@@ -88,7 +88,7 @@ fn shown_order(dates: &[Printed]) -> Option<Leaning> {
     (is_day_first != is_month_first).then_some(Leaning { order, is_sure: true })
 }
 
-/// The row that shows `date` in either order, without the label of another day.
+/// The row that shows `date` in either order, unless it is labelled as some other date.
 pub(super) fn row_of(rows: &[Row], date: Date) -> Option<&Row> {
     let mut dates = rows.iter().enumerate().flat_map(|(at, row)| of_row(row, rows[..at].last()));
     let is_it = |printed: &Printed| [printed.day_first, printed.month_first].contains(&Some(date));
@@ -178,7 +178,7 @@ fn tokens(text: &str) -> Vec<Token<'_>> {
     tokens
 }
 
-/// Whether `run` is a date like 20260324. Without a label, such a run is any number.
+/// Whether `run` is a date like 20260324. Without a label, it could be any number.
 fn is_compact(before: &str, run: &str) -> bool {
     run.len() == 8 && run.starts_with("20") && Words::of(before).letters().ends_with("date")
 }
@@ -229,7 +229,7 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
         let month = small(b.text).or_else(|| month(b.text))?;
         return only(Date::new(year(a.text)?, month, small(last)?));
     }
-    // Telephone numbers and versions go on with the same separator. A time may, too.
+    // Phone numbers and versions continue with the same separator, but so may a time.
     let is_number = |rest: &str| {
         rest.starts_with(char::is_numeric) && !rest.get(2..).is_some_and(stamp::is_minutes)
     };
@@ -241,7 +241,7 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
         .then(|| (Date::new(year, second, first), Date::new(year, first, second)))
 }
 
-/// Like `parse`, for "24,03.2025" and "24.03 2025". Only the full form is unlike a price.
+/// Like `parse`, for "24,03.2025" and "24.03 2025". Only the full form can be distinguished from a price.
 fn parse_worn(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Date>)> {
     let gaps = [&text[a.end()..b.start], &text[b.end()..c.start]];
     let is_worn = matches!(gaps, [",", "." | ","] | [".", " "] | [" ", "."]);

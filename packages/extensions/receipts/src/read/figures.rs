@@ -1,13 +1,13 @@
-//! Gives each amount the role that its label names.
+//! Assigns each amount a role based on its label.
 
 use super::{currency, rows::Row, words::Words};
 use crate::money::Money;
 
-/// Figures of one receipt that are compared. Of more, the first and the last ones count.
+/// The maximum number of figures compared per receipt. If there are more, the first and last ones are used.
 const FIGURES_MAX: usize = 600;
-/// Rows below its heading that a table of taxes may have.
+/// The maximum number of rows below the heading of a tax table.
 const TAX_TABLE_ROWS_MAX: usize = 5;
-/// Rows of a list of suggested tips.
+/// The maximum number of rows in a list of suggested tips.
 const SUGGESTIONS_MAX: usize = 5;
 
 pub(super) const TOTAL: &str = include_str!("../../lists/total.txt");
@@ -36,9 +36,9 @@ pub(super) enum Role {
     /// A total whose label says that nothing is added to it.
     Final,
     Total,
-    /// Often the total, but a prepayment or a count may hide behind the label.
+    /// Often the total, but the label can also mean a prepayment or a count.
     Due,
-    /// The part of the total that another payment leaves, or the amount of a card slip.
+    /// The remainder after another payment, or the amount of a card slip.
     Rest,
     /// A sum before tax or discount.
     Net,
@@ -51,7 +51,7 @@ pub(super) enum Role {
     Change,
     Rounding,
     Discount,
-    /// A number that is no part of the purchase.
+    /// A number that is not part of the purchase.
     Aside,
     Plain,
 }
@@ -85,7 +85,7 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
         }
         let is_in_table = at < table_end && row.amounts.len() > 1;
         for (amount, role) in row.amounts.iter().zip(roles(row, rows[..at].last())) {
-            // "Total (VAT included)" reads like a tax, but no tax is the greatest amount so far.
+            // "Total (VAT included)" looks like a tax, but a tax is never the largest amount so far.
             let is_greatest = greatest.is_some_and(|greatest| amount.value >= greatest);
             greatest = greatest.max(Some(amount.value));
             let role = match role {
@@ -112,7 +112,7 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
     figures
 }
 
-/// Whether the word "total" stands inside a sentence. A sentence must not wipe out the amounts of a receipt.
+/// Whether the word "total" is part of a sentence, which must not invalidate the receipt's amounts.
 fn is_sentence(row: &Row) -> bool {
     row.words.count() > 3 && row.words.position(TOTAL) > Some(0)
 }
@@ -146,7 +146,7 @@ fn is_suggestion(rows: &[Row]) -> bool {
     heading.is_some_and(|row| row.amounts.is_empty() && row.words.has(TIP))
 }
 
-/// Whether `label` alone makes the whole `number` an amount. "Cash 2" and "Net 30" are none.
+/// Whether `label` alone marks the integer `number` as an amount. "Cash 2" and "Net 30" are not amounts.
 pub(super) fn is_bare_label(label: &str, number: &str) -> bool {
     let labels =
         if number.len() > 2 { &[TOTAL, FINAL, NET, CASH, CHANGE][..] } else { &[TOTAL, FINAL] };
@@ -169,7 +169,7 @@ fn roles(row: &Row, above: Option<&Row>) -> Vec<Role> {
         } else if has_words(&row.text) {
             roles.last().copied().unwrap_or(Role::Plain)
         } else {
-            // The labels stand above their amounts.
+            // The labels are above their amounts.
             let heading = above.filter(|above| above.amounts.is_empty());
             let cells: Vec<_> = heading.into_iter().flat_map(Row::cells).collect();
             if cells.len() == row.amounts.len() { of_label(cells[at]) } else { Role::Plain }
@@ -187,7 +187,7 @@ fn roles(row: &Row, above: Option<&Row>) -> Vec<Role> {
     roles
 }
 
-/// Whether no words stand between the amounts of `row`.
+/// Whether there are no words between the amounts of `row`.
 pub(super) fn from_one_label(row: &Row) -> bool {
     row.amounts.windows(2).all(|pair| !has_words(&row.text[pair[0].span.end..pair[1].span.start]))
 }
@@ -195,13 +195,13 @@ pub(super) fn from_one_label(row: &Row) -> bool {
 /// Whether `text` has a word that is neither a currency nor the letter of a tax rate.
 pub(super) fn has_words(text: &str) -> bool {
     let words = || text.split(|c: char| !c.is_alphabetic());
-    // Tills stress a label with blanks: "T O T A L".
+    // Tills emphasize a label with spaces: "T O T A L".
     let is_spaced = words().filter(|word| word.len() == 1).count() > 4;
     is_spaced || words().any(|word| word.len() > 1 && currency::meanings(word).is_none())
 }
 
 fn of_label(label: &str) -> Role {
-    // Another column of the page may stand to the left, so the nearest cell speaks first.
+    // There may be another column to the left, so the nearest cell takes precedence.
     let nearest = label.rsplit("  ").find(|cell| has_words(cell)).unwrap_or(label);
     let (near, all) = (Words::of(nearest), Words::of(label));
     match of_words(&near) {

@@ -1,4 +1,4 @@
-//! Finds the things that were bought: the rows with an amount above the first sum.
+//! Finds the line items: the rows with an amount above the first sum.
 
 use super::{
     currency,
@@ -28,7 +28,7 @@ pub(super) fn find(rows: &[Row], figures: &[Figure]) -> Items {
         let is_sum = |role: Role| role.is_total() || matches!(role, Role::Due | Role::Net);
         let next_sum = figures.iter().find(|next| next.row.line > row.line && is_sum(next.role));
         match role {
-            // An invoice may name its total in its head.
+            // An invoice may state its total in the header.
             _ if is_sum(role) && items.list.is_empty() => continue,
             // Each section of a list may have a subtotal.
             Role::Net

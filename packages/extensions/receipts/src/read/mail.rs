@@ -1,4 +1,4 @@
-//! The text of a mail as a receipt. Most mails with a price in them are none.
+//! Reads an email body as a receipt. Most emails that mention a price are not receipts.
 
 use super::{
     Scan, are_alike, category,
@@ -13,13 +13,13 @@ use crate::{
 };
 
 const RECEIPTS: &str = include_str!("../../lists/receipts.txt");
-/// The starts of subjects whose sender is not the shop.
+/// Subject prefixes that show that the sender is not the shop.
 const PASSED_ON: [&str; 9] = ["fwd", "fw", "wg", "tr", "rv", "i", "doorst", "re", "aw"];
 
 /// The headers that help to read a text.
 pub(crate) struct Envelope<'a> {
     pub(crate) subject: &'a str,
-    /// The sender's name for people.
+    /// The sender's display name.
     pub(crate) sender: Option<&'a str>,
     pub(crate) day: Option<Date>,
 }
@@ -61,7 +61,7 @@ fn take_sender(sender: Option<&str>, receipt: &mut Receipt) {
     receipt.needs_review.retain(|doubt| doubt.field != Subject::Merchant);
 }
 
-/// The day of the mail stands in for a missing date, and decides between the readings of a printed one.
+/// The email's date replaces a missing date, and resolves an ambiguous one.
 fn take_day(day: Option<Date>, receipt: &mut Receipt) {
     let Some(day) = day else { return };
     let doubts = &mut receipt.needs_review;

@@ -25,7 +25,7 @@ pub(super) enum Reach {
     Total,
 }
 
-/// All prints of the marks that mean the same.
+/// All occurrences of marks with the same meaning.
 pub(super) struct Mark<'a> {
     pub(super) codes: Codes,
     pub(super) reach: Reach,
@@ -78,7 +78,7 @@ fn weigh<'a>(codes: Codes, rows: &[&'a Row], total: &Field<Money>) -> Option<Mar
     Some(Mark { codes, reach, row, weight })
 }
 
-/// The mark that `row` gives to the amount of the total. In "300,00 (12,50 EUR)", the 300 have none.
+/// The currency mark on the total's amount in `row`. In "300,00 (12,50 EUR)", 300 has none.
 fn of_total(row: &Row, total: &Field<Money>) -> Option<Codes> {
     let at = row.amounts.iter().position(|amount| amount.value.abs() == total.value.abs())?;
     let span = &row.amounts[at].span;
@@ -103,7 +103,7 @@ fn in_text(text: &str, row: &Row, total: &Field<Money>) -> impl Iterator<Item = 
         if word == "Fr" && Some(row.line) == total.source.line {
             return meanings("CHF");
         }
-        // Far from amounts, small letters are a word too.
+        // Away from amounts, a lowercase mark may also be an ordinary word.
         let may_be_name = row.amounts.is_empty()
             && (word.is_ascii() && word.contains(char::is_lowercase) || NAMES.contains(&word));
         meanings(without_label(word)).filter(|_| !may_be_name)

@@ -4,27 +4,27 @@ use super::{category, rows::Row, seller::is_street, words::Words};
 use crate::receipt::{self, Doubt, Field, Subject};
 use std::{cmp::Reverse, collections::BTreeSet};
 
-/// The name stands in so many rows at the top, or in the foot of an invoice.
+/// The name is within this many rows of the top, or in the footer of an invoice.
 const HEAD_ROWS: usize = 12;
 const FOOT_ROWS: usize = 15;
 /// A name with a lower score is a guess, even if something confirms it.
 const SCORE_MIN: i32 = 6;
-/// Lines that a name and its address take. A company below them may be the buyer.
+/// The number of lines for a name and its address. A company below them may be the buyer.
 const LETTERHEAD_LINES: usize = 5;
 
 const LEGAL_FORMS: &str = include_str!("../../lists/legal_forms.txt");
 /// Short legal forms. They are words too, so they count only at the end of a name.
 const LEGAL_ENDINGS: &str = include_str!("../../lists/legal_endings.txt");
-/// Hosts whose addresses any shop may have.
+/// Shared providers, whose domains do not identify a shop.
 const PROVIDERS: &str = include_str!("../../lists/providers.txt");
 const PLACES: &str = include_str!("../../lists/places.txt");
 pub(super) const NO_NAMES: &str = include_str!("../../lists/no_names.txt");
 pub(super) const STREETS: &str = include_str!("../../lists/streets.txt");
 pub(super) const BUYERS: &str = include_str!("../../lists/buyers.txt");
 const SEATS: &str = "siege social|registered office|sitz der gesellschaft|sede legale";
-/// Phrases that the seller's name follows, one a line.
+/// Phrases that precede the seller's name, one per line.
 const INTRODUCTIONS: &str = include_str!("../../lists/introductions.txt");
-/// Words of slogans. "Your friendly market" names a trade, and no shop.
+/// Words used in slogans. "Your friendly market" describes a trade and is not a shop name.
 const SLOGANS: &str = include_str!("../../lists/slogans.txt");
 
 /// The evidence that a text is the seller's name.
@@ -78,7 +78,7 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
     names.into_iter().next().map(|(_, name)| name)
 }
 
-/// Whether `text` is a mere phrase, and another name stands between it and the street.
+/// Whether `text` is just a slogan, with another name between it and the street.
 fn is_motto(text: &str, evidence: Evidence, below: &[Row]) -> bool {
     let [name, street, ..] = below else { return false };
     let is_phrase = text.split(' ').skip(1).any(|word| word.starts_with(char::is_lowercase));
@@ -86,16 +86,16 @@ fn is_motto(text: &str, evidence: Evidence, below: &[Row]) -> bool {
     is_phrase && !evidence.is_confirmed && !evidence.is_likely && is_name && is_street(street)
 }
 
-/// Whether the foot of the receipt has `name` again.
+/// Whether the footer repeats `name`.
 fn is_mentioned(name: &str, below: &[Row]) -> bool {
     let words = Words::of(name);
     let mut foot = below.iter().rev().take(2 * FOOT_ROWS).filter(|row| row.amounts.is_empty());
-    // A town is repeated in addresses, and a few letters are in any text.
+    // Town names recur in addresses, and a very short name matches any text.
     words.letters().len() > 3
         && foot.any(|row| row.words.contains(&words) && !row.words.has(STREETS))
 }
 
-/// The row that has `name`, if a business can have that name.
+/// The row that contains `name`, if it is a plausible business name.
 pub(super) fn row_of<'a>(rows: &'a [Row], name: &str) -> Option<&'a Row> {
     weigh(name, &[])?;
     let words = Words::of(name);
@@ -135,7 +135,7 @@ fn trimmed(cell: &str) -> (&str, bool) {
     (name.trim_matches([' ', ':', ',', '*', '-', '=', '!']), start.is_some())
 }
 
-/// The evidence in the words of `name`. None, if no business can have that name.
+/// Scores the words of `name`. `None` if it is not a plausible business name.
 fn weigh(name: &str, domains: &[Field<String>]) -> Option<Evidence> {
     let words = Words::of(name);
     let (letters, digits) = (words.letters(), name.matches(char::is_numeric).count());
@@ -161,10 +161,10 @@ fn weigh(name: &str, domains: &[Field<String>]) -> Option<Evidence> {
         (has_trade && !is_company, 2),
         (has_domain, 3),
         (!is_own, -4),
-        // OCR makes a few letters of a logo.
+        // OCR reads a logo as a few letters.
         (letters.len() < 4, -2),
         (words.count() > 1 && !name.contains(char::is_lowercase), 1),
-        // Notes by hand and specks come out in small letters.
+        // Handwriting and specks come out in lowercase.
         (name.contains(char::is_lowercase) && !name.contains(char::is_uppercase), -2),
     ];
     let score = points.iter().filter(|(holds, _)| *holds).map(|(_, points)| points).sum();
@@ -178,7 +178,7 @@ fn is_only_trade(text: &str) -> bool {
     words.peek().is_some() && words.all(|word| category::trades().any(|list| word.is(list)))
 }
 
-/// If a row has little but the legal form, or stands below a trade, the name begins in the row above.
+/// If a row is little more than the legal form, or follows a trade, the name begins in the row above.
 fn completed(name: &str, above: Option<&Row>) -> String {
     let is_form = |word: Words| word.letters().len() < 3 || word.is(LEGAL_FORMS);
     let is_rest = name.starts_with(['(', '&'])
@@ -189,7 +189,7 @@ fn completed(name: &str, above: Option<&Row>) -> String {
     }
 }
 
-/// The name in the row's address of web or mail.
+/// The domain name in the row's web or email address.
 fn domain(row: &Row) -> Option<Field<String>> {
     let text = row.text.to_lowercase();
     let is_host = |word: &&str| ["@", "www.", ".com"].iter().any(|sign| word.contains(sign));
@@ -199,7 +199,7 @@ fn domain(row: &Row) -> Option<Field<String>> {
     (!name.is(PROVIDERS)).then(|| row.field(receipt::name(name.letters())))
 }
 
-/// Whether two readings may be of one name: the shorter shares most of its pairs of letters.
+/// Whether two strings may be the same name: most bigrams of the shorter occur in the longer.
 pub(crate) fn are_alike(a: &str, b: &str) -> bool {
     let [a, b] = [a, b].map(|name| {
         let words = Words::of(name);

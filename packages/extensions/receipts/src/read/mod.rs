@@ -9,7 +9,7 @@
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
-//!   seller                 the numbers and the address that tell a seller without its name
+//!   seller                 the numbers and address that identify a seller without its name
 //!   mail                   the text of a mail, with its sender and its day
 //!   proposal               the checks of a model's values
 //!   xml                    ZUGFeRD and Factur-X, which need none of the above
@@ -66,7 +66,7 @@ pub(crate) fn is_guess(scan: &Scan) -> bool {
     scan.lines.iter().any(|line| line.confidence == 0.0 && line.text.contains(char::is_numeric))
 }
 
-/// Reads a receipt. Each value that is not sure has an entry in `needs_review`.
+/// Reads a receipt. Each uncertain value gets an entry in `needs_review`.
 pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
     let rows = rows::of(scan);
     let mut fault = None;
@@ -90,7 +90,7 @@ pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
     receipt
 }
 
-/// Makes the total of a credit note negative. Only title and text together leave no doubt.
+/// Negates the total of a credit note. This is certain only if both the title and the text indicate it.
 fn sign_refund(rows: &[Row], total: &mut Field<Money>) -> Option<Doubt> {
     let mut head = rows.iter().take(25).flat_map(Row::cells);
     let is_titled = head.any(|cell| words::Words::of(cell).is_titled(CREDIT_NOTES));

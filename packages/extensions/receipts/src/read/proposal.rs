@@ -1,4 +1,4 @@
-//! The checks of a model's values.
+//! Validates the values that a model proposes.
 //!
 //! The text of a receipt can steer a model. So a value counts only if the reader finds it in the text, and only
 //! where the reader has a doubt of its own. The value then still needs review.
@@ -29,7 +29,7 @@ pub(crate) struct Proposal {
     currency: String,
 }
 
-/// Takes the values that pass into `receipt`, and notes the fate of each value in `advice`.
+/// Copies the valid values into `receipt`, and records the outcome for each value in `advice`.
 pub(crate) fn weigh(
     proposal: &Proposal,
     scan: &Scan,

@@ -1,9 +1,9 @@
-//! Finds the country of a receipt, and the order in which the receipt has day and month.
+//! Finds the country of a receipt and its day/month order.
 
 use super::{figures::TAX, rows::Row, words::records};
 use crate::settings::{Order, Settings};
 
-/// Addresses stand in so many rows at the top and at the bottom.
+/// Addresses are within this many rows of the top or bottom.
 const ADDRESS_ROWS: usize = 20;
 
 /// The country of a receipt, or the countries that share a currency.
@@ -27,7 +27,7 @@ const DAY_FIRST_WORDS: &str = include_str!("../../lists/day_first.txt");
 pub(super) fn country(rows: &[Row]) -> Option<Country<'_>> {
     let (head, rest) = rows.split_at(rows.len().min(ADDRESS_ROWS));
     let foot = &rest[rest.len().saturating_sub(ADDRESS_ROWS)..];
-    // Goods are named after places, but the name of a tax tells its country.
+    // Goods can be named after places, but the name of a tax does identify the country.
     let rows =
         || head.iter().chain(foot).filter(|row| row.amounts.is_empty() || row.words.has(TAX));
     let votes = records(COUNTRIES).filter_map(|[currencies, order, words, codes, shared]| {
@@ -56,7 +56,7 @@ fn has_code(text: &str, form: &str) -> bool {
         _ => wanted == *read,
     };
     let (text, is_inner) = (text.as_bytes(), u8::is_ascii_alphanumeric);
-    // A domain ends a word, and the prefix of a telephone begins one.
+    // A domain suffix ends a word, and a dialling code starts one.
     text.windows(form.len()).enumerate().any(|(at, code)| {
         form.bytes().zip(code).all(fits)
             && (form.starts_with(['.', ',']) || !text[..at].last().is_some_and(is_inner))

@@ -9,7 +9,7 @@ use super::{
 use crate::receipt::{Field, Source};
 use althing_sdk::extension::ops::OcrSource;
 
-/// Rows that are read: about 80 pages.
+/// The maximum number of rows read: about 80 pages.
 pub(super) const ROWS_MAX: usize = 4_000;
 const ROW_CHARS_MAX: usize = 300;
 /// Below this confidence, OCR has often misread a character.
@@ -18,17 +18,17 @@ const CLEAR_MIN: f64 = 0.9;
 
 #[derive(Debug)]
 pub(super) struct Row {
-    /// The line of `ocr.txt`, from 1.
+    /// The 1-based line number in `ocr.txt`.
     pub(super) line: usize,
-    /// Two blanks separate the cells.
+    /// Cells are separated by two spaces.
     pub(super) text: String,
     pub(super) words: Words,
     pub(super) amounts: Vec<Amount>,
-    /// The characters are a reading of pixels, so any digit may be wrong.
+    /// The text was recognized from pixels, so any digit may be wrong.
     pub(super) is_seen: bool,
     /// OCR is unsure of a number in this row.
     pub(super) is_faint: bool,
-    /// OCR is unsure of the whole row, as of a logo or of a note by hand.
+    /// OCR is unsure of the whole row, as with a logo or handwriting.
     pub(super) is_blurred: bool,
 }
 
@@ -105,7 +105,7 @@ fn plain(c: char) -> char {
     match c {
         '−' | '–' | '‐' | '‑' => '-',
         '’' => '\'',
-        // Chinese and Japanese print has wide forms.
+        // Chinese and Japanese text uses full-width forms.
         '！'..='～' => char::from((u32::from(c) - 0xfee0) as u8),
         _ if c.is_whitespace() => ' ',
         _ => c,

@@ -1,14 +1,14 @@
-//! Finds the numbers and the address that tell a seller, however its name was read.
+//! Finds the numbers and address that identify a seller, however its name was read.
 
 use super::{merchant, rows::Row, words::Words};
 use crate::receipt::Seller;
 
 const TAX_NUMBERS: &str = include_str!("../../lists/tax_numbers.txt");
 const TELEPHONES: &str = "tel|tele*|tlf|tfn|ph|phone|fon|puh|тел|τηλ|*电话*|*電話*";
-/// Rows that the name and the address of a party take.
+/// The number of rows for a party's name and address.
 const PARTY_ROWS: usize = 5;
 const DIGITS_MIN: usize = 7;
-/// Only so many digits at the end count, since a country's prefix comes and goes.
+/// Only this many trailing digits are compared, since the country prefix is optional.
 const DIGITS_MAX: usize = 9;
 
 /// The address is the one below `name_line`.
@@ -30,7 +30,7 @@ pub(super) fn find(rows: &[Row], name_line: Option<usize>) -> Seller {
     }
 }
 
-/// "Table No 5" and "Bon No 2" have a word of addresses, too.
+/// "Table No 5" and "Bon No 2" also contain an address keyword.
 pub(super) fn is_street(Row { words, text, .. }: &Row) -> bool {
     let is_long = words.letters().len() > 7 && text.contains(char::is_numeric);
     is_long && words.has(merchant::STREETS) && !words.has(merchant::NO_NAMES)

@@ -11,7 +11,7 @@ use crate::{
     receipt::{Doubt, Field, Subject},
 };
 
-/// No sales tax is a greater share of the total.
+/// The largest plausible share of sales tax in a total.
 const SHARE_MAX: f64 = 0.3;
 const RATES_MAX: usize = 16;
 
@@ -81,7 +81,7 @@ fn by_rate<'a>(row: &'a [Figure<'a>], rates: &[f64]) -> Option<&'a Figure<'a>> {
     })
 }
 
-/// Equal amounts are separate taxes if they are of different days, or if one goes to the state.
+/// Equal amounts are separate taxes if their dates differ, or if one is a state tax.
 fn occasion(row: &Row) -> (Option<Date>, bool) {
     (dates::first(row), row.words.has("sgst|utgst|pst|state"))
 }

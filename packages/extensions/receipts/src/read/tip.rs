@@ -9,7 +9,7 @@ use crate::{
     receipt::{Doubt, Field, Subject},
 };
 
-/// The payment of `total` and a tip. If no payment decides, the tip becomes a doubt.
+/// Finds a payment of `total` plus a tip. If the payments are inconclusive, the tip is flagged for review.
 pub(super) fn paid_with(
     total: &Field<Money>,
     figures: &[Figure],

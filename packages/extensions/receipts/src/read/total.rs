@@ -1,4 +1,4 @@
-//! Chooses the total: the amount with the best label and the most arithmetic behind it.
+//! Chooses the total: the amount best supported by its label and by arithmetic.
 
 use super::{
     checks,
@@ -18,15 +18,15 @@ struct Candidate<'a> {
     score: i32,
     /// The payment agrees.
     is_paid: bool,
-    /// The money given less the change agrees, or a tax confirms this amount.
+    /// The amount equals the money tendered minus the change, or a tax confirms it.
     is_computed: bool,
-    /// The amount stands on another row, too.
+    /// The amount also appears in another row.
     is_repeated: bool,
     is_superseded: bool,
     follows_from_net: Option<bool>,
 }
 
-/// A `proposed` amount takes the place of the best one, unless another total or the arithmetic speaks against it.
+/// A `proposed` amount replaces the best candidate, unless another total or the arithmetic contradicts it.
 pub(super) fn find(
     figures: &[Figure],
     items: &Items,
@@ -41,7 +41,7 @@ pub(super) fn find(
         (0..figures.len()).map(|at| weigh(figures, at, &settled, items.sum)).collect();
     candidates.sort_by_key(|candidate| Reverse((candidate.score, candidate.figure.value)));
     if let Some(proposed) = proposed {
-        // A text can talk a model into a total of nothing, and a tax or the change is no total.
+        // The text can trick a model into a total of zero, and a tax or the change is never the total.
         let may_be_total =
             |figure: &Figure| figure.value != Money::ZERO && label_points(figure.role) >= 0;
         let at = candidates.iter().position(|candidate| {

@@ -1,4 +1,4 @@
-//! Finds phrases in text whose blanks, case and accents OCR may have lost.
+//! Finds phrases in text whose spaces, case and accents OCR may have lost.
 
 use std::{cell::RefCell, collections::BTreeMap};
 
@@ -6,7 +6,7 @@ use std::{cell::RefCell, collections::BTreeMap};
 type Index = Vec<Vec<(bool, &'static str)>>;
 
 thread_local! {
-    /// The index of each list, by the list's address. Each label meets about a thousand phrases.
+    /// The index of each list, keyed by its address. Each label is matched against about a thousand phrases.
     static INDEXES: RefCell<BTreeMap<*const str, Index>> = RefCell::default();
 }
 
@@ -33,7 +33,7 @@ impl Words {
                 if !before.is_alphabetic() || (before.is_lowercase() && c.is_uppercase()) {
                     words.bounds.push(words.letters.len());
                 }
-                // The small form of İ has its dot as a second character.
+                // Lowercase İ has its dot as a second character.
                 match c {
                     'ß' => words.letters.push_str("ss"),
                     _ => words.letters.extend(c.to_lowercase().take(1).map(plain)),
@@ -55,8 +55,8 @@ impl Words {
 
     /// Whether one of `phrases` occurs.
     ///
-    /// `|` and line breaks separate the phrases. A phrase begins and ends with a word, except on a side that has
-    /// `*`. Blanks count neither in the phrase nor in the text.
+    /// `|` and line breaks separate the phrases. A phrase matches at word boundaries, except on a side that has `*`.
+    /// Spaces are ignored in both the phrase and the text.
     pub(super) fn has(&self, phrases: &'static str) -> bool {
         self.position(phrases).is_some()
     }
@@ -86,7 +86,7 @@ impl Words {
             && split(phrases).any(|phrase| phrase.replace([' ', '*'], "") == self.letters)
     }
 
-    /// Whether `other` stands in this text as whole words.
+    /// Whether `other` occurs in this text as whole words.
     pub(super) fn contains(&self, other: &Self) -> bool {
         self.bounds.iter().any(|at| self.is_at(&other.letters, *at))
     }
@@ -110,7 +110,7 @@ impl Words {
     }
 }
 
-/// The lines of a table whose columns `;` separates. A missing column is empty, and `#` begins a comment.
+/// Parses a `;`-separated table. A missing column is empty, and `#` begins a comment.
 pub(super) fn records<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
     table.lines().filter(|line| !line.starts_with('#')).map(|line| {
         let mut columns = line.split("; ");
@@ -134,7 +134,7 @@ fn split(phrases: &str) -> impl Iterator<Item = &str> {
     phrases.lines().flat_map(|line| line.split('|'))
 }
 
-/// Whether OCR takes a worn letter `printed` for the letter `read`.
+/// Whether OCR can mistake a worn `printed` letter for `read`.
 fn is_misread(printed: u8, read: u8) -> bool {
     matches!(
         (printed, read),

@@ -4,23 +4,23 @@
 
 use althing_sdk::data;
 
-/// The state keeps so many firings. The oldest one makes room for the next.
+/// The number of firings kept in the state. The oldest is dropped first.
 pub const FIRINGS_MAX: usize = 10;
 
 data! {
     /// A message to an alarm.
     pub enum Message {
-        /// A person gives the alarm its rule, or another rule.
+        /// Sets or replaces the rule.
         Set { rule: Rule, at_ms: u64 },
-        /// A person removes the alarm.
+        /// Removes the alarm.
         Remove { by: String, at_ms: u64 },
-        /// The series is above, below or silent. `after` repeats `changes` of the state.
+        /// The series is too high, too low or silent. `after` must equal the state's `changes`.
         Trouble { trouble: Trouble, after: u64, at_ms: u64 },
         /// The series is within its limits again.
         Back { value: f64, after: u64, at_ms: u64 },
-        /// The realm's timer says that this time has come.
+        /// The realm's timer for this time has fired.
         Due { at_ms: u64 },
-        /// A node has tried to bring the notice `id` to a receiver.
+        /// A node has tried to deliver the notice `id` to a receiver.
         Tried { id: String, delivery: Delivery },
     }
 
@@ -31,25 +31,25 @@ data! {
         pub rule: Option<Rule>,
         /// A removed alarm stays only to send its last notices.
         pub removed: bool,
-        /// Counts the rules and the changes of the series.
+        /// Counts changes to the rule and to the status of the series.
         pub changes: u64,
         /// Trouble that has not lasted long enough yet.
         pub waiting: Option<Trouble>,
         /// Oldest first. If the last firing has no end, the alarm is on.
         pub firings: Vec<Firing>,
-        /// Notices that made room for newer ones before a receiver had them.
+        /// The number of notices evicted by newer ones before they were delivered.
         pub lost: u64,
     }
 
-    /// A person's wish.
+    /// The user's configuration of an alarm.
     pub struct Rule {
         /// An actor does not know its own id, and the ids of firings begin with this name.
         #[schemars(length(min = 1, max = 64))]
         pub name: String,
         pub condition: Condition,
-        /// Trouble must last so long.
+        /// How long trouble must last before the alarm fires.
         pub for_ms: u64,
-        /// The series must be back for so long. The node watches this time.
+        /// How long the series must be back within its limits. The node enforces this.
         pub calm_ms: u64,
         /// Each is `mqtt` or `webhook:NAME`.
         #[schemars(length(max = 5))]
@@ -58,7 +58,7 @@ data! {
         pub by: String,
     }
 
-    /// The values of a series that are trouble.
+    /// The values of a series that trigger the alarm.
     pub struct Condition {
         pub series: String,
         /// The unit of both limits.
@@ -86,10 +86,10 @@ data! {
         Silent,
     }
 
-    /// One time that the alarm was on.
+    /// One period during which the alarm was on.
     pub struct Firing {
         pub id: String,
-        /// As it was then: the rule may have changed since.
+        /// The condition at the time. The rule may have changed since.
         pub condition: Condition,
         pub trouble: Trouble,
         pub on: Notice,
@@ -114,14 +114,14 @@ data! {
         Removed { by: String },
     }
 
-    /// News that each receiver gets once.
+    /// A notification that each receiver gets once.
     pub struct Notice {
         pub id: String,
         pub at_ms: u64,
         pub deliveries: Vec<Delivery>,
     }
 
-    /// The way of a notice to one receiver.
+    /// The delivery of a notice to one receiver.
     pub struct Delivery {
         pub to: String,
         pub fate: Fate,
@@ -129,7 +129,7 @@ data! {
         pub reason: Option<String>,
     }
 
-    /// How far a delivery is.
+    /// The status of a delivery.
     #[derive(Copy, Eq)]
     pub enum Fate {
         /// The leader has to send the notice.
@@ -153,7 +153,7 @@ impl State {
 }
 
 impl Firing {
-    /// The notice of the beginning, then the notice of the end.
+    /// The start notice, then the end notice.
     pub fn notices(&self) -> impl Iterator<Item = &Notice> {
         std::iter::once(&self.on).chain(self.off.as_ref().map(|off| &off.notice))
     }

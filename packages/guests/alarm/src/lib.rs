@@ -1,6 +1,6 @@
 //! An alarm: "tell me when the freezer is above -15 for ten minutes, or silent".
 //!
-//! `althing alarm set` makes one actor of this program for each alarm. The actor shows three habits:
+//! `althing alarm set` creates one actor of this program for each alarm. The actor demonstrates three patterns:
 //!
 //! - **Take changes, not readings.** Each message is a step of the history. So the leader's node compares the
 //!   readings with the rule, and sends only `trouble` and `back`.
@@ -64,7 +64,7 @@ impl Actor for Alarm {
     fn message_contract(message: &Message, state: &State) -> Result<()> {
         if let Message::Trouble { after, .. } | Message::Back { after, .. } = message {
             ensure!(state.rule.is_some() && !state.removed, "the alarm has no rule");
-            // A deposed leader, or a leader that compared with the rule before this one.
+            // The sender is a deposed leader, or evaluated the previous rule.
             let changes = state.changes;
             ensure!(
                 *after == changes,
@@ -97,7 +97,7 @@ fn take_trouble(state: &mut State, mut trouble: Trouble, at_ms: u64) {
         }
         return;
     }
-    // A warm freezer whose sensor fails now and then must not begin its wait anew each time.
+    // The wait must not restart each time the sensor of a warm freezer drops out.
     if let Some(waiting) = &state.waiting {
         trouble.since_ms = waiting.since_ms;
     }
@@ -116,7 +116,7 @@ fn fire_if_due(state: &mut State, at_ms: u64) {
 
 fn fire(state: &mut State, trouble: Trouble, at_ms: u64) {
     let Some(rule) = &state.rule else { return };
-    // The time tells this alarm from a removed one of the same name.
+    // The timestamp distinguishes this alarm from a removed one with the same name.
     let id = format!("{}-{at_ms}-{}", rule.name, state.changes);
     info!("{id} is on");
     let on = notice(format!("{id}-on"), at_ms, &rule.receivers);
@@ -135,7 +135,7 @@ fn end(state: &mut State, why: End, at_ms: u64) {
         return;
     };
     info!("{} is over", firing.id);
-    // The receivers of the beginning get the end, whatever the rule says by now.
+    // The end notice goes to the receivers of the start notice, even if the rule has changed.
     let told = firing.on.deliveries.iter().filter(|delivery| delivery.fate != Fate::Dropped);
     let notice = notice(format!("{}-off", firing.id), at_ms, told.map(|delivery| &delivery.to));
     firing.off = Some(Off { why, notice });
@@ -151,7 +151,7 @@ fn record(state: &mut State, id: &str, tried: Delivery) {
         std::iter::once(&mut firing.on).chain(firing.off.as_mut().map(|off| &mut off.notice))
     });
     let mut deliveries = notices.filter(|notice| notice.id == id).flat_map(|it| &mut it.deliveries);
-    // Nothing makes a notice owed again once it is sent.
+    // A sent notice never becomes pending again.
     if let Some(owed) = deliveries.find(|it| it.to == tried.to && it.fate == Fate::Owed) {
         *owed = tried;
     }

@@ -1,4 +1,4 @@
-//! When an alarm comes on, and which notices it owes.
+//! Tests when an alarm fires, and which notices it queues.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use alarm::{Alarm, FIRINGS_MAX, State};
@@ -99,7 +99,7 @@ fn another_cause_continues_a_wait_and_supersedes_a_firing() {
 }
 
 #[test]
-fn only_another_condition_ends_a_firing_and_the_former_receiver_gets_the_end() {
+fn a_new_rule_ends_a_firing_only_if_the_condition_differs_and_notifies_the_old_receiver() {
     let mut freezer = Freezer::new(0);
     freezer.trouble("above", 5);
     freezer.set(-15, 60, "webhook:phone");
@@ -109,7 +109,7 @@ fn only_another_condition_ends_a_firing_and_the_former_receiver_gets_the_end() {
 }
 
 #[test]
-fn a_removed_alarm_ends_and_takes_no_news() {
+fn a_removed_alarm_ends_and_accepts_no_updates() {
     let mut freezer = Freezer::new(0);
     freezer.trouble("above", 5);
     freezer.send(json!({"remove": {"by": "me", "at_ms": 6}}));
@@ -119,7 +119,7 @@ fn a_removed_alarm_ends_and_takes_no_news() {
 }
 
 #[test]
-fn the_oldest_firing_makes_room_and_its_unsent_notices_are_counted() {
+fn the_oldest_firing_is_evicted_and_its_unsent_notices_are_counted() {
     let mut freezer = Freezer::new(0);
     for at_ms in 0..=FIRINGS_MAX as u64 {
         freezer.trouble("above", at_ms);

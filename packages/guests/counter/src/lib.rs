@@ -1,10 +1,10 @@
-//! Named counters: the smallest contract that is of use.
+//! Named counters: the smallest useful contract.
 //!
 //! A counter is a key with eight bytes, its value in little-endian order.
 
 use althing_sdk::{Contract, Error, Reply, Result, contract, db, methods, reply};
 
-/// Bytes of a counter's name.
+/// The maximum length of a counter's name.
 const NAME_BYTES_MAX: usize = 256;
 /// Counters on one page of `list`.
 const LIST_MAX: u32 = 500;
@@ -44,7 +44,7 @@ methods! {
             /// Only those after this name.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many; 500 at most.
+            /// The page size, up to 500.
             #[serde(default = "list_max")]
             limit: u32,
         },
@@ -142,7 +142,7 @@ mod tests {
     use althing_sdk::{serde_json::json, testing::Realm};
 
     #[test]
-    fn counters_count_apart() {
+    fn counters_are_independent() {
         let mut realm = Realm::new();
         assert_eq!(realm.query::<Counter>("value", "").unwrap(), 0);
         assert_eq!(realm.apply::<Counter>("increment", "").unwrap(), 1);
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_changes_nothing() {
+    fn a_rejected_call_changes_nothing() {
         let mut realm = Realm::new();
         realm.apply::<Counter>("increment", &format!(r#"{{"by":{}}}"#, u64::MAX)).unwrap();
         let before = realm.db.clone();

@@ -1,6 +1,6 @@
-//! A ledger: accounts whose money nobody can create.
+//! A ledger of accounts with a fixed money supply.
 //!
-//! An actor of it is one ledger. Its money is issued once, and from then on only moves:
+//! Each actor is one ledger. Its money is issued once, and after that only moves between accounts:
 //!
 //! ```json
 //! {"open": {"account": "alice"}}
@@ -9,22 +9,20 @@
 //! {"post": {"alice": -30, "bob": 20, "carol": 10}}
 //! ```
 //!
-//! `post` is what bookkeepers do: changes of any accounts, all at once. That they balance is not for
-//! `handle` to find out, which only adds. The state contract says what must be true of every ledger,
-//! whatever the message was and whoever wrote the code that handled it: no balance is negative, and the
-//! balances are together what was issued. `{"post": {"bob": 500}}` is refused by it, and so is a
-//! transfer of more than there is.
+//! `post` is a bookkeeping entry: it changes several accounts at once. `handle` only adds, and does not check that the
+//! changes balance. The state contract enforces the invariants, whatever the message or the handler: no balance is
+//! negative, and the balances add up to the amount issued. It rejects `{"post": {"bob": 500}}`, and any overdraft.
 
 use althing_sdk::{Actor, Error, Result, actor, data, ensure};
 use std::collections::BTreeMap;
 
-/// Money of a ledger: beyond it, JSON has not every integer.
+/// The maximum supply. JSON cannot represent every integer above it.
 const MONEY_MAX: i64 = 9_007_199_254_740_991;
 
 data! {
-    /// What a ledger is told.
+    /// A message to a ledger.
     pub enum Message {
-        /// A new account, with nothing in it.
+        /// Opens an empty account.
         Open {
             #[schemars(length(min = 1, max = 64))]
             account: String,
@@ -35,24 +33,24 @@ data! {
             #[schemars(range(min = 1, max = MONEY_MAX))]
             amount: i64,
         },
-        /// Money goes from one account to another.
+        /// Moves money from one account to another.
         Transfer {
             from: String,
             to: String,
             #[schemars(range(min = 1, max = MONEY_MAX))]
             amount: i64,
         },
-        /// By how much each of some accounts changes.
+        /// Changes each listed account by the given amount.
         Post(#[schemars(extend("minProperties" = 1, "maxProperties" = 100))] BTreeMap<String, i64>),
     }
 
     /// A ledger.
     #[derive(Default)]
     pub struct State {
-        /// All its money; 0 until it is issued.
+        /// The total supply; 0 until it is issued.
         #[schemars(range(min = 0, max = MONEY_MAX))]
         pub issued: i64,
-        /// What is in which account.
+        /// The balance of each account.
         #[schemars(extend("maxProperties" = 10_000))]
         pub accounts: BTreeMap<String, i64>,
     }
@@ -141,7 +139,7 @@ fn balance(state: &State, account: &str) -> Result<i64> {
 
 fn add(state: &mut State, account: &str, change: i64) -> Result<()> {
     let balance = state.accounts.get_mut(account).ok_or_else(|| no_account(account))?;
-    // Too large for a ledger is not yet too large for an i64: the contract has the last word.
+    // The ledger's limit is below the i64 limit, so the state contract rejects a saturated balance.
     *balance = balance.saturating_add(change);
     Ok(())
 }

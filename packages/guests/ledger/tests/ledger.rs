@@ -1,4 +1,4 @@
-//! What a ledger takes, and what it refuses.
+//! Tests which messages a ledger accepts and rejects.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -30,7 +30,7 @@ fn money_moves() {
 }
 
 #[test]
-fn what_would_create_or_lose_money_is_refused() {
+fn messages_that_create_or_lose_money_are_rejected() {
     let mut stage = bank();
     let before = stage.state("bank");
     let state = "state contract refused the state that `handle` returned: ";
@@ -64,7 +64,7 @@ fn what_would_create_or_lose_money_is_refused() {
 }
 
 #[test]
-fn nobody_issues_before_there_is_an_account() {
+fn issuing_requires_an_account() {
     let mut stage = Stage::new();
     assert_eq!(stage.spawn::<Ledger>("bank").unwrap(), json!({"issued": 0, "accounts": {}}));
     let error = stage.send("bank", json!({"issue": {"to": "alice", "amount": 5}})).unwrap_err();

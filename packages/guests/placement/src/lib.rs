@@ -4,9 +4,10 @@
 
 use althing_sdk::placement::{Capsule, Decision, Facts, Scheme};
 
-/// Shards of less save little, and each costs a file. A put of unknown size shows exactly this many bytes.
+/// Sharding smaller capsules saves little, and each shard costs a file. A put of unknown size reports exactly this
+/// size.
 const LARGE_BYTES_MIN: u64 = 4 << 20;
-/// A node with a copy reads alone. A node with a shard asks other nodes.
+/// A node with a copy reads locally. A node with a shard has to ask other nodes.
 const HOT_READS_MIN: u32 = 100;
 const COPIES: u8 = 3;
 const MEDIA: [&str; 3] = ["audio", "image", "video"];
@@ -18,7 +19,7 @@ fn decide(facts: &Facts) -> Result<Decision, String> {
     if let Some(scheme) = facts.args.get("scheme") {
         return scheme.parse::<Scheme>().map(Decision::from);
     }
-    // Free space does not count. Otherwise one full disk would have all media coded anew.
+    // Free space is ignored. Otherwise one full disk would cause all media to be re-encoded.
     Ok(match (wants_shards(&facts.capsule), facts.present()) {
         (true, 6..) => Decision::erasure(4, 2),
         (true, 3..) => Decision::erasure(2, 1),
@@ -74,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn the_argument_forces_a_scheme_and_a_mistake_is_named() {
+    fn the_argument_forces_a_scheme_and_an_invalid_one_is_reported() {
         assert_eq!(with("scheme", "2+1"), Ok(Decision::erasure(2, 1)));
         assert_eq!(with("scheme", " 2 "), Ok(Decision::replicate(2)));
         for wrong in ["", "2+", "two", "256", "2+1+1"] {

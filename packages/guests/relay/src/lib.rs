@@ -1,5 +1,4 @@
-//! A baton that goes from actor to actor: what messages between actors cost, and that a chain of them
-//! ends.
+//! Passes a baton between actors, to show what actor messages cost and that a chain of them terminates.
 //!
 //! ```json
 //! to first:  {"next": {"runner": "second"}}
@@ -10,11 +9,11 @@
 use althing_sdk::{Actor, Result, actor, data, ensure};
 
 data! {
-    /// What a runner is told.
+    /// A message to a runner.
     pub enum Message {
         /// Who gets the baton next.
         Next { runner: String },
-        /// Take the baton; it goes on for so many more legs.
+        /// Takes the baton and passes it on for this many more legs.
         Run {
             #[schemars(range(min = 0, max = 1_000_000))]
             legs: u32,
@@ -26,7 +25,7 @@ data! {
     pub struct State {
         /// Who gets the baton next.
         pub next: Option<String>,
-        /// How often it was here.
+        /// How many times this runner has had the baton.
         #[schemars(range(min = 0))]
         pub runs: u64,
     }

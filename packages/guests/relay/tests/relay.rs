@@ -1,4 +1,4 @@
-//! A baton goes its way and stops.
+//! Tests that a baton is passed on and eventually stops.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{serde_json::json, testing::Stage};
@@ -18,7 +18,7 @@ fn a_baton_goes_round_and_stops() {
 }
 
 #[test]
-fn a_runner_who_knows_nobody_refuses_it() {
+fn a_runner_without_a_successor_rejects_the_baton() {
     let mut stage = Stage::new();
     stage.spawn::<Relay>("a").unwrap();
     let refused = stage.send("a", json!({"run": {"legs": 1}})).unwrap_err();

@@ -1,8 +1,8 @@
-//! A booking over three actors: all of it, or none.
+//! An all-or-nothing booking across three actors.
 //!
-//! One actor is the agency, the others are inventories, say of rooms and of seats. The agency reserves
-//! at the first, then at the second. When the second has nothing left, the agency gives back what the
-//! first has reserved: there is no transaction over actors, there is compensation.
+//! One actor is the agency and the others are inventories, such as rooms and seats. The agency reserves from the first,
+//! then from the second. If the second is sold out, the agency releases the first reservation. Transactions cannot span
+//! actors, so it compensates instead.
 //!
 //! ```json
 //! to hotel:   {"stock": {"items": 5}}
@@ -11,8 +11,8 @@
 //! to agency:  {"book": {"order": "o1"}}
 //! ```
 //!
-//! Whatever happens, nothing is lost: the state contract of an inventory says that what is free and
-//! what is reserved are together what there was. Each message may come twice and does no harm.
+//! No item is ever lost: an inventory's state contract requires free and reserved items to add up to the initial stock.
+//! Every message is idempotent.
 //!
 //! ```text
 //!   agency ── reserve ──> first ── reserved ──> agency ── reserve ──> second ── reserved ──> booked
@@ -24,14 +24,14 @@ use althing_sdk::{Actor, Result, actor, bail, data, ensure};
 use std::collections::BTreeMap;
 
 data! {
-    /// What the three tell each other, and are told.
+    /// A message to any of the three actors.
     pub enum Message {
-        /// Be an inventory of so many items.
+        /// Makes the actor an inventory with this many items.
         Stock {
             #[schemars(range(min = 0, max = 1_000_000))]
             items: u32,
         },
-        /// Be an agency, with the ids of all three: an actor does not know its own.
+        /// Makes the actor an agency. It needs all three ids, because an actor does not know its own.
         Organise { agency: String, first: String, second: String },
         /// To an agency: book one of each.
         Book {
@@ -40,7 +40,7 @@ data! {
         },
         /// To an inventory: hold an item for `order`, and tell `agency`.
         Reserve { order: String, agency: String, leg: Leg },
-        /// To an inventory: what was held for `order` is free again.
+        /// To an inventory: release the item held for `order`.
         Release { order: String, agency: String, leg: Leg },
         /// To an agency: an item is held.
         Reserved { order: String, leg: Leg },
@@ -50,22 +50,22 @@ data! {
         Released { order: String, leg: Leg },
     }
 
-    /// Which inventory: an answer repeats it, for a message does not say who sent it.
+    /// Identifies an inventory. Replies echo it, because messages do not carry their sender.
     #[derive(Copy, Eq)]
     pub enum Leg {
         First,
         Second,
     }
 
-    /// What an actor is.
+    /// The actor's role.
     pub enum State {
-        /// Nothing yet.
+        /// No role yet.
         Idle,
         Inventory(Inventory),
         Agency(Agency),
     }
 
-    /// What there is of something.
+    /// A stock of items.
     pub struct Inventory {
         pub items: u32,
         pub free: u32,
@@ -74,7 +74,7 @@ data! {
         pub held: Vec<String>,
     }
 
-    /// Orders, and how far they are.
+    /// Orders and their status.
     pub struct Agency {
         pub id: String,
         pub first: String,
@@ -83,18 +83,18 @@ data! {
         pub orders: BTreeMap<String, Order>,
     }
 
-    /// How far an order is.
+    /// The status of an order.
     #[derive(Copy, Eq)]
     pub enum Order {
-        /// The first is asked.
+        /// Waiting for the first inventory.
         Begun,
-        /// The first holds an item, the second is asked.
+        /// The first inventory holds an item; waiting for the second.
         Half,
-        /// Both hold an item. The end.
+        /// Both inventories hold an item. Final.
         Booked,
-        /// The second had nothing left; the first is told to give back.
+        /// The second inventory is sold out; waiting for the first to release its item.
         Undoing,
-        /// Nobody holds anything. The end.
+        /// No item is held. Final.
         Failed,
     }
 }
@@ -201,13 +201,13 @@ impl Agency {
                 self.release(&order, Leg::First)?;
                 Order::Undoing
             }
-            // Somebody asked again for what was given up.
+            // A repeated request reserved an item for an order that has already failed.
             (Some(Order::Failed), Message::Reserved { leg, .. }) => {
                 self.release(&order, leg)?;
                 Order::Failed
             }
             (Some(Order::Undoing), Message::Released { leg: Leg::First, .. }) => Order::Failed,
-            // It came before, and did what it was to do.
+            // A duplicate of a message that was already handled.
             _ => return Ok(self),
         };
         self.orders.insert(order, next);

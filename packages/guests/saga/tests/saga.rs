@@ -37,7 +37,7 @@ fn a_booking_takes_one_of_each() {
 }
 
 #[test]
-fn when_the_second_refuses_the_first_gives_back() {
+fn when_the_second_refuses_the_first_releases_its_item() {
     let mut stage = realm(3, 1);
     let ended: Vec<_> = ["o1", "o2", "o3"].map(|order| book(&mut stage, order)).into();
     assert_eq!(ended, ["booked", "failed", "failed"]);
@@ -55,14 +55,14 @@ fn when_the_first_refuses_the_second_is_not_asked() {
 }
 
 #[test]
-fn a_message_that_comes_twice_does_no_harm() {
+fn duplicate_messages_are_harmless() {
     let mut stage = realm(2, 1);
     book(&mut stage, "o1");
     book(&mut stage, "o2");
     let ids = ["hotel", "airline", "agency"];
     let before = ids.map(|id| stage.state(id));
     for sent in stage.sent.clone() {
-        // What is asked of an inventory again is asked by somebody else, or the agency would act on it.
+        // Redeliver every message that the actors sent.
         stage.send(&sent.to, sent.message).unwrap();
     }
     assert_eq!(free(&stage, "hotel"), 1, "o2 was given back");
@@ -70,7 +70,7 @@ fn a_message_that_comes_twice_does_no_harm() {
 }
 
 #[test]
-fn each_takes_what_is_its_own() {
+fn each_role_accepts_only_its_own_messages() {
     let mut stage = realm(1, 1);
     for (id, message, reason) in [
         ("agency", json!({"stock": {"items": 1}}), "it is an agency"),

@@ -1,8 +1,8 @@
-//! What is known of a file.
+//! File metadata.
 
 use serde::{Deserialize, Serialize};
 
-/// A file, as whoever walks the tree tells it.
+/// A file, as reported by the client that walks the tree.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
@@ -12,12 +12,12 @@ pub struct File {
     pub size: u64,
     /// When it was last modified, in microseconds since the Unix epoch.
     pub modified_us: u64,
-    /// What it is; a file when left out.
+    /// The file type; a regular file by default.
     #[serde(default)]
     pub kind: Kind,
 }
 
-/// What lies at a path.
+/// A file type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -32,12 +32,12 @@ pub enum Kind {
     Other,
 }
 
-/// A file as the state keeps it, under its path.
+/// The record stored under a file's path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
     pub(crate) size: u64,
     pub(crate) modified_us: u64,
     pub(crate) kind: Kind,
-    /// In order.
+    /// Sorted.
     pub(crate) tags: Vec<String>,
 }

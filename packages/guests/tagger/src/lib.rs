@@ -1,11 +1,10 @@
 //! Tags file metadata by rules, and finds files by tag.
 //!
-//! A rule says which files get a tag. Rules come first, files in batches; both may change at any
-//! time. When a rule changes, the files that are already known are looked at again in bounded steps:
-//! `set_rule` and `remove_rule` do the first one, and reply how many files remain; `retag` does the
-//! next. Until it is done, queries may give tags of before.
+//! A rule selects the files that get a tag. Set rules first, then send files in batches; both may change at any time.
+//! When a rule changes, known files are retagged in bounded steps. `set_rule` and `remove_rule` run the first step and
+//! return how many files remain; `retag` runs the next. Until that finishes, queries may return stale tags.
 //!
-//! A batch of `files` may have 1,000 changes in all. That is what the fuel in the manifest is for.
+//! A `files` batch may have 1,000 changes in total. The fuel in the manifest is sized for that.
 
 pub mod file;
 mod page;
@@ -18,39 +17,37 @@ use page::{Item, Page};
 use rule::Rule;
 use store::Store;
 
-/// Files that one call may upsert and remove.
+/// The maximum number of upserts and removals per call.
 pub const FILES_MAX: usize = 1_000;
-/// Files that `set_rule` and `remove_rule` look at again before they reply.
+/// The number of files that `set_rule` and `remove_rule` retag before they reply.
 const FIRST_STEP: u32 = 200;
 
 methods! {
     /// Instructions.
     pub enum Call {
-        /// Gives `tag` to the files that `rule` matches, from now on. Replaces the tag's rule.
-        /// Replies with `{"remaining": files to look at again}`.
+        /// Sets or replaces the rule that selects the files for `tag`. Replies with `{"remaining": files to retag}`.
         SetRule {
             /// 1 to 64 bytes, without control characters.
             tag: String,
-            /// Which files.
+            /// The files to match.
             rule: Rule,
         },
-        /// Takes the tag's rule away, and the tag from its files. Replies as `set_rule`.
+        /// Removes the tag's rule and untags its files. Replies like `set_rule`.
         RemoveRule {
             /// The tag.
             tag: String,
         },
-        /// Looks at files again. Replies as `set_rule`.
+        /// Retags the next files. Replies like `set_rule`.
         Retag {
-            /// At most so many files; 1,000 at most.
+            /// The number of files to retag, up to 1,000.
             #[serde(default = "files_max")]
             limit: u32,
-            /// Starts from the first file, as a rule about ages needs now and then.
+            /// Restarts from the first file. Age-based rules need this periodically.
             #[serde(default)]
             restart: bool,
         },
-        /// Files that are there and files that are gone. Replies with what it did:
-        /// `{"added", "changed", "unchanged", "removed"}`, and in `skipped` the paths that are too
-        /// long to be kept.
+        /// Adds, updates and removes files. Replies with the counts `{"added", "changed", "unchanged", "removed"}`, and
+        /// in `skipped` the paths that are too long to store.
         Files {
             /// New files, and files that changed.
             #[serde(default)]
@@ -63,8 +60,7 @@ methods! {
 }
 
 methods! {
-    /// Queries. Those with a `limit` reply with a page, `{"items", "more"}`, in the order of what
-    /// `after` names.
+    /// Queries. Those with a `limit` reply with a page, `{"items", "more"}`, sorted by the key used for `after`.
     pub enum Query {
         /// Paths of the files that have `tag`.
         ByTag {
@@ -73,7 +69,7 @@ methods! {
             /// Only paths after this one.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default = "page_default")]
             limit: u32,
         },
@@ -82,7 +78,7 @@ methods! {
             /// Only tags after this one.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default = "page_default")]
             limit: u32,
         },
@@ -91,17 +87,16 @@ methods! {
             /// Only rules of tags after this one.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default = "page_default")]
             limit: u32,
         },
-        /// What is known of the file at `path`, with its tags; `null` when nothing is.
+        /// The metadata and tags of the file at `path`, or `null` if it is unknown.
         File {
             /// The path.
             path: String,
         },
-        /// `{"files", "remaining"}`: how many files there are, and how many of them are to be looked
-        /// at again.
+        /// `{"files", "remaining"}`: the number of files, and how many still need retagging.
         Status {},
     }
 }

@@ -1,4 +1,4 @@
-//! Pages of queries.
+//! Query pagination.
 
 use crate::rule::Rule;
 use althing_sdk::{Error, Reply, Result, db, reply, serde_json};
@@ -6,7 +6,7 @@ use serde::Serialize;
 
 /// Items on one page.
 const ITEMS_MAX: u32 = 1_000;
-/// Bytes of the items on one page, so that it fits an output.
+/// The maximum size of a page's items, so that the page fits the output limit.
 const BYTES_MAX: usize = 56 << 10;
 
 /// A part of an ordered list.
@@ -17,7 +17,7 @@ pub(crate) struct Page {
     more: bool,
 }
 
-/// What a page is made of.
+/// An item on a page.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Item {
@@ -33,8 +33,8 @@ impl Item {
 }
 
 impl Page {
-    /// At most `limit` items of the keys that start with `prefix`, and come after `after` behind it.
-    /// `item` gets what follows the prefix, and the value.
+    /// Reads up to `limit` keys that start with `prefix` and whose suffix sorts after `after`. `item` receives the
+    /// suffix and the value.
     pub(crate) fn of(
         prefix: &[u8],
         after: Option<&str>,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 const LIST_MAX: usize = 32;
 const TEXT_BYTES_MAX: usize = 256;
 
-/// Conditions of a tag. All that are given must hold; of a list, one of its members. A rule without
+/// The conditions for a tag. All given conditions must hold; a list matches if any member does. A rule without
 /// conditions matches every file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -19,25 +19,25 @@ pub struct Rule {
     /// Extensions without the dot; case does not matter.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     extensions: Vec<String>,
-    /// What lies at the path.
+    /// File types.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     kinds: Vec<Kind>,
-    /// At least so many bytes.
+    /// The minimum size in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     size_min: Option<u64>,
-    /// At most so many bytes.
+    /// The maximum size in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     size_max: Option<u64>,
-    /// Modified at least so many seconds ago, when the file is looked at.
+    /// The minimum seconds since modification, at the time of tagging.
     #[serde(skip_serializing_if = "Option::is_none")]
     age_min_s: Option<u64>,
-    /// Modified at most so many seconds ago, when the file is looked at.
+    /// The maximum seconds since modification, at the time of tagging.
     #[serde(skip_serializing_if = "Option::is_none")]
     age_max_s: Option<u64>,
 }
 
 impl Rule {
-    /// Refuses what is too large, and bounds that nothing can meet.
+    /// Rejects oversized rules and unsatisfiable bounds.
     pub(crate) fn check(&self) -> Result<()> {
         for (what, list) in [("globs", &self.globs), ("extensions", &self.extensions)] {
             ensure!(list.len() <= LIST_MAX, "{what}: {} members, at most {LIST_MAX}", list.len());
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn each_condition() {
+    fn each_condition_selects_the_right_files() {
         assert!(matches("{}", "a"));
         assert!(matches(r#"{"globs":["*.tx?"]}"#, "/a/b/c.txt"));
         assert!(matches(r#"{"globs":["/a/**/c.txt"]}"#, "/a/b/x/c.txt"));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn invalid_rules_are_rejected() {
         for bad in
             [r#"{"size_min":2,"size_max":1}"#, r#"{"extensions":[".png"]}"#, r#"{"globs":[""]}"#]
         {

@@ -1,11 +1,11 @@
-//! What the state keeps.
+//! The storage layout.
 //!
 //! ```text
 //!   r/TAG          the rule of TAG, JSON
 //!   f/PATH         a file and its tags, JSON
 //!   t/TAG\0PATH    empty: the file at PATH has TAG
 //!   c/TAG          how many files have TAG: 8 bytes, little-endian; absent when none has
-//!   m              files in all, and how far retagging is, JSON
+//!   m              the file count and retagging progress, JSON
 //! ```
 //!
 //! Files, index and counts change together, so they always agree.
@@ -29,21 +29,21 @@ const TAG_BYTES_MAX: usize = 64;
 /// A path must fit a key, with the longest tag before it.
 const PATH_BYTES_MAX: usize = 4_096 - TAGGED.len() - TAG_BYTES_MAX - 1;
 
-/// Files in all, and how far retagging is.
+/// The file count and retagging progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Meta {
     files: u64,
     retag: Option<Retag>,
 }
 
-/// Files up to `after` are done, `left` come behind it.
+/// Files up to `after` are done, and `left` files remain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Retag {
     after: String,
     left: u64,
 }
 
-/// Reply of a call that may leave files to look at again.
+/// Reply of a call that may leave files to retag.
 #[derive(Debug, Serialize)]
 pub(crate) struct Remaining {
     remaining: u64,
@@ -66,7 +66,7 @@ pub(crate) struct Status {
     remaining: u64,
 }
 
-/// One call's work on the state. What changes often within it is written once, by [`save`].
+/// One call's changes to the state. Frequently changed values are written once, by [`save`].
 ///
 /// [`save`]: Self::save
 pub(crate) struct Store {
@@ -74,7 +74,7 @@ pub(crate) struct Store {
     rules: BTreeMap<String, Rule>,
     meta: Meta,
     saved: Meta,
-    /// Changes of counts.
+    /// Pending changes to the tag counts.
     counts: BTreeMap<String, i64>,
     now_us: u64,
     done: Done,
@@ -146,13 +146,13 @@ impl Store {
         Ok(())
     }
 
-    /// Makes all files due to be looked at again.
+    /// Schedules all files for retagging.
     pub(crate) fn restart(&mut self) {
         let left = self.meta.files;
         self.meta.retag = (left > 0).then(|| Retag { after: String::new(), left });
     }
 
-    /// Looks at the next `limit` files that are due.
+    /// Retags the next `limit` pending files.
     pub(crate) fn retag(&mut self, limit: u32) -> Result<Remaining> {
         let Some(Retag { mut after, mut left }) = self.meta.retag.take() else {
             return Ok(Remaining { remaining: 0 });
@@ -221,7 +221,7 @@ impl Store {
         Ok(())
     }
 
-    /// The tags that the rules give, in order.
+    /// The tags whose rules match the file, sorted.
     fn tags(&self, path: &str, file: &Record) -> Vec<String> {
         let Record { size, modified_us, kind, .. } = *file;
         self.rules
@@ -252,18 +252,18 @@ impl Store {
     }
 }
 
-/// What is known of the file at `path`.
+/// The record of the file at `path`.
 pub(crate) fn file(path: &str) -> Result<Option<Record>> {
     db::get_json(file_key(path))
 }
 
-/// How many files there are, and how many are to be looked at again.
+/// The number of files, and how many still need retagging.
 pub(crate) fn status() -> Result<Status> {
     let Meta { files, retag } = meta()?;
     Ok(Status { files, remaining: retag.map_or(0, |retag| retag.left) })
 }
 
-/// Where the index says that the file at `path` has `tag`.
+/// The index key that records that the file at `path` has `tag`.
 pub(crate) fn tagged_key(tag: &str, path: &str) -> Vec<u8> {
     [TAGGED.as_bytes(), tag.as_bytes(), b"\0", path.as_bytes()].concat()
 }

@@ -85,7 +85,7 @@ fn changed_rules_reach_all_files_in_steps() {
     let reply =
         apply(&mut realm, "set_rule", json!({"tag": "text", "rule": {"extensions": ["txt"]}}));
     assert_eq!(reply["remaining"], 1000);
-    // While it goes on: files before and behind the point it has reached come and go.
+    // During retagging, add and remove files before and after the cursor.
     apply(
         &mut realm,
         "files",
@@ -111,7 +111,7 @@ fn changed_rules_reach_all_files_in_steps() {
 }
 
 #[test]
-fn pages_are_in_order_and_whole() {
+fn pages_are_sorted_and_complete() {
     let mut realm = Realm::new();
     apply(&mut realm, "set_rule", json!({"tag": "all", "rule": {}}));
     let long = "x".repeat(1_000);
@@ -145,7 +145,7 @@ fn ages_count_from_the_time_of_the_call() {
 }
 
 #[test]
-fn bad_input_is_refused_by_name() {
+fn errors_name_the_invalid_input() {
     let mut realm = Realm::new();
     for (method, args, word) in [
         ("set_rule", json!({"tag": "", "rule": {}}), "1 to 64"),

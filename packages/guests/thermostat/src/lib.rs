@@ -1,6 +1,6 @@
 //! A thermostat that reacts to changed keys.
 //!
-//! Who measures writes readings into the realm's keys; a subscription makes messages of them:
+//! Sensors write readings to the realm's keys, and a subscription turns them into messages:
 //!
 //! ```sh
 //! althing actor spawn home/living thermostat
@@ -9,31 +9,30 @@
 //! althing kv put /sensors/living/temperature 19.2
 //! ```
 //!
-//! A heater is an actor of a program of yours, which takes `switch`. It is wired, and the thermostats must be let send to it:
+//! A heater is an actor of your own program that accepts `switch`. Allow thermostats to send to it, then wire it up:
 //!
 //! ```sh
 //! althing grant program:thermostat actor/send --prefix home/boiler
 //! althing actor send home/living '{"wire": {"heater": "home/boiler"}}'
 //! ```
 //!
-//! It heats below target less hysteresis, stops above target plus hysteresis, and in between leaves
-//! everything as it is. Each time that it changes its mind, the heater gets `{"switch": {"on": true}}`
-//! or `false`; without a heater `heating` in the state is all there is. A value that is no temperature
-//! is no reading: it is logged, and changes nothing.
+//! Heating starts below target minus hysteresis and stops above target plus hysteresis. In between, nothing changes. On
+//! each change, the heater gets `{"switch": {"on": true}}` or `false`; without a heater, only `heating` in the state
+//! changes. A value that is not a temperature is logged and ignored.
 
 use althing_sdk::{Actor, Result, actor, actor::Event, data, ensure, info, serde_json::json, warn};
 
 data! {
-    /// What a thermostat is told.
+    /// A message to a thermostat.
     pub enum Message {
-        /// How warm it should be, and how far from that it may get, in degrees Celsius.
+        /// Sets the target temperature and the allowed deviation, in degrees Celsius.
         Set {
             #[schemars(range(min = 5, max = 35))]
             target: f64,
             #[schemars(range(min = 0.1, max = 5))]
             hysteresis: f64,
         },
-        /// Which actor heats; `null` is none.
+        /// Sets the heater actor, or `null` for none.
         Wire { heater: Option<String> },
         /// A key changed.
         Event(Event),
@@ -51,7 +50,7 @@ data! {
         pub reading: Option<Reading>,
     }
 
-    /// A temperature, and the entry that brought it.
+    /// A temperature, and the log entry that wrote it.
     pub struct Reading {
         #[schemars(range(min = -60, max = 150))]
         pub celsius: f64,
@@ -76,7 +75,7 @@ impl Actor for Thermostat {
                 (state.target, state.hysteresis) = (target, hysteresis);
             }
             Message::Wire { heater } => {
-                // The one that heats so far must not go on by itself.
+                // The previous heater must not be left on.
                 if state.heating {
                     switch(&state, false)?;
                 }
@@ -112,7 +111,7 @@ impl Actor for Thermostat {
 
 actor!(Thermostat);
 
-/// The temperature that a changed key is.
+/// Parses the temperature from a changed key.
 fn reading(event: &Event) -> Option<Reading> {
     let celsius: f64 = event.kv()?.value.text()?.trim().parse().ok()?;
     let is_sane = (-60.0..=150.0).contains(&celsius);

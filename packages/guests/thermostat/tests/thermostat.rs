@@ -1,4 +1,4 @@
-//! When it heats.
+//! Tests when the thermostat heats.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -22,7 +22,7 @@ fn reading(value: Value) -> Value {
 }
 
 #[test]
-fn it_heats_below_and_stops_above() {
+fn heats_below_the_target_and_stops_above_it() {
     let mut stage = at_21_degrees();
     for (celsius, heats) in [
         ("20.6", false),
@@ -42,7 +42,7 @@ fn it_heats_below_and_stops_above() {
 }
 
 #[test]
-fn what_is_no_temperature_changes_nothing() {
+fn values_that_are_not_temperatures_are_ignored() {
     let mut stage = at_21_degrees();
     let before = stage.send(ID, reading(json!("18"))).unwrap();
     for value in [json!("warm"), json!(""), json!(null), json!("400"), json!("NaN")] {
@@ -56,7 +56,7 @@ fn what_is_no_temperature_changes_nothing() {
 }
 
 #[test]
-fn the_heater_is_told_when_it_changes() {
+fn the_heater_is_notified_of_changes() {
     let mut stage = at_21_degrees();
     stage.send(ID, json!({"wire": {"heater": "home/boiler"}})).unwrap();
     for celsius in ["18", "19", "22", "23", "18"] {
@@ -70,7 +70,7 @@ fn the_heater_is_told_when_it_changes() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn invalid_messages_are_rejected() {
     let mut stage = at_21_degrees();
     let mut other = reading(json!("18"));
     other["event"]["topic"] = json!("news");

@@ -1,4 +1,4 @@
-//! Who holds tokens.
+//! Token accounts.
 
 use althing_sdk::{Error, Result, context};
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -9,13 +9,13 @@ const PROGRAM_BYTES_MAX: usize = 64;
 
 /// A holder, as text: `key:` and 64 hexadecimal digits, or `program:` and a program's id.
 ///
-/// There is one spelling of each, so that nobody's tokens go to an account that nobody can use.
+/// Each account has one canonical spelling, so that tokens cannot be sent to an unusable variant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Account(String);
 
 impl Account {
-    /// Who called this program: a key, or another program. Never the author of the instruction, who
-    /// may have meant something else to happen.
+    /// The direct caller: a key or another program. This is never inferred from the instruction's author, who may have
+    /// intended something else.
     pub fn of_caller() -> Self {
         Self(context::caller().to_string())
     }
@@ -23,7 +23,7 @@ impl Account {
     /// Reads the text form.
     ///
     /// # Errors
-    /// When it is not one.
+    /// If `text` is not a valid account.
     pub fn parse(text: String) -> Result<Self> {
         let valid = match text.split_once(':') {
             Some(("key", hex)) => hex.len() == 64 && hex.bytes().all(is_hex),

@@ -1,4 +1,4 @@
-//! How much.
+//! Token amounts.
 
 use althing_sdk::{Error, Result};
 use serde::{
@@ -7,34 +7,34 @@ use serde::{
 };
 use std::fmt;
 
-/// An amount in the smallest unit, up to 2^128 - 1. In JSON it is a text of decimal digits: numbers
-/// of JSON lose their last digits in many languages.
+/// An amount in the smallest unit, up to 2^128 - 1. In JSON it is a decimal string, because JSON numbers lose precision
+/// in many languages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Amount(pub u128);
 
 impl Amount {
-    /// Nothing.
+    /// Zero.
     pub const ZERO: Self = Self(0);
 
-    /// The sum, if it is an amount.
+    /// The sum, or `None` on overflow.
     pub fn plus(self, other: Self) -> Option<Self> {
         self.0.checked_add(other.0).map(Self)
     }
 
-    /// The difference, if it is an amount.
+    /// The difference, or `None` on underflow.
     pub fn minus(self, other: Self) -> Option<Self> {
         self.0.checked_sub(other.0).map(Self)
     }
 
-    /// As it is stored.
+    /// Encodes the amount for storage.
     pub fn to_bytes(self) -> [u8; 16] {
         self.0.to_le_bytes()
     }
 
-    /// From what is stored.
+    /// Decodes a stored amount.
     ///
     /// # Errors
-    /// When that is no amount, which only a defect of this contract can be.
+    /// If the bytes are not an amount, which can only be a bug in this contract.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
         let bytes =
             bytes.try_into().map_err(|_| Error::new("an amount in the state is damaged"))?;
@@ -71,7 +71,7 @@ impl Visitor<'_> for Digits {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Amount, E> {
-        // One spelling: no sign, no leading zero.
+        // Canonical form only: no sign, no leading zero.
         let plain =
             text.bytes().all(|b| b.is_ascii_digit()) && (text.len() == 1 || !text.starts_with('0'));
         match text.parse() {

@@ -1,4 +1,4 @@
-//! What happened, for those who follow the token.
+//! The events that the token emits.
 
 use crate::{Account, Amount};
 use althing_sdk::{Reply, Result, events, reply};
@@ -54,7 +54,7 @@ impl Event<'_> {
         }
     }
 
-    /// Emits it; the call that did is done.
+    /// Emits the event and returns the call's reply.
     pub(crate) fn emit(&self) -> Result<Reply> {
         events::emit_json(self.topic(), self)?;
         reply(())

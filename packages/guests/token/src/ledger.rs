@@ -1,12 +1,12 @@
-//! What is stored, and the rules that keep it whole.
+//! The storage layout and its invariants.
 //!
 //! ```text
 //!   token                      name, symbol, decimals and owner, as JSON; written by `init`
 //!   supply                     the sum of all balances
-//!   paused                     there while nothing may be transferred
-//!   b/ACCOUNT                  a balance; none is zero
-//!   f/ACCOUNT                  there while the account is frozen
-//!   a/ACCOUNT/ACCOUNT          what the second may spend of the first; none is zero
+//!   paused                     present while transfers are paused
+//!   b/ACCOUNT                  a balance; absent if zero
+//!   f/ACCOUNT                  present while the account is frozen
+//!   a/ACCOUNT/ACCOUNT          the second account's allowance from the first; absent if zero
 //! ```
 
 use crate::{Account, Amount};
@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 const TOKEN: &str = "token";
 const SUPPLY: &str = "supply";
 const PAUSED: &str = "paused";
-/// Where the balances are.
+/// The key prefix of balances.
 pub(crate) const BALANCES: &str = "b/";
 
-/// What the token is, and whose.
+/// The token's metadata and owner.
 #[derive(Debug, Deserialize, Serialize)]
 pub(crate) struct Token {
     pub(crate) name: String,
@@ -36,10 +36,10 @@ pub(crate) fn token() -> Result<Token> {
     db::get_json(TOKEN)?.ok_or_else(|| Error::new("there is no token yet: call `init`"))
 }
 
-/// Makes the token.
+/// Creates the token.
 ///
 /// # Errors
-/// When there is one.
+/// If it already exists.
 pub(crate) fn create(token: &Token) -> Result<()> {
     ensure!(db::get(TOKEN)?.is_none(), "the token was made already; `init` works once");
     db::put_json(TOKEN, token)
@@ -50,10 +50,10 @@ pub(crate) fn store(token: &Token) -> Result<()> {
     db::put_json(TOKEN, token)
 }
 
-/// The token, for its owner alone.
+/// Returns the token if the caller owns it.
 ///
 /// # Errors
-/// When somebody else calls.
+/// If the caller is not the owner.
 pub(crate) fn owned() -> Result<Token> {
     let token = token()?;
     let caller = Account::of_caller();
@@ -61,10 +61,10 @@ pub(crate) fn owned() -> Result<Token> {
     Ok(token)
 }
 
-/// Moves `amount`, in the name of whoever may.
+/// Transfers `amount`. The caller must already have checked authorization.
 ///
 /// # Errors
-/// When the token is paused, `from` is frozen, or has not enough.
+/// If the token is paused, or `from` is frozen or has insufficient funds.
 pub(crate) fn transfer(from: &Account, to: &Account, amount: Amount) -> Result<()> {
     ensure!(!is_paused()?, "transfers are paused by the owner of the token");
     ensure!(!is_frozen(from)?, "{from} is frozen by the owner of the token");
@@ -73,7 +73,7 @@ pub(crate) fn transfer(from: &Account, to: &Account, amount: Amount) -> Result<(
     if from == to {
         return Ok(());
     }
-    // Cannot be too much: no balance exceeds the supply, which is an amount.
+    // Cannot overflow: no balance exceeds the supply, which fits in an `Amount`.
     let Some(raised) = balance(to)?.plus(amount) else {
         return Err(Error::new("the balances do not add up to the supply"));
     };
@@ -81,10 +81,10 @@ pub(crate) fn transfer(from: &Account, to: &Account, amount: Amount) -> Result<(
     put(&balance_key(to), raised)
 }
 
-/// Makes `amount` for `to`.
+/// Mints `amount` for `to`.
 ///
 /// # Errors
-/// When there would be more than an amount can say.
+/// If the supply would overflow.
 pub(crate) fn mint(to: &Account, amount: Amount) -> Result<()> {
     let supply = supply()?;
     let Some(raised) = supply.plus(amount) else {
@@ -100,10 +100,10 @@ pub(crate) fn mint(to: &Account, amount: Amount) -> Result<()> {
     put(&balance_key(to), balance)
 }
 
-/// Destroys `amount` of `from`.
+/// Burns `amount` from the balance of `from`.
 ///
 /// # Errors
-/// When it has not enough, or is frozen.
+/// If the token is paused, or `from` is frozen or has insufficient funds.
 pub(crate) fn burn(from: &Account, amount: Amount) -> Result<()> {
     ensure!(!is_paused()?, "transfers are paused by the owner of the token");
     ensure!(!is_frozen(from)?, "{from} is frozen by the owner of the token");
@@ -115,10 +115,10 @@ pub(crate) fn burn(from: &Account, amount: Amount) -> Result<()> {
     put(&balance_key(from), left)
 }
 
-/// Takes `amount` from what `spender` may spend of `owner`.
+/// Deducts `amount` from the allowance that `owner` gave `spender`.
 ///
 /// # Errors
-/// When that is not enough.
+/// If the allowance is too small.
 pub(crate) fn spend(owner: &Account, spender: &Account, amount: Amount) -> Result<()> {
     let allowed = allowance(owner, spender)?;
     let Some(left) = allowed.minus(amount) else {
@@ -129,17 +129,17 @@ pub(crate) fn spend(owner: &Account, spender: &Account, amount: Amount) -> Resul
     approve(owner, spender, left)
 }
 
-/// Sets what `spender` may spend of `owner`.
+/// Sets the allowance that `owner` gives `spender`.
 pub(crate) fn approve(owner: &Account, spender: &Account, amount: Amount) -> Result<()> {
     put(&allowance_key(owner, spender), amount)
 }
 
-/// What `spender` may spend of `owner`.
+/// The allowance that `owner` gave `spender`.
 pub(crate) fn allowance(owner: &Account, spender: &Account) -> Result<Amount> {
     get(&allowance_key(owner, spender))
 }
 
-/// Where the allowances that `owner` gave are.
+/// The key prefix of the allowances that `owner` gave.
 pub(crate) fn allowances_of(owner: &Account) -> String {
     format!("a/{owner}/")
 }
@@ -168,7 +168,7 @@ pub(crate) fn freeze(account: &Account, on: bool) -> Result<()> {
     mark(&frozen_key(account), on)
 }
 
-/// What is left of the balance of `from` without `amount`.
+/// The balance of `from` minus `amount`.
 fn debited(from: &Account, amount: Amount) -> Result<Amount> {
     let balance = balance(from)?;
     balance
@@ -192,7 +192,7 @@ fn get(key: &str) -> Result<Amount> {
     db::get(key)?.map_or(Ok(Amount::ZERO), |bytes| Amount::from_bytes(&bytes))
 }
 
-/// Writes an amount; zero is no key, so that the state holds nothing of who has nothing.
+/// Writes an amount. Zero deletes the key, so that empty accounts take no space.
 fn put(key: &str, amount: Amount) -> Result<()> {
     if amount == Amount::ZERO {
         return db::delete(key).map(drop);

@@ -1,9 +1,8 @@
 //! A token: transfers, allowances, an owner who mints.
 //!
-//! Whoever calls `init` first becomes the owner, so call it in the minute that you deploy it, or give
-//! the grant for `token/init` to nobody else. Accounts are keys and programs; what an account holds
-//! only its key, or its program, can move, or who it approved. The author of an instruction that
-//! reaches this contract through another program moves nothing by that.
+//! The first caller of `init` becomes the owner, so call it right after deploying, or grant `token/init` to no one
+//! else. An account is a key or a program. Only the account itself, or a spender that it approved, can move its tokens.
+//! A call through another program cannot move the tokens of the instruction's author.
 
 mod account;
 mod amount;
@@ -20,78 +19,78 @@ use ledger::Token as Record;
 use page::Page;
 use serde::Serialize;
 
-/// Bytes of the token's name, and of its symbol.
+/// The maximum length of the token's name and of its symbol.
 const NAME_BYTES_MAX: usize = 64;
-/// Digits behind the point. More is more than 128 bits have.
+/// The maximum number of decimal places. More would not fit in 128 bits.
 const DECIMALS_MAX: u8 = 38;
 
 methods! {
     /// Instructions. Each replies with `null`.
     pub enum Call {
-        /// Makes the token. Its owner is who calls.
+        /// Creates the token. The caller becomes its owner.
         Init {
-            /// What people call it.
+            /// The display name.
             name: String,
-            /// The same in short.
+            /// The short symbol.
             symbol: String,
-            /// How many digits of an amount stand behind the point, for those who show it.
+            /// The number of decimal places to display.
             #[serde(default)]
             decimals: u8,
-            /// What the owner starts with.
+            /// The owner's initial balance.
             #[serde(default)]
             supply: Amount,
         },
-        /// Makes `amount` for `to`. The owner's alone.
+        /// Mints `amount` for `to`. Owner only.
         Mint {
-            /// Who gets it.
+            /// The recipient.
             to: Account,
-            /// How much.
+            /// The amount to mint.
             amount: Amount,
         },
-        /// Destroys `amount` of the caller.
+        /// Burns `amount` from the caller's balance.
         Burn {
-            /// How much.
+            /// The amount to burn.
             amount: Amount,
         },
         /// Moves `amount` from the caller to `to`.
         Transfer {
-            /// Who gets it.
+            /// The recipient.
             to: Account,
-            /// How much.
+            /// The amount to transfer.
             amount: Amount,
         },
-        /// Lets `spender` move up to `amount` of the caller; `"0"` takes that back. It replaces what
-        /// was allowed before: to change it from one sum to another, go by way of zero.
+        /// Lets `spender` transfer up to `amount` of the caller's tokens; `"0"` revokes that. This replaces the
+        /// previous allowance. To change a nonzero allowance, set it to zero first.
         Approve {
-            /// Who may.
+            /// The account that may spend.
             spender: Account,
-            /// How much.
+            /// The allowance.
             amount: Amount,
         },
-        /// Moves `amount` from `from` to `to`, of what `from` allowed the caller.
+        /// Transfers `amount` from `from` to `to`, using the caller's allowance.
         TransferFrom {
-            /// Who gives it.
+            /// The sender.
             from: Account,
-            /// Who gets it.
+            /// The recipient.
             to: Account,
-            /// How much.
+            /// The amount to transfer.
             amount: Amount,
         },
-        /// Stops an account from giving anything, or lets it again. The owner's alone.
+        /// Freezes or unfreezes spending from an account. Owner only.
         Freeze {
-            /// Which.
+            /// The account.
             account: Account,
             /// Whether it is frozen.
             frozen: bool,
         },
-        /// Stops all transfers, or lets them go on. The owner's alone.
+        /// Pauses or resumes all transfers. Owner only.
         Pause {
-            /// Whether they are stopped.
+            /// Whether transfers are paused.
             paused: bool,
         },
-        /// Makes somebody else the owner. The owner's alone.
+        /// Transfers ownership. Owner only.
         SetOwner {
-            /// Who.
+            /// The new owner.
             owner: Account,
         },
     }
@@ -102,35 +101,35 @@ methods! {
     pub enum Query {
         /// Name, symbol, decimals, owner, supply, and whether transfers are paused.
         Info,
-        /// What an account holds.
+        /// The balance of an account.
         Balance {
-            /// Which.
+            /// The account.
             account: Account,
         },
-        /// What `spender` may move of `owner`.
+        /// The allowance that `owner` gave `spender`.
         Allowance {
-            /// Who allowed it.
+            /// The account that gave the allowance.
             owner: Account,
-            /// Whom.
+            /// The account that may spend.
             spender: Account,
         },
-        /// Accounts that hold something, in order, with what they hold.
+        /// Nonzero balances, sorted by account.
         Balances {
             /// Only those after this one.
             #[serde(default)]
             after: Option<Account>,
-            /// At most so many; 500 at most.
+            /// The page size, up to 500.
             #[serde(default = "page::limit_max")]
             limit: u32,
         },
-        /// Whom `owner` allowed to move something, in order, with how much.
+        /// The allowances that `owner` gave, sorted by spender.
         Allowances {
-            /// Who allowed it.
+            /// The account that gave the allowances.
             owner: Account,
             /// Only those after this one.
             #[serde(default)]
             after: Option<Account>,
-            /// At most so many; 500 at most.
+            /// The page size, up to 500.
             #[serde(default = "page::limit_max")]
             limit: u32,
         },

@@ -23,7 +23,7 @@ impl Page {
     /// The amounts at `prefix`, whose keys end in an account, after the account `after`.
     pub(crate) fn read(prefix: &str, after: Option<&Account>, limit: u32) -> Result<Self> {
         let limit = limit.clamp(1, LIMIT_MAX);
-        // One more than is shown, to know whether there is one.
+        // Fetch one extra row to detect another page.
         let mut scan = db::scan(prefix).page(limit + 1);
         if let Some(after) = after {
             scan = scan.after(format!("{prefix}{after}"));

@@ -14,7 +14,7 @@ const OWNER: u8 = 1;
 const ADA: u8 = 2;
 const BOB: u8 = 3;
 
-/// The account of the key that is all `who`.
+/// The account of the key whose bytes all equal `who`.
 fn account(who: u8) -> String {
     format!("key:{}", format!("{who:02x}").repeat(32))
 }
@@ -34,7 +34,7 @@ fn amount(value: &Value) -> u128 {
     value.as_str().unwrap().parse().unwrap()
 }
 
-/// A token of the owner, who has 1,000.
+/// A new token whose owner holds 1,000.
 fn made() -> Realm {
     let mut realm = Realm::new();
     let args = json!({"name": "Penny", "symbol": "P", "decimals": 2, "supply": "1000"});
@@ -42,7 +42,7 @@ fn made() -> Realm {
     realm
 }
 
-/// The call fails, says `words`, and changes nothing.
+/// Asserts that the call fails with an error containing `words`, and changes nothing.
 fn refused(realm: &mut Realm, who: u8, method: &str, args: Value, words: &str) {
     let before = (realm.db.clone(), realm.events.len());
     let error = call(realm, who, method, args).unwrap_err();
@@ -51,7 +51,7 @@ fn refused(realm: &mut Realm, who: u8, method: &str, args: Value, words: &str) {
 }
 
 #[test]
-fn a_token_is_made_once() {
+fn init_works_only_once() {
     let mut realm = made();
     let info = realm.query::<Token>("info", "").unwrap();
     let expected = json!({
@@ -67,7 +67,7 @@ fn a_token_is_made_once() {
 }
 
 #[test]
-fn a_transfer_moves_what_is_there() {
+fn a_transfer_cannot_exceed_the_balance() {
     let mut realm = made();
     let to = |who, amount: &str| json!({"to": account(who), "amount": amount});
     call(&mut realm, OWNER, "transfer", to(ADA, "400")).unwrap();
@@ -92,7 +92,7 @@ fn a_transfer_moves_what_is_there() {
 }
 
 #[test]
-fn an_allowance_is_spent_and_no_more() {
+fn spending_cannot_exceed_the_allowance() {
     let mut realm = made();
     let take = |amount: &str| json!({"from": account(OWNER), "to": account(BOB), "amount": amount});
     refused(&mut realm, ADA, "transfer_from", take("1"), "may spend 0");
@@ -109,7 +109,7 @@ fn an_allowance_is_spent_and_no_more() {
 }
 
 #[test]
-fn a_program_holds_tokens_and_its_author_does_not_move_them() {
+fn a_calling_program_spends_its_own_tokens_not_the_authors() {
     let mut realm = made();
     let shop = json!({"to": "program:shop", "amount": "100"});
     call(&mut realm, OWNER, "transfer", shop).unwrap();
@@ -125,7 +125,7 @@ fn a_program_holds_tokens_and_its_author_does_not_move_them() {
 }
 
 #[test]
-fn the_owner_freezes_and_pauses_and_nobody_else_does() {
+fn only_the_owner_can_freeze_and_pause() {
     let mut realm = made();
     let to = |who, amount: &str| json!({"to": account(who), "amount": amount});
     call(&mut realm, OWNER, "transfer", to(ADA, "10")).unwrap();
@@ -153,7 +153,7 @@ fn the_owner_freezes_and_pauses_and_nobody_else_does() {
 }
 
 #[test]
-fn there_is_no_more_than_can_be_counted() {
+fn the_supply_cannot_overflow() {
     let mut realm = made();
     let rest = (u128::MAX - 1000).to_string();
     refused(
@@ -196,7 +196,7 @@ fn balances_come_in_pages() {
     assert_eq!(seen, (1..9).map(account).collect::<Vec<_>>());
 }
 
-/// An instruction by one of four, with amounts around what they have.
+/// An instruction from one of four accounts, with amounts close to their balances.
 fn instruction() -> impl Strategy<Value = (u8, &'static str, Value)> {
     let who = || 1_u8..5;
     let amount = || prop_oneof![0..200_u128, Just(u128::MAX), Just(u128::MAX - 1000)];
@@ -258,7 +258,7 @@ fn balances(realm: &mut Realm) -> BTreeMap<String, u128> {
     rows.map(|row| (row[0].as_str().unwrap().to_owned(), amount(&row[1]))).collect()
 }
 
-/// By how much each balance changed that did.
+/// The size of each nonzero balance change.
 fn changed(before: &BTreeMap<String, u128>, after: &BTreeMap<String, u128>) -> Vec<u128> {
     let of =
         |side: &BTreeMap<String, u128>, account: &String| side.get(account).copied().unwrap_or(0);

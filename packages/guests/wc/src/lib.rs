@@ -1,7 +1,7 @@
 //! Lines, words and BLAKE3 of a capsule of any size.
 //!
-//! The fuel of one call reaches for a few MiB. So `count` reads one step, and leaves a cursor in `db`. Repeat
-//! the instruction until the answer says `done`:
+//! One call has fuel for only a few MiB, so `count` reads one step and saves a cursor in `db`. Repeat the instruction
+//! until the reply says `done`:
 //!
 //! ```text
 //! althing call wc count '{"path": "/books/moby.txt"}' --capsule /books/moby.txt
@@ -19,8 +19,8 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use text::Tally;
 
-/// The bytes that one instruction reads. A reader pays for whole chunks, so the fuel must also reach for a
-/// chunk of 3 MiB at each end of the step.
+/// The bytes that one instruction reads. Reads are charged by whole chunks, so the fuel must also cover a 3 MiB chunk
+/// at each end of the step.
 pub const STEP_BYTES_MAX: u64 = 6 << 20;
 
 methods! {
@@ -29,7 +29,7 @@ methods! {
         /// Counts the next step of a capsule. The instruction must name the capsule. Repeat until `done`.
         Count {
             path: String,
-            /// For a step below 6 MiB. Rounded up to a multiple of 64 KiB.
+            /// Sets a step smaller than 6 MiB. Rounded up to a multiple of 64 KiB.
             step_bytes: Option<u64>,
         },
         /// Writes a finished count as a new capsule of text. The instruction must be one with capsules.
@@ -64,7 +64,7 @@ struct Progress {
     blake3: Option<String>,
 }
 
-/// The value at the key of a path.
+/// The state stored for each path.
 #[derive(Serialize, Deserialize)]
 struct Cursor {
     progress: Progress,
@@ -87,7 +87,7 @@ impl Cursor {
             .ok_or_else(|| Error::new(format!("{path}: no count; call `count` first")))
     }
 
-    /// Reads at most `blocks` blocks. Behind the last block, the hold ends.
+    /// Reads at most `blocks` blocks. Releases the hold after the capsule's last block.
     fn step(&mut self, blocks: u64) -> Result<()> {
         let progress = &mut self.progress;
         let mut reader = capsules::open(&progress.id)?;

@@ -1,4 +1,4 @@
-//! `wc` against a plain count and a hash in one piece.
+//! Compares `wc` with a naive count and a one-shot hash.
 #![allow(clippy::unwrap_used)]
 
 use althing_sdk::{
@@ -11,7 +11,7 @@ const BLOCK: usize = 64 << 10;
 const PATH: &str = r#"{"path": "/a"}"#;
 const ONE_BLOCK: &str = r#"{"path": "/a", "step_bytes": 1}"#;
 
-/// Every value of a byte occurs, beside every other.
+/// Data in which every pair of byte values occurs.
 fn noise(bytes: usize) -> Vec<u8> {
     let mut content = vec![0; bytes];
     blake3::Hasher::new().finalize_xof().fill(&mut content);
@@ -36,7 +36,7 @@ fn assert_counts(answer: &Value, content: &[u8]) {
 }
 
 #[test]
-fn each_shape_of_the_tree_gives_the_counts_and_the_hash() {
+fn counts_and_hash_are_correct_for_each_tree_shape() {
     let edges = (1..=9).flat_map(|blocks| [blocks * BLOCK - 1, blocks * BLOCK, blocks * BLOCK + 1]);
     for size in [0, 1, 7, 8, 1025].into_iter().chain(edges) {
         let content = noise(size);

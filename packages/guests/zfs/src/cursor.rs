@@ -17,7 +17,7 @@ impl Cursor {
         Ok(cursor)
     }
 
-    /// Leaves the names before `start` behind.
+    /// Skips the names before `start`.
     pub(crate) fn skip_to(&mut self, start: &[u8]) -> Result<()> {
         while let Some((_, slot)) = self.ahead.pop_if(|(_, slot)| slot.name.as_bytes() < start) {
             let is_passed = self.peek().is_some_and(|(_, next)| next.name.as_bytes() <= start);
@@ -32,7 +32,7 @@ impl Cursor {
         self.ahead.last()
     }
 
-    /// Leaves the next slot behind, with all names below it.
+    /// Skips the next slot and its subtree.
     pub(crate) fn skip(&mut self) {
         self.ahead.pop();
     }
@@ -71,7 +71,7 @@ pub(crate) fn find(root: Option<NodeId>, name: &str) -> Result<Option<File>> {
     Ok(cursor.next_file()?.map(|(_, file)| file))
 }
 
-/// The first bytes that come after `text`.
+/// The smallest byte string that sorts after `text`.
 pub(crate) fn behind(text: &str) -> Vec<u8> {
     [text.as_bytes(), &[0]].concat()
 }

@@ -9,7 +9,7 @@ use althing_sdk::{Reply, Result};
 use serde::Serialize;
 use std::cmp::Ordering;
 
-/// Equal files after which a page ends. Two trees can have equal files in nodes that they do not share.
+/// A page ends after this many equal files. Two trees can have equal files in nodes that they do not share.
 const EQUAL_FILES_MAX: u32 = 20_000;
 
 #[derive(Serialize)]
@@ -37,7 +37,7 @@ pub(crate) fn page(
                     new.skip();
                     continue;
                 }
-                // At one name, the higher node opens first: the lower node may be a part of it.
+                // For equal names, expand the higher node first, because it may contain the lower one.
                 a.name.cmp(&b.name).then(new_level.cmp(old_level))
             }
         };

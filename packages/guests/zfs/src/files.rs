@@ -10,7 +10,7 @@ use crate::{
 use althing_sdk::{Error, Result, bail, capsules, ensure};
 use std::collections::{BTreeMap, btree_map::Entry};
 
-/// Each change frees about this many slots, so garbage goes even if nobody calls `free`.
+/// Each change frees about this many slots, so garbage is collected even if `free` is never called.
 const FREED_SLOTS: usize = 64;
 
 pub(crate) fn find(path: &str) -> Result<Option<File>> {
@@ -52,7 +52,7 @@ pub(crate) struct Changes {
 }
 
 impl Changes {
-    /// Gives `capsule` the name `path`. The first file makes its dataset.
+    /// Links `capsule` at `path`. The first file creates its dataset.
     pub(crate) fn put(&mut self, path: &str, capsule: &str) -> Result<()> {
         self.set(path, Some(File::new(&capsules::hold(capsule)?)?)).map(drop)
     }

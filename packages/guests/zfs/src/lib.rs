@@ -29,9 +29,9 @@ use list::{List, Listed};
 use serde::Deserialize;
 use volume::Volume;
 
-/// Paths that one `put` or `remove` names. Each path takes about 95,000 fuel, most of it for its hold.
+/// The maximum number of paths per `put` or `remove`. Each costs about 95,000 fuel, mostly for its hold.
 pub const PATHS_MAX: usize = 2_500;
-/// One `free` frees about this many slots. The fuel suffices also if all have capsules with large records.
+/// One `free` frees about this many slots. There is enough fuel even if all have capsules with large records.
 const FREED_SLOTS: usize = 2_000;
 
 /// A condition of `write`.
@@ -40,22 +40,22 @@ const FREED_SLOTS: usize = 2_000;
 pub struct Expected {
     /// The path.
     pub path: String,
-    /// The revision that the path must have. 0 stands for a free path.
+    /// The revision that the path must have. 0 means that it must not exist.
     pub revision: u64,
 }
 
 methods! {
     /// Instructions. A path is written in full, like `/zfs/photos/a.jpg`.
     pub enum Call {
-        /// Gives a capsule names, and replaces the files that have these names. The first file of a dataset
-        /// makes the dataset. Replies with `{"files": paths written}`.
+        /// Links a capsule at the given paths, replacing existing files. A dataset's first file creates it. Replies
+        /// with `{"files": paths written}`.
         Put {
             /// The id of a capsule that this program holds, or a path at which the program has `sys/get`.
             capsule: String,
             /// At most 2,500 paths.
             paths: Vec<String>,
         },
-        /// Gives a file another name in its dataset. Replies as `put`.
+        /// Renames a file within its dataset. Replies like `put`.
         Move {
             /// The path of the file.
             from: String,
@@ -67,7 +67,7 @@ methods! {
             /// At most 2,500 paths. A missing path is ignored.
             paths: Vec<String>,
         },
-        /// Keeps the present files of a dataset as the snapshot `DATASET@NAME`. Replies with the snapshot.
+        /// Saves a dataset's current files as the snapshot `DATASET@NAME`. Replies with the snapshot.
         Snapshot {
             /// The dataset, like `photos`.
             dataset: String,
@@ -81,12 +81,12 @@ methods! {
             /// The name of the new dataset.
             dataset: String,
         },
-        /// Gives a dataset the files of one of its snapshots again. All snapshots stay. Replies as `free`.
+        /// Restores a dataset to one of its snapshots. All snapshots are kept. Replies like `free`.
         Rollback {
             /// The snapshot, like `photos@monday`.
             snapshot: String,
         },
-        /// Removes a snapshot, or a dataset that has no snapshots. Clones stay. Replies as `free`.
+        /// Removes a snapshot, or a dataset that has no snapshots. Clones are kept. Replies like `free`.
         Destroy {
             /// Like `photos` or `photos@monday`.
             name: String,
@@ -98,7 +98,7 @@ methods! {
         Write {
             /// If one condition does not hold, nothing changes.
             expect: Vec<Expected>,
-            /// Paths at which a new capsule lies during this call.
+            /// Paths that have a new capsule during this call.
             put: Vec<String>,
             /// Paths to remove.
             delete: Vec<String>,
@@ -118,13 +118,13 @@ methods! {
         List {
             /// Only paths that begin with this text. Snapshots show only if the text has their `@`.
             prefix: String,
-            /// Paths that have this text behind the prefix become one folder.
+            /// Paths that contain this text after the prefix are grouped into a folder.
             #[serde(default)]
             delimiter: Option<String>,
             /// The `next` of the page before.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many items; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
@@ -137,7 +137,7 @@ methods! {
             /// The `next` of the page before.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many items; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
@@ -146,7 +146,7 @@ methods! {
             /// The `next` of the page before.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many items; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
@@ -157,7 +157,7 @@ methods! {
             /// The `next` of the page before.
             #[serde(default)]
             after: Option<String>,
-            /// At most so many items; 1,000 at most.
+            /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
@@ -209,7 +209,7 @@ impl Contract for Zfs {
     }
 }
 
-/// Runs `each` for all paths, and replies with the number of paths for which `each` gave true.
+/// Runs `each` for all paths, and replies with the number for which it returned true.
 fn change(paths: &[String], each: impl Fn(&mut Changes, &str) -> Result<bool>) -> Result<Reply> {
     let count = paths.len();
     ensure!(count <= PATHS_MAX, "paths: are {count}; name at most {PATHS_MAX} in one call");
@@ -223,7 +223,7 @@ fn change(paths: &[String], each: impl Fn(&mut Changes, &str) -> Result<bool>) -
 
 fn rename(from: &str, to: String) -> Result<Reply> {
     ensure!(from != to, "file {from}: is at this path already; name another path");
-    // A node stores the bytes anew if the other dataset's policy demands it. A contract cannot.
+    // A node rewrites the data if the other dataset's policy requires it. A contract cannot.
     ensure!(
         files::place(from)?.0 == files::place(&to)?.0,
         "path {to}: lies in another dataset than {from}; use `althing zfs move`"

@@ -1,4 +1,4 @@
-//! Lists of paths, with folders. A list leaps over the content of a folder.
+//! Path listings. A listing shows folders and skips their contents.
 
 use crate::{
     cursor::{Cursor, behind},
@@ -55,7 +55,7 @@ impl List<'_> {
         page.reply()
     }
 
-    /// Adds the paths of `volume` from `start` on, and moves `start` behind them.
+    /// Adds the paths of `volume` from `start` on, and advances `start` past them.
     fn add(&self, volume: &Volume, start: &mut Vec<u8>, page: &mut Page<Listed>) -> Result<()> {
         let top = format!("{ROOT}{}/", volume.name);
         let mut cursor = Cursor::at(volume.root, b"")?;
@@ -79,14 +79,14 @@ impl List<'_> {
         Ok(())
     }
 
-    /// The folder that stands for `path` in the list, if one does.
+    /// The folder that `path` is grouped into, if any.
     fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
         let delimiter = self.delimiter.filter(|text| !text.is_empty())?;
         let at = path.strip_prefix(self.prefix)?.find(delimiter)?;
         Some(&path[..self.prefix.len() + at + delimiter.len()])
     }
 
-    /// The first bytes behind `path`, or behind the folder that stands for it. No text has the byte 255.
+    /// The first key after `path`, or after the folder that it is grouped into. UTF-8 never contains byte 255.
     fn behind(&self, path: &str) -> Vec<u8> {
         self.folder(path).map_or_else(|| behind(path), |it| [it.as_bytes(), &[u8::MAX]].concat())
     }

@@ -1,4 +1,4 @@
-//! The nodes of the trees, and their bytes.
+//! Tree nodes and their encoding.
 
 use althing_sdk::{Error, Result, capsules::Info, context, db};
 
@@ -69,7 +69,7 @@ impl Node {
         db::delete(key(Self::TABLE, id)).map(drop)
     }
 
-    /// The slot that has `name`, if any slot has it.
+    /// The only slot that can contain `name`.
     pub(crate) fn slot_for(&self, name: &str) -> usize {
         self.slots.partition_point(|slot| slot.name.as_str() <= name).saturating_sub(1)
     }

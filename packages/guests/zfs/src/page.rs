@@ -3,9 +3,9 @@
 use althing_sdk::{Reply, Result, ensure, reply, serde_json};
 use serde::Serialize;
 
-/// Items of a page.
+/// The maximum number of items per page.
 pub const PAGE_ITEMS_MAX: usize = 1_000;
-/// A page ends behind the item that reaches these bytes of JSON. An answer has at most 64 KiB.
+/// A page ends once its JSON reaches this size. A reply is limited to 64 KiB.
 const BYTES_MAX: usize = 48 << 10;
 
 #[derive(Serialize)]

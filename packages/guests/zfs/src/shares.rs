@@ -1,4 +1,4 @@
-//! Counted references to nodes, and the freeing of nodes that have none.
+//! Reference counting and garbage collection for nodes.
 //!
 //! A volume or a parent refers to a node. A node without references keeps its own references and holds until
 //! [`free`] reaches the node. So dropping a tree of any size is one write.
@@ -24,7 +24,7 @@ pub(crate) fn share(id: NodeId) -> Result<()> {
     db::put_json(key(FURTHER, id), &(further(id)? + 1))
 }
 
-/// Ends a reference.
+/// Drops a reference.
 pub(crate) fn unshare(id: NodeId) -> Result<()> {
     match further(id)? {
         0 => db::put_json(key(GARBAGE, id), &id),
@@ -41,7 +41,7 @@ pub(crate) fn share_slots(node: &Node) -> Result<()> {
     })
 }
 
-/// Frees nodes until they had `slots` slots together. True if more nodes are left.
+/// Frees nodes until `slots` slots have been freed in total. Returns true if more nodes remain.
 pub(crate) fn free(slots: usize) -> Result<bool> {
     let mut left = slots;
     while let Some(row) = db::scan([GARBAGE]).page(1).next() {

@@ -1,6 +1,6 @@
-//! Changes of B+ trees that share their nodes. A change copies only the shared nodes on the way to its name.
+//! Copy-on-write B+ trees. An update copies only the shared nodes on the path to its name.
 //!
-//! Nodes are never merged. A node goes with its last slot, so a tree is at most as high as it was at its largest.
+//! Nodes are never merged. A node is removed with its last slot, so a tree is never taller than at its largest.
 
 use crate::{
     node::{File, Item, Node, NodeId, Slot},
@@ -9,7 +9,7 @@ use crate::{
 use althing_sdk::{Result, db};
 use std::collections::BTreeMap;
 
-/// Slots of a node. The copy of a shared node takes a reference or a hold for each slot.
+/// The maximum slots per node. Copying a shared node takes a reference or a hold for each slot.
 const SLOTS_MAX: usize = 32;
 /// The id of the newest node.
 const LAST_ID: &str = "i";
@@ -23,7 +23,7 @@ pub(crate) struct Editor {
 }
 
 impl Editor {
-    /// Gives `name` a file, or removes the name. Returns the file of before, whose hold passes to the caller.
+    /// Sets or removes the file at `name`. Returns the previous file, whose hold passes to the caller.
     pub(crate) fn set(
         &mut self,
         root: &mut Option<NodeId>,
@@ -74,7 +74,7 @@ impl Editor {
         Ok(old)
     }
 
-    /// The node `id` for a change: the node itself, or a copy if another tree shares the node.
+    /// Takes node `id` for editing, copying it if another tree shares it.
     fn own(&mut self, id: NodeId) -> Result<(NodeId, Node)> {
         if let Some(node) = self.changed.remove(&id) {
             return Ok((id, node));
@@ -88,7 +88,7 @@ impl Editor {
         Ok((self.new_id()?, node))
     }
 
-    /// Takes a changed node back, and gives the slots for its parent: none, one, or two after a split.
+    /// Stores an edited node, and returns the slots for its parent: none, one, or two after a split.
     fn keep(&mut self, id: NodeId, mut node: Node) -> Result<Vec<Slot>> {
         let Some(first) = node.slots.first() else {
             return Node::delete(id).map(|()| Vec::new());

@@ -4,11 +4,11 @@ use crate::{node::NodeId, page::Page, shares};
 use althing_sdk::{Error, Reply, Result, bail, context, db, ensure, reply};
 use serde::{Deserialize, Serialize};
 
-/// The place of the datasets in the tree of paths.
+/// The mount point of the datasets.
 pub(crate) const ROOT: &str = "/zfs/";
-/// The name of a dataset, and that part of a snapshot's name that follows the `@`, in bytes.
+/// The maximum length of a dataset name, and of the part of a snapshot name after the `@`.
 pub const NAME_BYTES_MAX: usize = 128;
-/// A path, in bytes. Nodes have the same limit.
+/// The maximum path length. Nodes have the same limit.
 pub const PATH_BYTES_MAX: usize = 2 << 10;
 
 #[derive(Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub(crate) struct Volume {
     /// The snapshot of which this dataset is a clone.
     #[serde(skip_serializing_if = "Option::is_none")]
     origin: Option<String>,
-    /// None without files.
+    /// `None` if the volume is empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) root: Option<NodeId>,
 }
@@ -35,7 +35,7 @@ fn table(name: &str) -> &'static str {
     if is_snapshot(name) { "s" } else { "d" }
 }
 
-/// With the slash, volumes lie in the order of their paths.
+/// The slash makes volumes sort in path order.
 fn key(name: &str) -> String {
     format!("{}{name}/", table(name))
 }

@@ -54,7 +54,7 @@ impl Pool {
         }
     }
 
-    /// The number of calls that it takes.
+    /// Frees all garbage, and returns how many calls that took.
     fn free(&mut self) -> u32 {
         (1..).find(|_| self.call("free", json!({})).unwrap()["freeing"] == false).unwrap()
     }
@@ -81,7 +81,7 @@ impl Pool {
     }
 
     fn step(&mut self) {
-        // A dash sorts before the slash, and a letter behind it.
+        // A dash sorts before the slash, and a letter after it.
         let dataset = ["a", "a-b", "ab"][self.below(3)];
         let name = ["x", "y"][self.below(2)];
         let snapshot = format!("{dataset}@{name}");
@@ -206,7 +206,7 @@ fn random_calls_agree_with_the_model_and_leave_nothing_behind() {
                 pool.check_holds_and_sums();
             }
         }
-        // A snapshot sorts behind its dataset.
+        // A snapshot sorts after its dataset.
         pool.volumes.clone().keys().rev().for_each(|name| pool.destroy(name));
         pool.check_holds_and_sums();
         assert!(pool.realm.db.len() <= 1, "only the counter of nodes stays");

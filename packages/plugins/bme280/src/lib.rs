@@ -28,15 +28,15 @@ const STATUS_MEASURING: u8 = 1 << 3;
 const MEASURE_ONCE: [[u8; 2]; 3] = [[0xF2, 0b001], [0xF5, 0], [0xF4, 0b001_011_01]];
 /// The longest time that such a measurement takes.
 const MEASURING_US: u32 = 17_000;
-/// What the chip gives for a value that it did not measure.
+/// The raw value of a skipped measurement.
 const SKIPPED: i32 = 0x80000;
 const SKIPPED_HUMIDITY: i32 = 0x8000;
 
-/// What the sensor is made for. Anything else is no measurement.
+/// The sensor's operating range. Values outside it are invalid.
 const CELSIUS: (f64, f64) = (-40.0, 85.0);
 const HECTOPASCALS: (f64, f64) = (300.0, 1100.0);
 
-/// The driver. It keeps nothing: at the next poll, another sensor may be there.
+/// The driver. It is stateless, because the sensor may be swapped between polls.
 #[derive(Default)]
 pub struct Bme280;
 
@@ -65,7 +65,7 @@ impl Driver for Bme280 {
     }
 }
 
-/// The address of the sensor. Its relatives have the same addresses and other ids.
+/// Finds the sensor's address. Related chips use the same addresses but different ids.
 fn find() -> Result<u8, Fault> {
     for address in ADDRESSES {
         match read(address, REGISTER_ID) {
@@ -117,7 +117,7 @@ fn sized<const N: usize>(data: Vec<u8>) -> Result<[u8; N], Fault> {
     data.try_into().map_err(wrong)
 }
 
-/// `value`, if the sensor can have measured it.
+/// Returns `value` if it is within the sensor's range.
 fn within((low, high): (f64, f64), value: f64, unit: &str) -> Result<f64, Fault> {
     if (low..=high).contains(&value) {
         return Ok(value);

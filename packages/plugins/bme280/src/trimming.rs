@@ -1,7 +1,6 @@
-//! What the factory measured of one chip, and the formulas that need it: those with integers in the data
-//! sheet.
+//! A chip's factory calibration, and the data sheet's integer compensation formulas.
 //!
-//! Integers are wider than there. Whatever a disturbed bus gives for a trimming value, none overflows.
+//! The integers are wider than in the data sheet, so that corrupt trimming values from a noisy bus cannot overflow.
 
 /// The trimming values, the first of each kind being T1, P1 and H1 of the data sheet.
 pub(crate) struct Trimming {
@@ -11,7 +10,7 @@ pub(crate) struct Trimming {
 }
 
 impl Trimming {
-    /// Takes them out of the registers from 0x88 on, and from 0xE1 on.
+    /// Parses the registers starting at 0x88 and at 0xE1.
     pub(crate) fn read(low: &[u8; 26], high: &[u8; 7]) -> Self {
         let word = |at: usize| i128::from(i16::from_le_bytes([low[2 * at], low[2 * at + 1]]));
         let unsigned = |at: usize| word(at) & 0xFFFF;
@@ -92,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_known_chip_gives_what_another_driver_gives() {
+    fn results_for_a_known_chip_match_another_driver() {
         let trimming = Trimming {
             t: [28_009, 25_654, 50],
             p: [39_145, -10_750, 3024, 5667, -120, -7, 15_500, -14_600, 6000],

@@ -1,4 +1,4 @@
-//! The driver on a board that is made here.
+//! Tests the driver on a fake board.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::plugin::{
@@ -28,7 +28,7 @@ fn values(board: &mut FakeBoard) -> Vec<Option<f64>> {
     board.poll(&mut Bme280).iter().map(|reading| reading.value).collect()
 }
 
-/// Why there is no value, which is the same for all three.
+/// The failure reason, which is the same for all three readings.
 fn reason(board: &mut FakeBoard) -> String {
     let readings = board.poll(&mut Bme280);
     assert_eq!(readings.len(), 3);
@@ -38,7 +38,7 @@ fn reason(board: &mut FakeBoard) -> String {
 }
 
 #[test]
-fn it_is_found_wherever_it_is() {
+fn the_sensor_is_found_at_each_address() {
     for address in [0x75, 0x76, 0x77] {
         let mut board = board(address, sensor());
         let readings = board.poll(&mut Bme280);
@@ -53,7 +53,7 @@ fn it_is_found_wherever_it_is() {
 }
 
 #[test]
-fn relatives_are_left_alone() {
+fn related_chips_are_left_alone() {
     let mut board = board(0x75, sensor());
     for (address, id) in [(0x76, 0x58), (0x77, 0x61)] {
         board.devices.insert(address, Ok(Registers::new(&[(0xD0, &[id])])));
@@ -65,7 +65,7 @@ fn relatives_are_left_alone() {
 }
 
 #[test]
-fn a_failed_measurement_gives_no_number() {
+fn a_failed_measurement_reports_no_value() {
     let with = |register, data: &[u8]| {
         let mut device = sensor();
         device.set(register, data);

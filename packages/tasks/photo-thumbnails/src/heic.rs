@@ -13,7 +13,7 @@ pub(crate) fn is_container(file: &[u8]) -> bool {
 pub(crate) fn read(file: &[u8]) -> Result<Photo, String> {
     let facts = heic_rs::probe(file).map_err(unreadable)?;
     check_size((facts.coded_width, facts.coded_height))?;
-    // The library takes most of these files for damaged ones.
+    // The library would report most of these files as corrupt.
     if matches!(facts.chroma, ChromaFormat::Yuv422 | ChromaFormat::Yuv444) {
         return Err("is HEIC in 4:2:2 or 4:4:4, and this task reads 4:2:0; convert it".into());
     }
@@ -25,7 +25,7 @@ pub(crate) fn read(file: &[u8]) -> Result<Photo, String> {
     };
     Ok(Photo {
         pixels: Pixels { size, colour, bytes: upright.data },
-        // The container has turned the photo. Its EXIF only repeats that turn.
+        // The container's rotation is already applied. The EXIF orientation only repeats it.
         orientation: Orientation::NoTransforms,
         profile: upright_heic::profile(file),
     })

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::io::Read;
 
-/// More than any photo has, in its file.
+/// Larger than any real photo file.
 const FILE_BYTES_MAX: u64 = 200 << 20;
 
 /// Makes a small, upright JPEG of each input.
@@ -45,7 +45,7 @@ impl Task for Thumbnails {
         }
         let shared = shared_folder(job.inputs());
         for (done, input) in (1..).zip(job.inputs()) {
-            // The old ending stays, so that a.jpg and a.png get two thumbnails.
+            // Keep the old extension, so that a.jpg and a.png get separate thumbnails.
             let mut output = job.create(&format!("{}.jpg", &input[shared.len()..]))?;
             let mut file = Vec::new();
             job.open(input)?.take(FILE_BYTES_MAX + 1).read_to_end(&mut file)?;

@@ -1,11 +1,11 @@
-//! From the file of a photo to the file of its thumbnail.
+//! Decodes a photo and encodes its thumbnail.
 
 use crate::heic;
 use image::{ColorType, ImageEncoder, codecs::jpeg::JpegEncoder, metadata::Orientation};
 use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
 use std::{error::Error, fmt::Display};
 
-/// A JPEG has no longer side. The scaler needs memory for each pixel of a side.
+/// The longest side that JPEG allows. The scaler needs memory for each pixel of a side.
 const SIDE_PIXELS_MAX: u32 = 65_535;
 
 pub(crate) struct Photo {
@@ -15,7 +15,7 @@ pub(crate) struct Photo {
 }
 
 impl Photo {
-    /// The first bytes tell the format, because the ending of a name may be wrong.
+    /// Detects the format from the first bytes, because the file extension may be wrong.
     pub(crate) fn read(file: &[u8]) -> Result<Self, String> {
         if heic::is_container(file) {
             return heic::read(file);
@@ -35,7 +35,7 @@ impl Photo {
         Ok(Self { pixels, orientation, profile })
     }
 
-    /// The thumbnail has no notes of the camera, so it does not tell where the photo was taken.
+    /// The thumbnail has no camera metadata, so it does not reveal where the photo was taken.
     pub(crate) fn thumbnail(self, side: u32, quality: u8) -> Result<Vec<u8>, Box<dyn Error>> {
         let small = self.pixels.size.within(Size { width: side, height: side });
         let Pixels { size, colour, bytes } =
@@ -50,7 +50,7 @@ impl Photo {
     }
 }
 
-/// Comes before any pixel is decoded: a file of a few bytes can claim any size.
+/// Call this before decoding, because a tiny file can claim any dimensions.
 pub(crate) fn check_size((width, height): (u32, u32)) -> Result<(), String> {
     let fits =
         u64::from(width) * u64::from(height) <= PIXELS_MAX && width.max(height) <= SIDE_PIXELS_MAX;
@@ -65,7 +65,7 @@ pub(crate) fn unreadable(reason: impl Display) -> String {
     format!("cannot be decoded ({reason}); replace it, or leave it out")
 }
 
-/// A JPEG has no opacity. Works in place, because the picture may take most of the memory.
+/// JPEG has no alpha channel. Works in place, because the picture may take most of the memory.
 fn on_white(mut pixels: Pixels) -> Pixels {
     let colour = match pixels.colour {
         ColorType::La8 => ColorType::L8,

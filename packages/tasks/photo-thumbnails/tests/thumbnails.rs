@@ -50,7 +50,7 @@ fn a_small_photo_keeps_its_size() {
 }
 
 #[test]
-fn inks_go_through_their_profile() {
+fn cmyk_is_converted_with_its_profile() {
     let file = thumbnail(include_bytes!("../../../transforms/resize/tests/press.jpg"), "{}");
     let seen = image::load_from_memory(&file.unwrap()).unwrap().into_rgb8();
     let green = [0, 166, 80];
@@ -82,7 +82,7 @@ fn a_pixel_bomb_is_refused_by_its_header() {
 }
 
 #[test]
-fn bad_input_fails_for_good() {
+fn bad_input_fails_permanently() {
     for name in ["turned-1.jpg", "progressive.jpg", "clear.png", "tiles.heic"] {
         let file = picture(name);
         (0..file.len() - 24).step_by(7).for_each(|end| refused(&file[..end], "{}", "/photos/a: "));

@@ -19,9 +19,9 @@ struct Probe {
     put: Option<String>,
     /// Copy each input to a file of the same name.
     copy: bool,
-    /// Write so many bytes into the file `fill`, and ignore an error.
+    /// Write this many bytes to the file `fill`, ignoring errors.
     fill: usize,
-    /// Keep so many readers of each input open.
+    /// Keep this many readers of each input open.
     hold: u32,
     /// Answer with this file of the granted folder `files`.
     file: Option<String>,

@@ -1,7 +1,7 @@
 //! Decodes a HEIC photo as a phone shows it, for the task `photo-thumbnails` and for `althing-models`.
 //!
-//! If a file has a colour profile and no `nclx` box, `heic_rs::decode` assumes the narrow range of video, and
-//! clips shadows and lights. So this crate calls the stages of the library one by one.
+//! If a file has a colour profile and no `nclx` box, `heic_rs::decode` assumes limited video range, and clips shadows
+//! and highlights. This crate therefore calls the library's stages one by one.
 
 use heic_rs::{
     Error, Image, MatrixCoefficients, Mirror, Nclx, PixelLayout, Range, Transform, color,
@@ -49,7 +49,7 @@ fn first_tile(file: &Context<'_>) -> Result<u32, Error> {
     Ok(file.grid(item)?.and_then(|(_, tiles)| tiles.first().copied()).unwrap_or(item))
 }
 
-/// In the files of libheif, `imir` 0 exchanges top and bottom. This library takes it for left and right.
+/// In libheif's files, `imir` 0 is a vertical flip. This library treats it as a horizontal one.
 fn mend_mirror(transform: Transform) -> Transform {
     match transform {
         Transform::Mirror(Mirror::LeftRight) => Transform::Mirror(Mirror::TopBottom),

@@ -1,7 +1,6 @@
 //! Unpacks gzip. A file may have several members, one after the other, and zeros after the last.
 //!
-//! An input that is cut or damaged ends the run. A chunk of 64 KiB unpacks to 65 MiB at most: that is how far
-//! DEFLATE can compress.
+//! Truncated or corrupt input fails the run. A 64 KiB chunk expands to at most 65 MiB, DEFLATE's maximum ratio.
 
 use althing_sdk::{
     Result, transform,
@@ -17,7 +16,7 @@ use std::{
 #[derive(Debug)]
 pub struct Gunzip {
     member: GzDecoder<Output>,
-    /// Did a member end, and none begin since?
+    /// Whether a member has ended and the next has not begun.
     is_between: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What `gzip` packs, `gunzip` unpacks, in chunks of any size.
+//! Round trips through `gzip` and `gunzip`, in chunks of any size.
 
 #![allow(clippy::unwrap_used)]
 
@@ -6,7 +6,7 @@ use althing_sdk::transform::testing::run;
 use gunzip::Gunzip;
 use gzip::Gzip;
 
-/// Compresses well, and holds what a chunk does not.
+/// Compressible text that is larger than a chunk.
 fn text() -> Vec<u8> {
     (0..20_000).flat_map(|line| format!("line {line}\n").into_bytes()).collect()
 }
@@ -16,7 +16,7 @@ fn packed(level: &str) -> Vec<u8> {
 }
 
 #[test]
-fn every_level_comes_back() {
+fn every_level_round_trips() {
     for (level, most) in
         [("0", text().len() + 1000), ("1", text().len() / 4), ("9", text().len() / 4)]
     {
@@ -29,19 +29,19 @@ fn every_level_comes_back() {
 }
 
 #[test]
-fn members_follow_one_another() {
+fn concatenated_members_are_unpacked() {
     let empty = run::<Gzip>(&[], b"", 1).unwrap();
     let other = run::<Gzip>(&[], b"and more", 3).unwrap();
     let file = [&packed("6")[..], &empty, &other, &[0; 512]].concat();
     let expected = [&text()[..], b"and more"].concat();
-    // With chunks of one byte, each place in a header and in a checksum is a cut.
+    // One-byte chunks split the header and the checksum at every position.
     for chunk_bytes in [1, 7, 64 << 10] {
         assert!(run::<Gunzip>(&[], &file, chunk_bytes).unwrap() == expected, "{chunk_bytes}");
     }
 }
 
 #[test]
-fn what_is_cut_or_damaged_is_refused() {
+fn truncated_or_corrupt_input_is_rejected() {
     let whole = run::<Gzip>(&[], b"a few words, a few words", 64).unwrap();
     for end in 0..whole.len() {
         assert!(run::<Gunzip>(&[], &whole[..end], 64).is_err(), "cut after {end} bytes");

@@ -15,7 +15,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// Bytes that tell the format.
+    /// The number of bytes needed to detect the format.
     pub const HEAD_BYTES: usize = 12;
 
     /// The format of a file that begins with `head`.

@@ -74,15 +74,15 @@ fn reduced(size: Size, scale: JpegScale) -> Size {
     Size { width: side(size.width), height: side(size.height) }
 }
 
-/// The length up to the end marker, which a cut file lacks. The decoder would fill the rest with grey. The end
-/// marker of a preview within does not count.
+/// The length up to the end marker, ignoring those of embedded previews. A truncated file has none, and the decoder
+/// would fill the rest with grey.
 pub fn end(file: &[u8]) -> Option<usize> {
-    // Behind the marker that begins the file.
+    // Skip the start-of-image marker.
     let mut rest = file.get(2..).unwrap_or_default();
     while let Some((marker, after)) = next_marker(rest) {
         rest = match (marker, after) {
             (END, _) => return Some(file.len() - after.len()),
-            // What is compressed has no length. Its markers have none either, but for the next segment's.
+            // Compressed data and the markers inside it have no length field. Only the next segment's marker has one.
             (0x00 | 0x01 | 0xD0..=0xD8, _) => after,
             (_, [high, low, ..]) => {
                 let length = usize::from(u16::from_be_bytes([*high, *low]));
@@ -94,7 +94,7 @@ pub fn end(file: &[u8]) -> Option<usize> {
     None
 }
 
-/// The code of the next marker, and what follows it. Bytes before it are compressed, or of no use.
+/// The next marker's code and the bytes after it. The skipped bytes are compressed data or junk.
 fn next_marker(bytes: &[u8]) -> Option<(u8, &[u8])> {
     let at = bytes.windows(2).position(|pair| pair[0] == 0xFF && pair[1] != 0xFF)?;
     Some((bytes[at + 1], &bytes[at + 2..]))

@@ -1,6 +1,6 @@
 //! The pixels of an image: one to four channels of 8 bits.
 //!
-//! An image of 16 bits loses the lower half of them, which no screen shows.
+//! A 16-bit image loses its low 8 bits, which no screen shows.
 
 use crate::{Format, Size, jpeg};
 use fast_image_resize::{
@@ -11,13 +11,13 @@ use fast_image_resize::{
 use image::{ColorType, ImageDecoder, ImageResult, metadata::Orientation};
 use std::error::Error;
 
-/// Pixels of an image. In a photo they take 384 MiB. A file of a few bytes can claim to have more.
+/// The pixel limit, which is 384 MiB for a photo. A tiny file can claim to have more.
 pub const PIXELS_MAX: u64 = 128 << 20;
 
 /// A picture.
 pub struct Pixels {
     pub size: Size,
-    /// Grey or red, green and blue, with opacity or without.
+    /// Grey or RGB, with or without alpha.
     pub colour: ColorType,
     /// Row after row.
     pub bytes: Vec<u8>,
@@ -69,17 +69,17 @@ impl Pixels {
         let from = TypedImageRef::<P>::from_buffer(width, height, &self.bytes)?;
         let mut bytes = vec![0; size.width as usize * size.height as usize * P::size()];
         let mut to = TypedImage::<P>::from_buffer(size.width, size.height, &mut bytes)?;
-        // Colours count as much as they are seen. Otherwise those of invisible pixels would bleed.
+        // Weight colours by alpha, or those of transparent pixels would bleed.
         let options = ResizeOptions::new().use_alpha(self.colour.has_alpha());
         Resizer::new().resize_typed(&from, &mut to, &options)?;
         Ok(bytes)
     }
 
-    /// The picture as it should be seen, when `orientation` says how it lies.
+    /// Applies `orientation` to make the picture upright.
     pub fn upright(self, orientation: Orientation) -> Self {
         let Size { width, height } = self.size;
         let (right, bottom) = (width - 1, height - 1);
-        // Where the pixel at x and y of the result is now.
+        // Maps each output pixel to its source position.
         let (size, place): (_, &dyn Fn(u32, u32) -> (u32, u32)) = match orientation {
             Orientation::NoTransforms => return self,
             Orientation::FlipHorizontal => (self.size, &|x, y| (right - x, y)),
@@ -105,12 +105,12 @@ impl Pixels {
 
 /// The colour profile of the decoded pixels.
 pub fn profile(decoder: &mut dyn ImageDecoder) -> ImageResult<Option<Vec<u8>>> {
-    // Pixels for print become red, green and blue when they are decoded, so their profile is used up.
+    // CMYK is converted to RGB during decoding, so its profile no longer applies.
     let space: &[u8] = if decoder.color_type().has_color() { b"RGB " } else { b"GRAY" };
     Ok(decoder.icc_profile()?.filter(|profile| profile.get(16..20) == Some(space)))
 }
 
-/// Makes 8 bits of each 16.
+/// Converts 16-bit samples to 8 bits.
 fn keep_upper_halves(bytes: &mut Vec<u8>) {
     let upper = if cfg!(target_endian = "little") { 1 } else { 0 };
     let count = bytes.len() / 2;

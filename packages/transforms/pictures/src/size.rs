@@ -8,12 +8,12 @@ pub struct Size {
 }
 
 impl Size {
-    /// Turned by a quarter.
+    /// Rotated by 90 degrees.
     pub fn turned(self) -> Self {
         Self { width: self.height, height: self.width }
     }
 
-    /// The largest size of this shape within `bounds`, and never larger than this.
+    /// The largest size with this aspect ratio that fits `bounds`. Never scales up.
     pub fn within(self, bounds: Self) -> Self {
         if self.width <= bounds.width && self.height <= bounds.height {
             return self;
@@ -40,7 +40,7 @@ mod tests {
     use super::Size;
 
     #[test]
-    fn a_size_keeps_its_shape_within_the_box() {
+    fn fitting_a_box_keeps_the_aspect_ratio() {
         let check = |from: (u32, u32), bounds: (u32, u32), expected: (u32, u32)| {
             let size = |(width, height)| Size { width, height };
             assert_eq!(size(from).within(size(bounds)), size(expected), "{from:?} in {bounds:?}");

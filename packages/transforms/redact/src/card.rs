@@ -1,15 +1,15 @@
-//! Card numbers: 13 to 19 digits with single spaces or hyphens between them, right by Luhn's formula.
+//! Card numbers: 13 to 19 digits, with single spaces or hyphens between them, that pass the Luhn check.
 //!
-//! A number consists of whole groups of digits. In `2026 4111 1111 1111 1111` the year is a group that
-//! belongs to no number, so every row of groups is tried. One row in ten is right by chance.
+//! A number consists of whole groups of digits. In `2026 4111 1111 1111 1111` the year is not part of the number, so
+//! every run of groups is tried. One run in ten passes by chance.
 
 use crate::MASK;
 use std::ops::RangeInclusive;
 
 const DIGITS: RangeInclusive<usize> = 13..=19;
-/// A number with all its separators.
+/// The longest number, including separators.
 const NUMBER_BYTES_MAX: usize = 2 * *DIGITS.end() - 1;
-/// Held bytes at which those are let go that no number can reach any more.
+/// At this buffer size, bytes that can no longer be part of a number are flushed.
 const HELD_BYTES_MAX: usize = 16 * NUMBER_BYTES_MAX;
 
 /// Masks card numbers.
@@ -17,12 +17,12 @@ const HELD_BYTES_MAX: usize = 16 * NUMBER_BYTES_MAX;
 pub(crate) struct Cards {
     /// Digits and single separators, from the first group that a number could begin with.
     held: Vec<u8>,
-    /// The mask or the text that `held` becomes.
+    /// The output for `held`, with any matches masked.
     masked: Vec<u8>,
 }
 
 impl Cards {
-    /// Takes the next bytes, and adds to `output` what is decided.
+    /// Consumes `input`, and appends the bytes that are final to `output`.
     pub(crate) fn take(&mut self, input: &[u8], output: &mut Vec<u8>) {
         for &byte in input {
             if byte.is_ascii_digit() {
@@ -56,7 +56,7 @@ impl Cards {
 
     fn hold(&mut self, byte: u8, output: &mut Vec<u8>) {
         if self.held.len() == HELD_BYTES_MAX {
-            // One more byte stays: it tells whether a group begins after it.
+            // Keep one extra byte, to know whether a group begins after it.
             let gone = self.held.len() - NUMBER_BYTES_MAX - 1;
             self.held.drain(..gone);
             output.extend(self.masked.drain(..gone));

@@ -5,7 +5,7 @@
 
 use crate::Searches;
 
-/// Declarations of MIME, vCard and URLs, in small letters, without spaces and quotes.
+/// Encoding declarations in MIME, vCard and URLs, in lowercase and without spaces or quotes.
 const DECLARATIONS: [(&str, &str); 8] = [
     ("encoding:base64", "base64"),
     ("encoding=base64", "base64"),
@@ -16,11 +16,11 @@ const DECLARATIONS: [(&str, &str); 8] = [
     ("encoding:uue", "uuencode"),
     ("charset=utf-7", "UTF-7"),
 ];
-/// Longer base64 is a file. It fits into the overlap of two windows.
+/// Longer base64 is treated as a file. This length fits in the overlap of two windows.
 const TOKEN_BYTES_MAX: usize = 800;
 /// The beginnings of gzip, ZIP and PDF in base64.
 const FILES: [&str; 3] = ["H4sI", "UEsDB", "JVBERi"];
-/// An encoder breaks no shorter lines.
+/// Encoders never wrap lines shorter than this.
 const LINE_BYTES_MIN: usize = 60;
 
 /// Names the first such encoding in `text`.
@@ -99,7 +99,7 @@ fn decoded(token: &[u8], width: u32, value: fn(u8) -> Option<u32>) -> Vec<u8> {
     Vec::new()
 }
 
-/// A digit of base64, also of its form for URLs.
+/// Decodes a standard or URL-safe base64 digit.
 fn sextet(byte: u8) -> Option<u32> {
     Some(u32::from(match byte {
         b'A'..=b'Z' => byte - b'A',
@@ -132,7 +132,7 @@ fn unescaped(mut rest: &str) -> String {
             NOTHING | '\u{AD}' | '\u{200C}'..='\u{200F}' | '\u{2060}' | '\u{FEFF}' => None,
             '\u{A0}' | '\u{2000}'..='\u{200A}' | '\u{202F}' | '\u{3000}' => Some(' '),
             '\u{2010}'..='\u{2013}' | '\u{2212}' => Some('-'),
-            // The wide forms of ASCII.
+            // Full-width ASCII forms.
             '\u{FF01}'..='\u{FF5E}' => char::from_u32(u32::from(meant) - 0xFEE0),
             _ => Some(meant),
         });
@@ -140,7 +140,7 @@ fn unescaped(mut rest: &str) -> String {
     plain
 }
 
-/// The space without width stands for the break of a line that goes on.
+/// A zero-width space represents a soft line break.
 const NOTHING: char = '\u{200B}';
 
 /// If `rest` begins with an escape: the character that it means, and its length.
@@ -160,7 +160,7 @@ fn escape(before: &str, rest: &str) -> Option<(char, usize)> {
         [b'=', b'\r', b'\n', ..] => Some((NOTHING, 3)),
         [b'\n', b' ', ..] if is_long() => Some((NOTHING, 2)),
         [b'\r', b'\n', b' ', ..] if is_long() => Some((NOTHING, 3)),
-        // A form sends the spaces of a card number so.
+        // Form encoding uses `+` for the spaces in a card number.
         [b'+', b'0'..=b'9', ..] if matches!(digits_before(), 4 | 6) => Some((' ', 1)),
         [b'&', ..] => {
             let name = &rest[1..rest.bytes().take(12).position(|byte| byte == b';')?];

@@ -1,9 +1,9 @@
-//! Tells text in UTF-8 from other files.
+//! Distinguishes UTF-8 text from other files.
 
-/// These documents may consist of ASCII alone, but they keep their text in pieces or packed.
+/// These formats can be pure ASCII, but their text is fragmented or compressed.
 const DOCUMENTS: [&[u8]; 3] = [b"%PDF-", b"{\\rtf", b"%!PS"];
 
-/// Whether a file that begins with `head` is UTF-16 or UTF-32. Without a mark, the places of the zeros tell.
+/// Whether a file that begins with `head` is UTF-16 or UTF-32. Without a BOM, the positions of zero bytes decide.
 pub(crate) fn is_wide(head: &[u8]) -> bool {
     let has_letters = |(width, at): (usize, usize)| {
         let fits =
@@ -14,14 +14,14 @@ pub(crate) fn is_wide(head: &[u8]) -> bool {
         || [(2, 0), (2, 1), (4, 0), (4, 3)].into_iter().any(has_letters)
 }
 
-/// Whether a file that begins with `head` is no text. A stray byte must not let a whole text pass unmasked.
+/// Whether a file that begins with `head` is not text. A stray byte must not let a whole text pass unmasked.
 pub(crate) fn is_other(head: &[u8]) -> bool {
     let start = head.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(head).trim_ascii_start();
     DOCUMENTS.iter().any(|mark| start.starts_with(mark))
         || head.iter().take(256).filter(|byte| is_control(**byte)).count() >= 3
 }
 
-/// The text of `window`, or the place of a byte that is no text. Only the last window must end with a whole letter.
+/// Returns `window` as text, or the offset of a non-text byte. Only the last window must end on a character boundary.
 pub(crate) fn text(window: &[u8], is_last: bool) -> Result<&str, usize> {
     match str::from_utf8(window) {
         Ok(text) => text.bytes().position(is_control).map_or(Ok(text), Err),
@@ -32,7 +32,7 @@ pub(crate) fn text(window: &[u8], is_last: bool) -> Result<&str, usize> {
     }
 }
 
-/// Text may have bells, tabs, ends of lines and pages, the end mark of DOS, and the colours of a terminal.
+/// Text may contain bells, tabs, line and page breaks, the DOS end-of-file mark, and terminal colour escapes.
 fn is_control(byte: u8) -> bool {
     matches!(byte, 0..=6 | 14..=25 | 28..=31)
 }

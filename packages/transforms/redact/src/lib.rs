@@ -1,7 +1,7 @@
 //! Replaces e-mail addresses and card numbers in text by as many asterisks. Refuses input that it cannot read.
 //!
-//! The input passes the checks of `format` and `encoded` in windows that overlap, before any of it is masked. The
-//! windows lie at fixed places, so the verdict does not depend on the chunks.
+//! Before masking, `format` and `encoded` check the input in overlapping windows. The windows are at fixed offsets, so
+//! the result does not depend on chunking.
 //!
 //! Both searches take one byte after another, so it does not matter where a chunk ends. They hold back no
 //! more than a candidate may have. Card numbers go first: an address may contain one, and asterisks are
@@ -19,11 +19,11 @@ use althing_sdk::{
 use card::Cards;
 use mail::Addresses;
 
-/// A found byte becomes this.
+/// Replaces each matched byte.
 const MASK: u8 = b'*';
-/// The checks see so many bytes at once.
+/// The checks see this many bytes at once.
 const WINDOW_BYTES: usize = 3 << 10;
-/// Anything up to this length lies whole in one window.
+/// Anything up to this length is fully contained in some window.
 const OVERLAP_BYTES: usize = 1 << 10;
 
 /// The transform.
@@ -31,7 +31,7 @@ const OVERLAP_BYTES: usize = 1 << 10;
 pub struct Redact {
     /// The argument `other` is `pass`.
     may_pass: bool,
-    /// The first window has shown a file that is no text, and the file may pass.
+    /// The first window showed that the file is not text, and it is allowed to pass through.
     passes: bool,
     has_begun: bool,
     window: Vec<u8>,

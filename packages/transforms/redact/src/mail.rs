@@ -2,11 +2,11 @@
 
 use crate::MASK;
 
-/// Of a longer local part only the end is masked. The standard allows 64 bytes, and mailing lists use more.
+/// Only the end of a longer local part is masked. The standard allows 64 bytes, but mailing lists use more.
 const LOCAL_BYTES_MAX: usize = 256;
 /// The longest domain that fits into an address.
 const DOMAIN_BYTES_MAX: usize = 255;
-/// Held bytes at which those are let go that belong to no local part any more.
+/// At this buffer size, bytes that can no longer belong to a local part are flushed.
 const HELD_BYTES_MAX: usize = 16 * LOCAL_BYTES_MAX;
 
 /// Masks e-mail addresses.
@@ -16,16 +16,16 @@ pub(crate) struct Addresses {
     held: Vec<u8>,
     /// Where the domain begins in `held`, once there was an `@`.
     domain: Option<usize>,
-    /// The last byte, which tells what the second byte of a letter belongs to.
+    /// The previous byte, needed to classify the second byte of a UTF-8 character.
     before: u8,
-    /// Was the last byte a backslash that gives the next one another meaning?
+    /// Whether the previous byte was a backslash that escapes the next one.
     escapes: bool,
     /// Does `held` begin after such a backslash?
     is_escaped: bool,
 }
 
 impl Addresses {
-    /// Takes the next bytes, and adds to `output` what is decided.
+    /// Consumes `input`, and appends the bytes that are final to `output`.
     pub(crate) fn take(&mut self, input: &[u8], output: &mut Vec<u8>) {
         for &byte in input {
             let is_letter = is_letter(byte, self.before);
@@ -70,7 +70,7 @@ impl Addresses {
         self.held.push(byte);
     }
 
-    /// A dot stands between two names, and a domain has a length.
+    /// A dot must separate two labels, and a domain has a maximum length.
     fn continues_domain(&self, domain: usize, byte: u8, is_letter: bool) -> bool {
         let names = &self.held[domain..];
         let after_name = !names.is_empty() && !names.ends_with(b".");
@@ -94,8 +94,8 @@ impl Addresses {
         self.is_escaped = false;
     }
 
-    /// The signs of a local part beside letters and digits. Those that are more often around an address than
-    /// in it are left out, and an apostrophe counts only within a name: `o'neill@example.org`.
+    /// Punctuation allowed in a local part. Characters that more often surround an address are excluded, and an
+    /// apostrophe counts only within a name: `o'neill@example.org`.
     fn is_local_sign(&self, byte: u8) -> bool {
         match byte {
             b'.' | b'_' | b'%' | b'+' | b'-' | b'#' | b'$' | b'&' | b'~' | b'!' | MASK => true,
@@ -105,13 +105,13 @@ impl Addresses {
     }
 }
 
-/// Without the dot of a sentence, or the signs around a word, at the end.
+/// Strips trailing punctuation, like a full stop.
 fn trimmed(names: &[u8]) -> &[u8] {
     let last = names.iter().rposition(|byte| !matches!(*byte, b'.' | b'-' | MASK));
     &names[..last.map_or(0, |last| last + 1)]
 }
 
-/// Are there two names or more, and is the last one no number? `1.2.3` is the version of a package.
+/// Whether there are at least two labels and the last is not numeric. `1.2.3` is a package version.
 fn is_domain(names: &[u8]) -> bool {
     let Some(dot) = names.iter().rposition(|byte| *byte == b'.') else { return false };
     let last = &names[dot + 1..];
@@ -125,8 +125,8 @@ fn is_letter(byte: u8, before: u8) -> bool {
     byte.is_ascii_alphanumeric() || begins_pair(byte) || ends_pair
 }
 
-/// Bytes at the beginning of `text` that are the rest of an escape in JSON: `n` of `\n`, `u003c` of `\u003c`.
-/// Without them the JSON around an address would break.
+/// The number of leading bytes that complete a JSON escape: `n` in `\n`, `u003c` in `\u003c`. Masking them would break
+/// the surrounding JSON.
 fn escape_bytes(text: &[u8]) -> usize {
     match text {
         [b'u', code @ ..] if code.len() >= 4 && code[..4].iter().all(u8::is_ascii_hexdigit) => 5,

@@ -1,4 +1,4 @@
-//! What is masked, and that it does not matter where the input is cut.
+//! Tests what is masked, and that chunk boundaries do not matter.
 
 #![allow(clippy::unwrap_used)]
 
@@ -15,7 +15,7 @@ fn check(text: &str, expected: &str) {
     assert_eq!(redacted(text), expected, "{text}");
 }
 
-/// The text without change.
+/// Asserts that `text` is unchanged.
 fn check_kept(text: &str) {
     check(text, text);
 }
@@ -27,7 +27,7 @@ fn card_numbers_are_masked_with_their_separators() {
     check("3782-822463-10005,", "*****************,");
     check("4222222222222", "*************");
     check("6304000000000000000", &"*".repeat(19));
-    // Groups beside it that belong to no number.
+    // Adjacent groups that are not part of the number.
     check("2026 4111 1111 1111 1111 12/27", "2026 ******************* 12/27");
 }
 
@@ -56,7 +56,7 @@ fn addresses_are_masked() {
 }
 
 #[test]
-fn what_only_looks_like_an_address_is_kept() {
+fn address_lookalikes_are_kept() {
     for text in ["@a.io", "a@b", "a @b.io", "a@ b.io", "react@18.2.0", "a@.io", "a@@b.io", "a@b."] {
         check_kept(text);
     }
@@ -71,9 +71,9 @@ fn json_stays_json() {
     check(r"HOUSE\ulrich@b.io", r"HOUSE\***********");
 }
 
-/// A local part, a domain and a row of numbers without end: what is held does not grow with them.
+/// An endless local part, domain or run of numbers must not grow the buffer.
 #[test]
-fn what_is_held_is_bounded() {
+fn buffering_is_bounded() {
     use althing_sdk::transform::{Args, Transform as _};
     for endless in ["a", "a@a.", "1", "1 ", "1-1 "] {
         let mut redact = Redact::new(&Args::default()).unwrap();
@@ -87,7 +87,7 @@ fn what_is_held_is_bounded() {
     }
 }
 
-/// Card numbers by another way: every row of whole groups is looked at, in the whole text.
+/// A reference implementation that tries every run of whole groups in the entire text.
 fn without_cards(text: &[u8]) -> Vec<u8> {
     let mut masked = text.to_vec();
     let is_digit = |at: usize| text.get(at).is_some_and(u8::is_ascii_digit);
@@ -127,7 +127,7 @@ proptest! {
     #![proptest_config(seeded())]
 
     #[test]
-    fn cuts_do_not_matter(
+    fn chunk_boundaries_do_not_matter(
         parts in prop::collection::vec(
             prop_oneof![
                 "[0-9 -]{1,60}",
@@ -152,7 +152,7 @@ proptest! {
     }
 
     #[test]
-    fn every_row_of_groups_is_tried(text in "([0-9]{1,8}[ -]{1,2}|[0-9]{12,20}x?|[0-9] ){0,60}") {
+    fn every_run_of_digit_groups_is_tried(text in "([0-9]{1,8}[ -]{1,2}|[0-9]{12,20}x?|[0-9] ){0,60}") {
         let found = run::<Redact>(&[], text.as_bytes(), 7).unwrap();
         prop_assert_eq!(found, without_cards(text.as_bytes()));
     }

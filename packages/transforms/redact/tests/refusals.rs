@@ -14,7 +14,7 @@ fn refused(args: &[(&str, &str)], input: &[u8], reason: &str) {
 }
 
 #[test]
-fn other_files_pass_only_by_the_argument_and_then_unchanged() {
+fn other_files_pass_unchanged_only_if_the_argument_allows_it() {
     for head in [&b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"[..], b"%PDF-1.4\n", b"{\\rtf1"] {
         let file = [head, &b" ann@example.org".repeat(999)].concat();
         refused(&[], &file, "`other: pass`");
@@ -25,7 +25,7 @@ fn other_files_pass_only_by_the_argument_and_then_unchanged() {
 }
 
 #[test]
-fn text_that_is_no_utf8_never_passes() {
+fn non_utf8_text_never_passes() {
     for text in ["\u{FEFF}ann@example.org", "ann@example.org"] {
         for order in [u16::to_le_bytes, u16::to_be_bytes] {
             refused(PASS, &text.encode_utf16().flat_map(order).collect::<Vec<_>>(), "UTF-16");
@@ -37,7 +37,7 @@ fn text_that_is_no_utf8_never_passes() {
 }
 
 #[test]
-fn an_encoding_is_refused_at_each_place_and_none_of_it_comes_out() {
+fn encoded_text_is_rejected_at_any_offset_without_leaking() {
     for (text, reason) in [
         ("Content-Transfer-Encoding:\r\n BASE64", "base64"),
         ("Content-Transfer-Encoding: quoted-printable", "quoted-printable"),

@@ -1,21 +1,21 @@
-//! Notes of the camera, such as the date, which stay with the photo.
+//! EXIF metadata that is kept with the photo, such as the date.
 
 use exif::{Context, Field, In, Reader, Tag, Value, experimental::Writer};
 use std::io::Cursor;
 
-/// Notes in formats of their own, which may repeat the place: the maker's, XMP, IPTC and Photoshop's.
+/// Nested formats that may repeat the location: maker notes, XMP, IPTC and Photoshop.
 const NESTED: [u16; 4] = [Tag::MakerNote.1, 0x02BC, 0x83BB, 0x8649];
 
 fn tells_place(field: &Field) -> bool {
     field.tag.context() == Context::Gps || NESTED.contains(&field.tag.1)
 }
 
-/// Whether `file` is a readable TIFF in which no note can tell the place.
+/// Whether `file` is a readable TIFF with no field that could reveal the location.
 pub(crate) fn is_placeless(file: &[u8]) -> bool {
     Reader::new().read_raw(file.into()).is_ok_and(|notes| !notes.fields().any(tells_place))
 }
 
-/// Writes the notes anew, without their preview and in no more bytes. Damaged notes are lost.
+/// Rewrites the EXIF data without its preview, never growing it. Corrupt fields are dropped.
 pub(crate) fn rewrite(old: &[u8], keeps_place: bool) -> Option<Vec<u8>> {
     let notes = Reader::new().continue_on_error(true).read_raw(old.to_vec());
     let notes = notes.or_else(|error| error.distill_partial_result(drop)).ok()?;

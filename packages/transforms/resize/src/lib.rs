@@ -6,8 +6,9 @@
 //! | `quality` | of a JPEG or a lossy WebP: 1 to 100, and 85 if left out |
 //! | `place` | where the photo was taken: `remove`, which is the default, or `keep` |
 //!
-//! The first bytes tell the format. Other files come out unchanged, because photos lie beside them. HEIC, AVIF,
-//! animations and images that fit already keep their pixels. A TIFF or raw photo that may tell the place is refused.
+//! The format is detected from the first bytes. Other files pass through unchanged, because they share folders with
+//! photos. HEIC, AVIF, animations and images that already fit keep their pixels. A TIFF or raw photo that may reveal
+//! its location is rejected.
 
 mod exif;
 mod heif;
@@ -21,7 +22,7 @@ use althing_sdk::{
 use pictures::{Format, Size};
 
 const QUALITY_DEFAULT: u8 = 85;
-/// More than any photo has, in its file.
+/// Larger than any real photo file.
 const FILE_BYTES_MAX: usize = 256 << 20;
 
 /// The transform.
@@ -30,7 +31,7 @@ pub struct Resize {
     bounds: Size,
     quality: u8,
     keeps_place: bool,
-    /// The input so far. `None` once it is known to be no image, and passes.
+    /// The input so far. `None` once it is known not to be an image and is being passed through.
     file: Option<Vec<u8>>,
 }
 
@@ -82,7 +83,7 @@ impl Transform for Resize {
     }
 }
 
-/// Most raw photos begin like a TIFF. The other heads are of BigTIFF, ORF, RW2, RAF, CRW and CR3.
+/// Most raw photos begin like a TIFF. The other signatures are for BigTIFF, ORF, RW2, RAF, CRW and CR3.
 fn is_tiff_or_raw(head: &[u8]) -> bool {
     let heads = "II*\0|MM\0*|II+\0|MM\0+|IIRO\x08|IIRS\x08|MMOR\0|IIU\0|FUJIFILMCCD|II\x1a\0";
     heads.split('|').any(|known| head.starts_with(known.as_bytes()))

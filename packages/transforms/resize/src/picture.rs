@@ -31,7 +31,7 @@ impl Resize {
         let orientation = decoder.orientation().map_err(damaged)?;
         let (width, height) = decoder.dimensions();
         let size = Size { width, height };
-        // The picture is turned when it is small, which is quicker. So the box is turned here.
+        // Rotating the picture is faster after shrinking, so rotate the box here instead.
         let is_quarter_turn = matches!(orientation.to_exif(), 5..=8);
         let bounds = if is_quarter_turn { self.bounds.turned() } else { self.bounds };
         let small = size.within(bounds);
@@ -66,7 +66,7 @@ fn damaged(error: impl Display) -> String {
     format!("the image is damaged: {error}")
 }
 
-/// Notes in a file about its pixels. The encoders leave out empty ones.
+/// Image metadata. The encoders omit empty fields.
 struct Notes {
     /// The profile, without which the colours of most phones look pale.
     profile: Vec<u8>,
@@ -84,7 +84,7 @@ impl Notes {
         })
     }
 
-    /// Without a `quality`, nothing is lost.
+    /// Encodes losslessly if there is no `quality`.
     fn encode(
         &self,
         pixels: &Pixels,

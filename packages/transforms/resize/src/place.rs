@@ -1,4 +1,4 @@
-//! Takes the place out of a file, and leaves its pixels packed. Any text or appended video may tell the place.
+//! Removes the location from a file without decoding its pixels. Any text or appended video may reveal the location.
 
 use crate::exif;
 use heic_rs::Error::Unsupported;
@@ -12,7 +12,7 @@ const CHUNKS: &[u8] = b"IHDRPLTEIDATIENDtRNSgAMAcHRMsRGBiCCPcICPpHYsacTLfcTLfdAT
 /// For JPEG, PNG and WebP.
 pub(crate) fn remove(mut file: Vec<u8>) -> Result<Vec<u8>, Box<dyn Error>> {
     if let Some([b'V', b'P', b'8', b'X', .., flags]) = file.get_mut(12..21) {
-        // The library would let a WebP go on announcing its XMP.
+        // The library would leave the WebP's XMP flag set.
         *flags &= !0b100;
     }
     let mut image = DynImage::from_bytes(file.into())?.ok_or("its format is unknown")?;
@@ -33,7 +33,7 @@ pub(crate) fn remove(mut file: Vec<u8>) -> Result<Vec<u8>, Box<dyn Error>> {
     Ok(image.encoder().bytes().into())
 }
 
-/// For HEIC and AVIF. Overwrites the notes where they lie, because the file is full of addresses.
+/// For HEIC and AVIF. Overwrites the metadata in place, because the file is full of offsets.
 pub(crate) fn remove_from_heif(file: &[u8]) -> heic_rs::Result<Vec<u8>> {
     let meta = heic_rs::meta::parse(file)?;
     let mut output = file.to_vec();
@@ -44,7 +44,7 @@ pub(crate) fn remove_from_heif(file: &[u8]) -> heic_rs::Result<Vec<u8>> {
         let notes = &mut output[at..at + old.len()];
         notes.fill(0);
         if let Some(start) = old.windows(4).position(|head| matches!(head, b"II*\0" | b"MM\0*")) {
-            // Decoders refuse an item that is no EXIF. A header before the zeros is an empty one.
+            // Decoders reject an item that is not EXIF. A header followed by zeros is valid, empty EXIF.
             let new = exif::rewrite(&old[start..], false).unwrap_or_else(|| b"II*\0\x08".into());
             notes.iter_mut().zip(old[..start].iter().chain(&new)).for_each(|(to, by)| *to = *by);
         }

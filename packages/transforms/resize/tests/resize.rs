@@ -25,7 +25,7 @@ fn run(args: &[(&str, &str)], file: &[u8]) -> Result<Vec<u8>> {
     testing::run::<Resize>(args, file, 1000)
 }
 
-/// Room for a result that takes more bytes than a plain drawing does.
+/// Pads the file, so that the result may be larger than the simple test image.
 fn padded(file: &[u8]) -> Vec<u8> {
     [file, &[0; 20_000]].concat()
 }
@@ -34,7 +34,7 @@ fn has(file: &[u8], text: &str) -> bool {
     file.windows(text.len()).any(|bytes| bytes == text.as_bytes())
 }
 
-/// The image that `file` becomes in a box.
+/// Resizes `file` to fit a box, and decodes the result.
 fn resized(width: &str, height: &str, file: &[u8]) -> DynamicImage {
     let output = run(&[("width", width), ("height", height)], &padded(file)).unwrap();
     assert_eq!(image::guess_format(&output).unwrap(), image::guess_format(file).unwrap());
@@ -59,7 +59,7 @@ fn quarters(width: u32, height: u32) -> RgbImage {
     })
 }
 
-/// The colours in the middle of the quarters. A JPEG keeps them only nearly.
+/// The colour at the centre of each quarter. JPEG preserves them only approximately.
 fn colours(image: &DynamicImage) -> [[u8; 3]; 4] {
     let (width, height) = image.dimensions();
     [(1, 1), (3, 1), (1, 3), (3, 3)].map(|(x, y)| {
@@ -72,7 +72,7 @@ fn colours(image: &DynamicImage) -> [[u8; 3]; 4] {
     })
 }
 
-/// Notes of a camera with an orientation, and with a preview that a second directory would name.
+/// EXIF data with an orientation, and a link to a second directory for a preview.
 fn exif(orientation: u8) -> Vec<u8> {
     let mut exif = b"II*\0\x08\0\0\0\x01\0".to_vec();
     exif.extend([0x12, 0x01, 3, 0, 1, 0, 0, 0, orientation, 0, 0, 0]);
@@ -129,7 +129,7 @@ fn all_orientations_become_upright() {
 }
 
 #[test]
-fn notes_of_the_camera_stay_and_are_true() {
+fn exif_is_kept_and_updated() {
     let mut jpeg = Vec::new();
     with_exif(JpegEncoder::new(&mut jpeg), &quarters(16, 8), 6);
     let output = run(&[("width", "4")], &padded(&jpeg)).unwrap();
@@ -142,7 +142,7 @@ fn notes_of_the_camera_stay_and_are_true() {
     assert_eq!(decoder.exif_metadata().unwrap(), Some(expected));
 }
 
-/// Pillow wrote these `quarters` with a date, and with a place in GPS, in the maker's note and in XMP. The JPEG is
+/// Pillow wrote these `quarters` with a date, and with a location in GPS, the maker note and XMP. The JPEG is
 /// progressive, and the WebP is lossy.
 const PLACED: [&[u8]; 4] = [
     include_bytes!("place.jpg"),
@@ -152,7 +152,7 @@ const PLACED: [&[u8]; 4] = [
 ];
 
 #[test]
-fn the_place_goes_and_the_date_stays() {
+fn the_location_is_removed_and_the_date_is_kept() {
     for file in PLACED {
         for width in ["40", "1000"] {
             let output = run(&[("width", width)], file).unwrap();
@@ -166,7 +166,7 @@ fn the_place_goes_and_the_date_stays() {
     assert!(!has(&run(&[("width", "1000")], &moving).unwrap(), "Hidden Valley"));
 }
 
-/// The HEIC with a place, whose only brands are `major` and, at the end of the list, `compatible`.
+/// The HEIC with a location, whose only brands are `major` and, at the end of the list, `compatible`.
 fn branded(major: &str, compatible: &str) -> Vec<u8> {
     let mut file = PLACED[3].to_vec();
     let end = usize::from(file[3]);
@@ -177,7 +177,7 @@ fn branded(major: &str, compatible: &str) -> Vec<u8> {
 }
 
 #[test]
-fn each_brand_of_heif_loses_its_place() {
+fn the_location_is_removed_from_each_heif_brand() {
     for brand in ["msf1", "mif1", "mif2", "heim", "heis", "hevc", "hevx", "avci", "vvic"] {
         for file in [branded(brand, "isom"), branded("ACME", brand)] {
             for chunk_bytes in [1, 1000] {
@@ -191,7 +191,7 @@ fn each_brand_of_heif_loses_its_place() {
 }
 
 #[test]
-fn a_heif_whose_notes_cannot_be_found_is_refused() {
+fn a_heif_whose_metadata_cannot_be_found_is_rejected() {
     let sequence = b"\0\0\0\x10ftypmsf1\0\0\0\0\0\0\0\x08moov";
     let error = run(&[("width", "9")], sequence).unwrap_err();
     assert!(error.message().contains("place=keep"), "{error}");
@@ -199,8 +199,8 @@ fn a_heif_whose_notes_cannot_be_found_is_refused() {
 }
 
 #[test]
-fn notes_with_nothing_but_the_place_leave_a_valid_file() {
-    // Pillow wrote this file with GPS as its only note.
+fn removing_location_only_exif_leaves_a_valid_file() {
+    // Pillow wrote this file with GPS as its only metadata.
     let output = run(&[("width", "9")], include_bytes!("only-place.avif")).unwrap();
     let meta = heic_rs::meta::parse(&output).unwrap();
     let item = meta.items.iter().find(|item| &item.item_type == b"Exif").unwrap();
@@ -213,7 +213,7 @@ fn notes_with_nothing_but_the_place_leave_a_valid_file() {
 }
 
 #[test]
-fn a_tiff_or_raw_photo_that_may_tell_the_place_is_refused() {
+fn a_tiff_or_raw_photo_that_may_reveal_its_location_is_rejected() {
     let tiff = include_bytes!("only-place.tif");
     for file in [&tiff[..], b"FUJIFILMCCD-RAW 0201", b"\0\0\0\x18ftypcrx and so on"] {
         let error = run(&[("width", "9")], file).unwrap_err();
@@ -264,7 +264,7 @@ fn a_progressive_jpeg_is_decoded_at_a_smaller_size() {
 }
 
 #[test]
-fn inks_go_through_their_profile() {
+fn cmyk_is_converted_with_its_profile() {
     for file in [&include_bytes!("press.jpg")[..], include_bytes!("press-ycck.jpg")] {
         let small = resized("128", "128", file).into_rgb8();
         for wanted in [[0, 166, 80], [44, 47, 146]] {
@@ -276,7 +276,7 @@ fn inks_go_through_their_profile() {
 }
 
 #[test]
-fn what_fits_comes_out_as_it_is() {
+fn an_image_that_fits_is_unchanged() {
     for format in [ImageFormat::Jpeg, ImageFormat::Png, ImageFormat::WebP] {
         let dot = file(quarters(1, 1), format);
         assert_eq!(run(&[("height", "1")], &dot).unwrap(), dot);
@@ -287,7 +287,7 @@ fn what_fits_comes_out_as_it_is() {
 
 #[test]
 fn a_hidden_colour_does_not_bleed() {
-    // Opaque red beside a green that nobody sees.
+    // Opaque red next to fully transparent green.
     let image = RgbaImage::from_fn(90, 90, |x, _| {
         Rgba(if x < 45 { [255, 0, 0, 255] } else { [0, 255, 0, 0] })
     });
@@ -301,7 +301,7 @@ fn a_hidden_colour_does_not_bleed() {
 }
 
 #[test]
-fn grey_stays_grey_and_print_becomes_red_green_and_blue() {
+fn grey_stays_grey_and_cmyk_becomes_rgb() {
     let grey = GrayImage::from_pixel(64, 64, Luma([90]));
     for format in [ImageFormat::Jpeg, ImageFormat::Png] {
         let small = resized("8", "8", &file(grey.clone(), format));
@@ -331,7 +331,7 @@ fn other_files_pass() {
 }
 
 #[test]
-fn what_is_damaged_is_refused() {
+fn corrupt_images_are_rejected() {
     for format in [ImageFormat::Jpeg, ImageFormat::Png, ImageFormat::WebP] {
         let whole = file(quarters(160, 80), format);
         for end in [12, whole.len() / 2, whole.len() - 20] {

@@ -1,6 +1,6 @@
-//! Moves each letter of ASCII on by `by` places in the alphabet: 0 to 25, and 13 if left out.
+//! Shifts each ASCII letter `by` places in the alphabet: 0 to 25, 13 by default.
 //!
-//! This is the sample of ABI v1. Its errors reach the user as texts, and it is seekable.
+//! This is the example for ABI v1. Its error messages reach the user, and it is seekable.
 
 // The names of a component's exports mean nothing to a native linker.
 #![cfg(target_arch = "wasm32")]

@@ -1,5 +1,4 @@
-//! (k) Actors: what a message costs in the sandbox, in the machine and through a node, and what actors
-//! cost that nobody talks to.
+//! (k) Actors: the cost of a message in the sandbox, in the machine and through a node, and the cost of idle actors.
 
 use crate::{
     Bench,
@@ -20,18 +19,18 @@ use hdrhistogram::Histogram;
 use serde_json::{Value, json};
 use std::{hint::black_box, time::Duration};
 
-/// A state of 1 KiB: so many accounts of a ledger.
+/// The number of ledger accounts that makes a 1 KiB state.
 const ACCOUNTS: u64 = 54;
 const ISSUED: u64 = 1 << 40;
 const LEDGER: &str = "bench/ledger";
 /// Actors over which messages are spread.
 const SPREAD: u64 = 10_000;
-/// Actors that nobody talks to.
+/// The number of idle actors.
 const IDLE: u64 = 100_000;
-/// Messages that follow from one.
+/// The number of messages that one message triggers.
 const CHAIN: u64 = 10;
 const CLIENTS: usize = 64;
-/// What ten times as many actors may cost, of the memory of a node.
+/// The factor by which a node's memory may grow with ten times as many actors.
 const IDLE_MAX: f64 = 1.25;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -46,7 +45,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 }
 
 fn canonical(message: &Value) -> Vec<u8> {
-    // What is written here is JSON that anybody reads alike.
+    // The messages here are all unambiguous JSON, so this cannot fail.
     canonical_value("message", message).unwrap_or_default()
 }
 
@@ -67,7 +66,7 @@ fn run_alone() -> Vec<u8> {
     canonical(&json!({"run": {"legs": 0}}))
 }
 
-/// What makes a ledger of a new actor.
+/// The instructions that set up a new actor as a ledger.
 fn founding() -> Vec<v1::Instruction> {
     let accounts = (0..ACCOUNTS).map(account).chain(["vault".to_owned()]);
     let opened = accounts.map(|account| json!({"open": {"account": account}}));
@@ -77,7 +76,7 @@ fn founding() -> Vec<v1::Instruction> {
     [actor::spawn(LEDGER, "ledger")].into_iter().chain(requests).collect()
 }
 
-/// Inside the process: no log, no network, no signature. Gives the ledger's state.
+/// Measures in-process, without log, network or signatures. Returns the ledger's state.
 fn in_machine(
     bench: &Bench,
     ledger: &Guest,
@@ -102,7 +101,7 @@ fn in_machine(
     let spawns = world.measure(actors, |number| actor::spawn(runner(number), "relay"))?;
     rows.push(row("spawn in the machine, image in memory", &spawns, ""));
     let spread = world.measure(rounds, |number| {
-        // Far apart, one after the other.
+        // Consecutive requests go to actors that are far apart.
         actor::request(runner(number * 7_919 % actors), run_alone())
     })?;
     let what = format!("request, spread over {} actors", thousands(actors));
@@ -111,7 +110,7 @@ fn in_machine(
     Ok(state)
 }
 
-/// The ledger's state as a request gives it.
+/// The ledger's state, as returned by a request.
 fn reply(world: &mut World) -> Result<Vec<u8>> {
     use prost::Message as _;
     let (_, output) = world.apply(actor::request(LEDGER, transfer(0)))?;
@@ -119,7 +118,7 @@ fn reply(world: &mut World) -> Result<Vec<u8>> {
     reply.state.context("a ledger's state is too long to be shown")
 }
 
-/// Two actors hand a baton to and fro: one instruction, ten more messages behind it.
+/// Two actors pass a baton back and forth: one instruction triggers ten more messages.
 fn chain(world: &mut World, rounds: u64) -> Result<Row> {
     for (one, other) in [(0, 1), (1, 0)] {
         let next = json!({"next": {"runner": runner(other)}});
@@ -132,7 +131,7 @@ fn chain(world: &mut World, rounds: u64) -> Result<Row> {
     Ok(row(&format!("a chain of {CHAIN} sends, in one entry"), &times, &goes))
 }
 
-/// A message without the machine around it, and of that the contract in an instance of its own.
+/// Times a message without the machine, and separately the contract check in its own instance.
 fn in_sandbox(image: &Image, state: &[u8], rounds: u64) -> Result<[Row; 2]> {
     let limits = ActorLimits { fuel: 50_000_000, memory_bytes_max: 64 << 20, deadline: None };
     let ended = |turn: Turn| -> Result<u64> {
@@ -183,7 +182,7 @@ fn through_a_node(bench: &mut Bench) -> Result<()> {
         let founder = node.client(Some(key(0))).await?;
         node.admit(&key(0).public()).await?;
         check(&founder.submit(founding()).await?, ACCOUNTS + 3)?;
-        // All that messages are spread over, however little is measured.
+        // Spawn all the target actors, whatever the scale.
         spawn(&node, 0..SPREAD).await?;
         let clients = CLIENTS.min(bench.clients[2]);
         for (work, to) in [
@@ -235,8 +234,8 @@ async fn spawn(node: &Node, numbers: std::ops::Range<u64>) -> Result<()> {
     Ok(())
 }
 
-/// What actors cost that nobody talks to: with few and with all of them the node is started again, and
-/// holds what it needs.
+/// The memory cost of idle actors. Restarts the node with few actors and with all of them, so that it holds only what
+/// it needs.
 async fn idle(bench: &Bench, node: Node) -> Result<Row> {
     let all = bench.count(IDLE, 2 * SPREAD);
     let (node, few) = restarted(bench, node).await?;
@@ -253,7 +252,7 @@ async fn idle(bench: &Bench, node: Node) -> Result<Row> {
     Ok(Row::new('k', what, mebibytes(many)).goes(goes).limit(limit))
 }
 
-/// The node, started again, and the memory that it has then.
+/// Restarts the node, and returns it with its memory use.
 async fn restarted(bench: &Bench, node: Node) -> Result<(Node, u64)> {
     settle(&node).await?;
     let launch = node.launch.clone();

@@ -1,4 +1,4 @@
-//! Our figure beside that of a peer, in rounds: for an aim, or for a guard against a step back.
+//! Compares our result with a peer's over several rounds, for an aim or for a regression guard.
 //!
 //! The speed of a shared machine drifts. So the two sides take turns, each round gives one ratio,
 //! and the median of these ratios is judged.
@@ -13,9 +13,9 @@ use std::{ops::Range, time::Duration};
 const ROUNDS: usize = 3;
 const WARM_UP: Duration = Duration::from_millis(200);
 const MEASURED: Duration = Duration::from_millis(1_200);
-/// The shortest round whose ratio says something.
+/// The shortest round that yields a meaningful ratio.
 const MEASURED_MIN: Duration = Duration::from_millis(500);
-/// A glimpse needs only one answer for each client.
+/// A smoke run needs only one response per client.
 const GLIMPSE: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_millis(50) };
 
 pub(crate) fn rounds(bench: &Bench) -> Range<usize> {
@@ -113,8 +113,7 @@ pub(crate) enum Bound {
 pub(crate) enum Target {
     /// What we want to reach.
     Aim(Bound),
-    /// What we do not want to lose: 0.5 to 0.9 of the speed that the manual shows. The rest is room
-    /// for the noise of a shared machine.
+    /// A regression limit: 0.5 to 0.9 of the speed in the manual. The margin allows for noise on a shared machine.
     Guard(Bound),
 }
 
@@ -228,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_guard_stands_and_counts_apart_from_the_aims() {
+    fn guards_are_listed_and_counted_separately_from_aims() {
         let mut table = Table::default();
         table.compare(comparison(&[1.0], &[2.0], Target::Guard(Bound::AtLeast(0.6))));
         table.compare(aim(&[3.0], &[2.0], Bound::AtLeast(1.0)));

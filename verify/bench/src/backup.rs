@@ -1,4 +1,4 @@
-//! (s) Backups: a whole backup and an increment, beside `cp` and restic.
+//! (s) Full and incremental backups, compared with `cp` and restic.
 
 pub(crate) mod restore;
 
@@ -25,9 +25,9 @@ use std::{
 };
 
 const FULL_MEBIBYTES: u64 = 10_240;
-/// The part of the speed of `cp` that a backup is to reach.
+/// The fraction of `cp`'s speed that a backup should reach.
 const OF_CP_MIN: f64 = 0.5;
-/// The changed hundredth lies at so many places of the file.
+/// The changed 1% is spread over this many places in the file.
 const CHANGED_PLACES: u64 = 10;
 
 /// The times of one tool.
@@ -77,7 +77,7 @@ fn realm(bench: &Bench, name: &str, data: &Data, words: &Path) -> Result<Node> {
 fn althing(bench: &mut Bench, data: &Data, dir: &Path, cp: f64) -> Result<Times> {
     let archive = format!("{}/archive/", dir.display());
     let node = realm(bench, "backup", data, &dir.join("words"))?;
-    // The peak of a new process is that of the backup, and not that of the put.
+    // Restart, so that peak memory reflects the backup rather than the put.
     let Node { process, launch, .. } = node;
     process.stop()?;
     let node = bench.runtime.block_on(launch.start())?;
@@ -109,7 +109,7 @@ fn cp(bench: &Bench, data: &Data) -> Result<f64> {
 }
 
 fn has_restic(bench: &mut Bench) -> bool {
-    // restic derives its key for seconds, which a glimpse does not have.
+    // restic's key derivation takes seconds, which is too long for a smoke run.
     let is_wanted = !bench.is_glimpse() || bench.backup_mebibytes.is_some();
     is_wanted && bench.has_peer("restic", "apt install restic")
 }

@@ -1,4 +1,4 @@
-//! (n) Capsules: each stage of a put and a get, the whole of both, transforms, and two other tools.
+//! (n) Capsules: puts and gets by stage and end to end, transforms, and two other tools.
 
 mod beside;
 pub(crate) mod data;

@@ -14,7 +14,7 @@ const LINE_HEIGHT: usize = 30;
 
 /// The origin of a bar's ratio.
 enum Source {
-    /// The line of the table of aims or of guards with this work.
+    /// The row for this workload in the table of aims or guards.
     Compared(&'static str),
     /// Our line and the peer's line among the other figures. Both are speeds in one unit.
     Lines(&'static str, &'static str),
@@ -26,7 +26,7 @@ struct Chart {
     bars: &'static [(&'static str, Source)],
 }
 
-/// A bar that has the name of its line.
+/// A bar named after its table row.
 const fn compared(work: &'static str) -> (&'static str, Source) {
     (work, Source::Compared(work))
 }
@@ -160,7 +160,7 @@ impl Source {
     }
 }
 
-/// The number that stands `offset` cells to the right of the cell `name`.
+/// The number `offset` cells to the right of the cell `name`.
 fn figure(tables: &str, name: &str, offset: usize) -> Result<f64> {
     let cell = tables.lines().find_map(|line| {
         line.split('|').map(str::trim).skip_while(|cell| *cell != name).nth(offset)
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_without_a_figure_is_named() {
+    fn the_error_names_a_row_without_a_figure() {
         let tables = "| puts | etcd: no figure | 9 /s | | |\n| n | ours | 1,200 MB/s |\n| n | peer | 400 MB/s |";
         assert_eq!(Source::Lines("ours", "peer").ratio(tables).ok(), Some(3.0));
         assert!(

@@ -1,9 +1,9 @@
-//! (j) Three nodes on loopback, each with its own log on the same disk: streams and calls to the
-//! leader, puts to a follower, local reads, a leader that is killed, a node that was away.
+//! (j) Three nodes on loopback, each with its own log on the same disk: streams and calls to the leader, puts to a
+//! follower, local reads, failover and catch-up.
 //!
-//! Beside them, under the same clients: etcd with three members, which flushes before it acknowledges
-//! as these do, and NATS JetStream, which does not. All servers of a line and its clients share the
-//! processors of one machine, so each line also says what one processor would serve alone.
+//! The same clients also run against three etcd members, which flush before acknowledging as our nodes do, and NATS
+//! JetStream, which does not. Servers and clients share one machine's CPUs, so each row also reports throughput per
+//! core.
 
 mod catch_up;
 mod failover;
@@ -22,7 +22,7 @@ use crate::{
 use anyhow::{Result, ensure};
 use members::{Cluster, MEMBERS};
 
-/// The guard for the middle number of streams, in times etcd with as many clients.
+/// The guard for the middle stream count, as a multiple of etcd's rate with as many clients.
 const STREAMED_TIMES_ETCD: f64 = 2.5;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -114,7 +114,7 @@ fn calls(bench: &mut Bench, puts_streamed: &[Sample]) -> Result<()> {
     Ok(())
 }
 
-/// Runs `loads` against the node that leads.
+/// Runs `loads` against the leader.
 async fn to_leader<T>(
     bench: &Bench,
     cluster: &Cluster,
@@ -129,7 +129,7 @@ async fn to_leader<T>(
     Ok(samples)
 }
 
-/// A signature each, to a node that does not lead.
+/// Individually signed puts to a follower.
 async fn to_follower(bench: &Bench, cluster: &Cluster) -> Result<Sample> {
     let follower = cluster.followers().await?.remove(0);
     let pool = Pool::connect(bench, follower, put, cluster.processes()).await?;
@@ -142,7 +142,7 @@ fn add(bench: &mut Bench, what: &str, sample: &Sample, per_signature: u64, limit
     bench.table.add(Row::load('j', what, sample).goes(goes).limit(limit));
 }
 
-/// What it takes of the processors, and what one of them would serve.
+/// Formats the CPU cost and the throughput per core.
 fn cost(sample: &Sample) -> String {
     format!("{}, {} a core of servers", sample.cpu(), rate(sample.per_core()))
 }

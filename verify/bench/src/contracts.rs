@@ -1,7 +1,6 @@
-//! (i) Contracts: what a call costs in each language, beside the native program doing the same, and
-//! how long an image takes until it runs.
+//! (i) Contracts: the cost of a call in each language, compared with the native program, and image startup time.
 //!
-//! All of it on one core inside the process: no log, no network, no signature to check.
+//! Everything runs in-process on one core, without log, network or signature checks.
 
 use crate::{
     Bench,
@@ -28,7 +27,7 @@ const PYTHON_MIN: f64 = 500.0;
 const CACHED_START_MAX: Duration = Duration::from_millis(10);
 /// Accounts that take part in transfers.
 const ACCOUNTS: u64 = 1_000;
-/// Starts from the cache that are measured, of which the median counts.
+/// The number of cached starts to measure. The median is reported.
 const STARTS: u64 = 15;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -58,9 +57,9 @@ pub(crate) struct Guest {
     language: &'static str,
     wasm: Vec<u8>,
     image: Image,
-    /// Checked, metered, compiled and started once.
+    /// The time to check, meter, compile and start it once.
     deployed_in: Duration,
-    /// The same out of the cache on disk, by a process that has just begun.
+    /// The time for a fresh process to start it from the disk cache.
     cached_in: Histogram<u64>,
 }
 
@@ -101,7 +100,7 @@ impl Guest {
         &self.image
     }
 
-    /// How long it takes until it runs; `who` it is, for the table.
+    /// The rows for startup time, labelled with `who`.
     pub(crate) fn starts(&self, letter: char, who: &str) -> [Row; 2] {
         let what = |how: &str| format!("{how}, {who}");
         let size = mebibytes(self.wasm.len() as u64);
@@ -133,7 +132,7 @@ fn fresh(engine: &Engine, guest: &Guest, rounds: u64) -> Result<[Row; 2]> {
     ])
 }
 
-/// What `sys` takes for the same reads and writes.
+/// Times the same reads and writes in `sys`.
 fn native(world: &mut World, rounds: u64) -> Result<[Row; 2]> {
     world.apply(sys::put(b"/bench/counter", 0_u64.to_le_bytes()))?;
     let swaps = world.measure(rounds, |number| {
@@ -182,7 +181,7 @@ fn transfers(bench: &Bench, world: &mut World) -> Result<[Row; 1]> {
     Ok([row("token transfer, 4 reads and 2 writes, Rust", &times, &fuel)])
 }
 
-/// Two accounts of a transfer, never the same.
+/// Two distinct accounts for a transfer.
 fn pair(number: u64) -> (u64, u64) {
     let from = number % ACCOUNTS;
     (from, (from + 1 + number / ACCOUNTS % (ACCOUNTS - 1)) % ACCOUNTS)

@@ -1,8 +1,7 @@
-//! (l) Plugins: memory, start, polls and reloads of drivers in Python, and memory of a voter with one in
-//! JavaScript. `readings` has the lines on their way to other machines.
+//! (l) Plugins: memory, startup, polls and reloads of Python drivers, and the memory of a voter with a JavaScript
+//! driver. `readings` measures sending readings to other machines.
 //!
-//! A node runs them as it does for its users. Their programs measure nothing, so the lines show what the
-//! machinery costs.
+//! A node runs the plugins as in production. They measure nothing, so the results show only our overhead.
 
 mod readings;
 
@@ -26,7 +25,7 @@ use std::{
 
 const SOURCE: &str = "from althing.plugin import Reading\n\ndef poll():\n    return \
      [Reading('temperature', 21.5, 'C')]\n";
-/// Plugins at once, one count after the other.
+/// The numbers of concurrent plugins to measure.
 const COUNTS: [u64; 4] = [1, 5, 20, 100];
 const FURTHER_BYTES_MAX: f64 = 5.0 * 1_048_576.0;
 const SETTINGS: [&str; 2] = ["board.kind=machine", "polling.interval_seconds=1"];
@@ -35,7 +34,7 @@ const RELOADS: u64 = 5;
 /// Compiling an interpreter takes a while, the first time.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// A node without a board, whose plugins reach the machine alone.
+/// A node without a board. Its plugins can access only the machine.
 struct Machine {
     node: Node,
     plugins: PathBuf,
@@ -57,7 +56,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 }
 
 async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
-    // Once to compile what is not kept yet, so that no line holds the compiler's memory.
+    // A first run fills the compilation cache, so that no result includes the compiler's memory.
     let machine = Machine::start(bench, "plugins", built).await?;
     machine.fill(1).await?;
     fs::remove_file(machine.plugins.join("plugin-0.py"))?;
@@ -121,7 +120,7 @@ async fn javascript(bench: &Bench, built: &Path) -> Result<Row> {
     fs::copy(built.join("gps.wasm"), plugins.join("gps.wasm")).context("the plugin gps")?;
     let machine = Machine { node, plugins };
     machine.running(1).await?;
-    // The second run has the compiled plugin, so the line does not hold the compiler's memory.
+    // The second run uses the compiled plugin, so the result excludes the compiler's memory.
     machine.node.process.stop()?;
     let machine = Machine { node: launch.start().await?, plugins: machine.plugins };
     machine.running(1).await?;
@@ -158,7 +157,7 @@ impl Machine {
         self.running(count).await
     }
 
-    /// Waits until `count` plugins have been polled some times.
+    /// Waits until `count` plugins have been polled a few times.
     async fn running(&self, count: u64) -> Result<Value> {
         let begun = Instant::now();
         loop {
@@ -173,7 +172,7 @@ impl Machine {
         }
     }
 
-    /// Waits for a reading with `value`. The time of its measurement, since the Unix epoch.
+    /// Waits for a reading with `value`. Returns its timestamp, since the Unix epoch.
     async fn measured(&self, value: f64) -> Result<Duration> {
         let (client, begun) = (self.node.client(None).await?, Instant::now());
         loop {

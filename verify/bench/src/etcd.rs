@@ -32,7 +32,7 @@ struct PutRequest {
     value: Vec<u8>,
 }
 
-/// `etcdserverpb.PutResponse`; nothing of it is used.
+/// `etcdserverpb.PutResponse`; no fields are used.
 #[derive(Clone, PartialEq, prost::Message)]
 struct PutResponse {}
 
@@ -90,7 +90,7 @@ pub(crate) fn switches(section: char, ours: &Sample, etcd: Option<&Sample>) -> R
         .limit(theirs.map(|theirs| Limit::beside(format!("etcd's, {theirs:.1}"), all, theirs)))
 }
 
-/// Members of one cluster, which are killed with this value.
+/// The members of one cluster, killed on drop.
 pub(crate) struct Etcd {
     pub(crate) name: String,
     processes: Vec<Process>,
@@ -105,7 +105,7 @@ impl Etcd {
         bench.runtime.block_on(Self::launch(name, &bench.etcd, &dir, &peers)).map(Some)
     }
 
-    /// Starts a member for each of the addresses, at which the others reach it.
+    /// Starts one member for each peer address.
     async fn launch(name: String, etcd: &Path, dir: &Path, peers: &[SocketAddr]) -> Result<Self> {
         fs::create_dir(dir).context("making a directory")?;
         let cluster: Vec<String> =
@@ -133,7 +133,7 @@ impl Etcd {
         Ok(Self { name, processes, urls })
     }
 
-    /// The member that leads.
+    /// The index of the leader.
     pub(crate) async fn leader(&self) -> Result<usize> {
         for (at, url) in self.urls.iter().enumerate() {
             let mut grpc = Grpc::new(connect(url).await?);
@@ -174,7 +174,7 @@ impl Etcd {
     }
 }
 
-/// A connection over which a first put went through.
+/// Connects, retrying until a first put succeeds.
 async fn connect(url: &str) -> Result<Channel> {
     let begun = Instant::now();
     loop {

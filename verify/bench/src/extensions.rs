@@ -1,6 +1,6 @@
 //! (o) Extensions: a call, loads, reloads, memory, OCR, events, AI and mail.
 //!
-//! The guest is `packages/extensions/probe`, in a real node. It has no clock, so the times of its log lines measure.
+//! The guest is `packages/extensions/probe`, in a real node. It has no clock, so timings come from its log timestamps.
 
 mod ai;
 mod events;
@@ -157,7 +157,7 @@ impl House {
         Ok(self.client.call(operation, input, Freshness::Linearizable).await?)
     }
 
-    /// Installs the probe with these steps for its `init`. Gives the time that the staging took.
+    /// Installs the probe with these steps for its `init`. Returns the staging time.
     async fn install(&self, name: &str, init: Value) -> Result<Duration> {
         let bytes = json!({"path": "/.althing/extensions", "upload": name, "data_base64": encode_base64(&self.component)});
         let upload = json!({"name": name, "size": self.call("action:capsule.append.v1", bytes).await?["offset"]});

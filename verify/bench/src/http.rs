@@ -1,4 +1,4 @@
-//! A light client of HTTP/1.1 with keep-alive.
+//! A lightweight HTTP/1.1 client with keep-alive.
 //!
 //! Clients and servers share the cores, so a costly client would make the servers look alike. This
 //! client takes one write and one read for a small request, and no second task.
@@ -10,7 +10,7 @@ use tokio::{
     net::TcpStream,
 };
 
-/// An answer with its head. The largest object of the bench has a quarter of this.
+/// The maximum response size, including headers. The largest benchmark object is a quarter of this.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) struct Connection {
@@ -26,7 +26,7 @@ impl Connection {
         Ok(Self { stream: BufReader::new(stream), body: Vec::new() })
     }
 
-    /// Sends a request whose `head` ends with its empty line. Gives the body of the answer.
+    /// Sends a request and returns the response body. `head` must end with an empty line.
     pub(crate) async fn ask(&mut self, head: &str, body: &[u8]) -> Result<&[u8]> {
         self.stream.get_mut().write_all_buf(&mut Buf::chain(head.as_bytes(), body)).await?;
         read_answer(&mut self.stream, &mut self.body).await?;
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_refusal_or_a_cut_answer_is_no_put() {
+    async fn an_error_status_or_truncated_response_fails() {
         let cut = (0..ANSWER.len()).map(|end| ANSWER[..end].to_owned());
         for answer in cut.chain([ANSWER.replace("200", "429"), ANSWER.replace("Length", "Type")]) {
             assert!(read_answer(answer.as_bytes(), &mut Vec::new()).await.is_err(), "{answer:?}");

@@ -1,8 +1,7 @@
 //! (d) One instruction inside the process: no log, no network, no signature to check.
 //!
-//! The bare line is what the engine cannot do without: the same component under the same
-//! configuration; a store, an instance, the call and the drop of both, with imports that answer
-//! from a constant.
+//! The bare row is the engine's unavoidable cost for the same component and configuration: creating a store and an
+//! instance, making the call, and dropping both. Its imports return constants.
 
 use crate::{
     Bench,
@@ -142,7 +141,7 @@ impl Host for OneCounter {
     fn log(&mut self, _: Level, _: &str) {}
 }
 
-/// A counter that asks for this is another one than was to be measured.
+/// A counter that calls this is not the one that we meant to measure.
 fn unused<T>(function: &str) -> Result<T, HostError> {
     Err(Halt::new(format!("{function}: the counter of the bench does not use it")).into())
 }
@@ -201,7 +200,7 @@ impl Bare {
             black_box(pair);
             Ok((Result::<(), WitError>::Ok(()),))
         })?;
-        // What else it may import it does not call here.
+        // The guest does not call its other imports here.
         linker.define_unknown_imports_as_traps(&component)?;
         Ok(Self(linker.instantiate_pre(&component)?))
     }
@@ -217,7 +216,7 @@ impl Bare {
 
     fn call(&self, apply: &ComponentExportIndex) -> wasmtime::Result<Result<Vec<u8>, String>> {
         let mut store = wasmtime::Store::new(self.0.engine(), ());
-        // The code looks at the clock of queries, and a store begins at its end.
+        // The code checks the epoch deadline for queries, and a new store's deadline has already expired.
         store.set_epoch_deadline(u64::MAX / 2);
         // The engine counts fuel, and a store begins with none.
         store.set_fuel(FUEL)?;

@@ -1,7 +1,7 @@
 //! (q) Jobs: three nodes on loopback, and processes of `althing worker` that run an empty task.
 //!
-//! Beside them rq on one Redis, which also flushes before it acknowledges. Both queues get the same
-//! loads, and both keep their finished jobs.
+//! They are compared with rq on one Redis, which also flushes before it acknowledges. Both queues get the same loads,
+//! and both keep their finished jobs.
 
 mod crew;
 mod inside;

@@ -1,4 +1,4 @@
-//! Puts with a signature each, beside etcd: (u) to the leader of three nodes, and (h) to one node.
+//! Individually signed puts, compared with etcd: (u) to the leader of three nodes, and (h) to one node.
 
 use crate::{
     Bench,
@@ -17,7 +17,7 @@ struct Section {
     nodes: &'static str,
     /// Later sections find our figures and etcd's under these names.
     loads: [Load; 2],
-    /// For each number of clients, in times etcd.
+    /// For each client count, as a multiple of etcd's rate.
     targets: [Target; 3],
 }
 

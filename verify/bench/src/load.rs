@@ -1,4 +1,4 @@
-//! Clients in a closed loop: each does its next request when it has the answer to the last.
+//! Closed-loop clients: each sends its next request when the previous one completes.
 
 use crate::{
     process::{Cpu, Switches, Threads, cpu_of},
@@ -10,10 +10,10 @@ use hdrhistogram::Histogram;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// Linux delays an ACK so long. A server with Nagle's algorithm holds the end of its answer until then.
+/// Linux's ACK delay. A server that uses Nagle's algorithm holds back the end of its response for this long.
 const DELAYED_ACK: Duration = Duration::from_millis(40);
 
-/// What one client does, over and over.
+/// A client that sends requests repeatedly.
 pub(crate) trait Client: Send + 'static {
     /// The next request.
     fn next(&mut self) -> impl Future<Output = Result<Done>> + Send;
@@ -21,33 +21,33 @@ pub(crate) trait Client: Send + 'static {
 
 /// A request that was answered.
 pub(crate) struct Done {
-    /// Writes that it was.
+    /// The number of writes in the request.
     pub(crate) count: u64,
-    /// From sending it to its answer.
+    /// The request's latency.
     pub(crate) took: Duration,
 }
 
-/// When what is answered counts.
+/// The period in which responses are counted.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Window {
     pub(crate) warm_up: Duration,
     pub(crate) measured: Duration,
 }
 
-/// What a load gave.
+/// The results of a load.
 #[derive(Clone, Debug)]
 pub(crate) struct Sample {
     /// Writes answered.
     pub(crate) count: u64,
     pub(crate) wall: Duration,
-    /// Of requests, in nanoseconds.
+    /// Request latencies, in nanoseconds.
     latency: Histogram<u64>,
-    /// Processes that the servers are.
+    /// The number of server processes.
     pub(crate) servers: usize,
-    /// Of all servers.
+    /// Summed over all servers.
     pub(crate) cpu_server: Duration,
     pub(crate) cpu_clients: Duration,
-    /// Of all servers.
+    /// Summed over all servers.
     pub(crate) switches: Switches,
 }
 
@@ -60,7 +60,7 @@ impl Sample {
         Duration::from_nanos(self.latency.value_at_quantile(quantile))
     }
 
-    /// What a write costs the processors: in the servers, and in the clients.
+    /// CPU time per write, in the servers and in the clients.
     pub(crate) fn cpu(&self) -> String {
         let each = |cpu: Duration| cpu.as_secs_f64() * 1e6 / self.count.max(1) as f64;
         let (server, clients) = (each(self.cpu_server), each(self.cpu_clients));
@@ -68,26 +68,26 @@ impl Sample {
         format!("cpu {server:.0} us {servers}, {clients:.0} us clients")
     }
 
-    /// Whether a tenth of the requests waited as long as a delayed ACK takes, beside idle processors.
-    /// This shows a stall only in a load that waits for no disk.
+    /// Whether a tenth of the requests took as long as a delayed ACK while the CPUs were idle. This indicates a stall
+    /// only if the load does not wait for the disk.
     pub(crate) fn is_stall(&self) -> bool {
         let busy = (self.cpu_server + self.cpu_clients).div_duration_f64(self.wall);
         self.quantile(0.9) >= DELAYED_ACK && busy < 0.5 * cores() as f64
     }
 
-    /// Writes in a second of one processor that had nothing to do but serve.
+    /// Writes per second of server CPU time.
     pub(crate) fn per_core(&self) -> f64 {
-        // The kernel counts in hundredths: a short load may seem to have cost nothing.
+        // The kernel counts in hundredths of a second, so a short load may appear to cost nothing.
         self.count as f64 / self.cpu_server.as_secs_f64().max(0.01)
     }
 }
 
-/// Nanoseconds, three digits, up to ten minutes.
+/// A histogram in nanoseconds, with three significant digits, up to ten minutes.
 pub(crate) fn histogram() -> Result<Histogram<u64>> {
     Histogram::new_with_max(600_000_000_000, 3).context("making a histogram")
 }
 
-/// Times each of `rounds`, after a tenth more to warm up.
+/// Times each of `rounds`, after an extra 10% for warm-up.
 pub(crate) fn timed(rounds: u64, mut round: impl FnMut() -> Result<()>) -> Result<Histogram<u64>> {
     let mut times = histogram()?;
     for at in 0..rounds + rounds / 10 {
@@ -100,8 +100,8 @@ pub(crate) fn timed(rounds: u64, mut round: impl FnMut() -> Result<()>) -> Resul
     Ok(times)
 }
 
-/// Clients that have had their first answer. The first request of a token opens a session, so that
-/// request comes before the window.
+/// Connects the clients and sends one request each. A token's first request opens a session, so it must precede the
+/// window.
 pub(crate) async fn connect<C: Client>(
     connecting: impl IntoIterator<Item = impl Future<Output = Result<C>>>,
 ) -> Result<Vec<C>> {
@@ -147,8 +147,8 @@ pub(crate) async fn run<C: Client>(
     Ok(Sample { count, wall: window.measured, latency, servers, cpu_server, cpu_clients, switches })
 }
 
-/// One client. Counts the answers that come within the window, however long ago the requests were sent.
-/// The first answer counts even if it is late: a glimpse on a slow machine would end without any.
+/// Runs one client. Counts the responses that arrive within the window, whenever they were requested. The first counts
+/// even if it is late, or a smoke run on a slow machine would have none.
 async fn one<C: Client>(
     mut client: C,
     begin: Instant,
@@ -195,7 +195,7 @@ mod tests {
         Window { warm_up: Duration::from_millis(20), measured: Duration::from_millis(100) };
 
     #[tokio::test]
-    async fn what_is_answered_in_the_window_counts() {
+    async fn counts_responses_within_the_window() {
         let clients = vec![Fake(Duration::from_millis(5)), Fake(Duration::from_millis(5))];
         let sample = run(clients, WINDOW, &[std::process::id()]).await.unwrap();
         // Two clients, two writes each, at most every 5 ms.
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn slow_answers_are_a_stall_only_beside_idle_processors() {
+    async fn slow_responses_are_a_stall_only_if_cpus_are_idle() {
         let slow = run(vec![Fake(Duration::from_millis(44))], WINDOW, &[]).await.unwrap();
         let idle = Sample { cpu_clients: Duration::ZERO, ..slow };
         assert!(idle.is_stall());

@@ -1,42 +1,42 @@
-//! Measures what this project aims at. Prints the aims, the guards, and then all other figures.
+//! Benchmarks the project against its aims. Prints the aims, the regression guards, and then all other figures.
 //!
 //! All of it comes from one run on one machine: node, clients and peers share its cores and its
 //! disk. Nothing is left behind. `cargo xtask bench` builds what is needed and starts this.
 //!
-//! The section `aims` measures ratios to peers. Some have an aim, and the others a guard against a
-//! step back. Each of its parts also runs alone:
+//! The section `aims` measures ratios to peers. Some have an aim, and the others a regression guard. Each of its parts
+//! can also run alone:
 //!
 //! ```text
-//!   programs   z  a durable counter in each language, beside workerd and Restate
-//!   keys-3     u  signed puts to three nodes, beside etcd
+//!   programs   z  a durable counter in each language, vs. workerd and Restate
+//!   keys-3     u  signed puts to three nodes, vs. etcd
 //!   keys-1     h  the same to one node
-//!   tokens     p  puts by token over HTTP and gRPC, beside etcd
-//!   s3         v  puts and gets of small objects, beside SeaweedFS and Garage
-//!   get        w  a large file from three copies, beside SeaweedFS
-//!   beside     x  writes of keys beside a put at full speed
-//!   restore    y  a restore, beside restic
+//!   tokens     p  puts by token over HTTP and gRPC, vs. etcd
+//!   s3         v  puts and gets of small objects, vs. SeaweedFS and Garage
+//!   get        w  a large file from three copies, vs. SeaweedFS
+//!   beside     x  key writes during a put at full speed
+//!   restore    y  a restore, vs. restic
 //!   restart    f  a restart on a long history
 //! ```
 //!
 //! The other sections give figures. A few of their lines are guards too.
 //!
 //! ```text
-//!   raw        a  the disk, the log, signatures: what everything else is made of
+//!   raw        a  the primitives: disk, log, signatures
 //!   writes     b  streams of puts      c  calls of a contract over gRPC
 //!   inside     d  one instruction inside the process, and the bare engine under it
 //!   ingest     e  a tree of files
 //!   memory     g  memory, start, size
-//!   contracts  i  calls in each language, and how long an image takes until it runs
-//!   cluster    j  three nodes: writes, reads, a leader that is killed, a node that was away
+//!   contracts  i  calls in each language, and image startup time
+//!   cluster    j  three nodes: writes, reads, failover, catch-up
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
 //!   drivers    l  plugins: memory, start, polls, reloads; readings into three nodes, and from a spoke
-//!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
+//!   watch      m  a thousand watchers; HTTPS vs. HTTP; an observer replaying a long log
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
-//!   extensions o  a call beside Extism; loads and reloads; memory; OCR
-//!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
+//!   extensions o  a call vs. Extism; loads and reloads; memory; OCR
+//!   jobs       q  empty jobs through three nodes and real workers, vs. rq on Redis
 //!   placement  r  copies and shards on six nodes; a repair; zfs, wc, a decision
-//!   backup     s  a backup and an increment, beside cp and restic
-//!   house      t  a million files and five years of readings, beside a tenth of them
+//!   backup     s  full and incremental backups, vs. cp and restic
+//!   house      t  a million files and five years of readings, vs. a tenth of that
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
@@ -86,10 +86,10 @@ use table::Table;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-/// Clients at once, in the sections that load a server; and in a glimpse at them.
+/// Concurrent clients in the sections that load a server, for a normal run and for a smoke run.
 const CLIENTS: [usize; 3] = [1, 64, 256];
 const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
-/// Below this scale nothing is measured, only run.
+/// Below this scale, a run is only a smoke test (a "glimpse").
 const GLIMPSE: f64 = 0.05;
 
 /// The letters of the parts of the section `aims`.
@@ -137,10 +137,10 @@ struct Args {
     /// house [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
-    /// Everything at a tenth of its size: to look at, not to compare
+    /// Run at a tenth of the size; results are not comparable
     #[arg(long)]
     quick: bool,
-    /// Everything at this part of its size
+    /// Scale all workloads by this factor
     #[arg(long, default_value_t = 1.0, conflicts_with = "quick", hide = true)]
     scale: f64,
     /// The size of the realm in MiB; the disk needs four times as much [default: 10240 in the
@@ -192,7 +192,7 @@ pub(crate) struct Bench {
     pub(crate) redis: PathBuf,
     pub(crate) python: PathBuf,
     pub(crate) backup_mebibytes: Option<u64>,
-    /// On the disk that everything is measured on; gone at the end.
+    /// A temporary directory on the disk under test.
     pub(crate) dir: TempDir,
     /// The letters of the sections that run.
     sections: String,
@@ -206,7 +206,7 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
-    /// Whether the sections only show that they run.
+    /// Whether this is only a smoke run.
     pub(crate) fn is_glimpse(&self) -> bool {
         self.scale < GLIMPSE
     }
@@ -233,12 +233,12 @@ impl Bench {
         rustix::fs::syncfs(File::open(self.dir.path())?).context("flushing the disk")
     }
 
-    /// So many at full size, fewer else, but at least `min`.
+    /// Scales the count `full`, to no less than `min`.
     pub(crate) fn count(&self, full: u64, min: u64) -> u64 {
         ((full as f64 * self.scale) as u64).max(min)
     }
 
-    /// So long at full size.
+    /// Scales the duration `full`.
     pub(crate) fn time(&self, full: Duration) -> Duration {
         full.mul_f64(self.scale).max(Duration::from_millis(300))
     }
@@ -248,7 +248,7 @@ impl Bench {
         format!("data.flush_idle_ms={}", self.time(Duration::from_secs(60)).as_millis())
     }
 
-    /// A place for the data of one process.
+    /// The data directory for one process.
     pub(crate) fn place(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
@@ -258,7 +258,7 @@ impl Bench {
     }
 }
 
-/// Says on stderr what happens; the table alone goes to stdout.
+/// Prints progress to stderr. Only the table goes to stdout.
 pub(crate) fn say(text: impl std::fmt::Display) {
     eprintln!("{text}");
 }
@@ -310,7 +310,7 @@ fn run(args: &Args) -> Result<()> {
         loads: BTreeMap::new(),
         table: if scale < GLIMPSE { Table::glimpse() } else { Table::default() },
     };
-    // What others are compared with comes first; the table is in the order of the letters.
+    // Baselines run first. The table is sorted by letter.
     type Section = fn(&mut Bench) -> Result<()>;
     let order: &[(&str, Section)] = &[
         ("z", programs::run),

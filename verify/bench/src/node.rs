@@ -1,4 +1,4 @@
-//! A node to measure: the `althing` that users run, on a directory of ours.
+//! A node under test: the real `althing` binary, in a directory that the benchmark owns.
 
 use crate::process::Process;
 use althing_client::{Client, Endpoint};
@@ -20,7 +20,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// Any free port of this machine.
 pub(crate) const HERE: &str = "127.0.0.1:0";
 
-/// Admission is not what is measured.
+/// Raises the admission limits, which are not under test.
 const SETTINGS: &[&str] = &[
     "limits.rate_per_second=1000000000",
     "limits.burst=1000000000",
@@ -39,7 +39,7 @@ pub(crate) struct Launch {
 }
 
 impl Launch {
-    /// Starts the node, and makes a realm for it if its directory is not there. It answers.
+    /// Starts the node and waits until it responds. Creates a realm if its directory does not exist.
     pub(crate) async fn start(&self) -> Result<Node> {
         let begun = Instant::now();
         let mut node = self.begin().await?;
@@ -48,7 +48,7 @@ impl Launch {
         Ok(node)
     }
 
-    /// The same, but it may have to catch up yet.
+    /// Like `start`, but the node may still be catching up.
     pub(crate) async fn begin(&self) -> Result<Node> {
         self.begin_as(&["up"]).await
     }
@@ -71,8 +71,7 @@ impl Launch {
         Ok(Node { process, launch: self.clone(), endpoint, started_in: begun.elapsed() })
     }
 
-    /// Makes the machine a member by a token, and ends when it has caught up. The key of its own
-    /// caller, who has no grants yet.
+    /// Joins with a token and waits until caught up. Returns the key of the node's own caller, which has no grants yet.
     pub(crate) fn join(&self, token: &str) -> Result<String> {
         let mut command = self.command(&["join", token]);
         let joined = output(command.args(["--exit", "--json"]))?;
@@ -99,13 +98,13 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Starts the node of the directory `data`, with a realm made there if there is none.
+    /// Starts the node in `data`, creating a realm if there is none.
     pub(crate) async fn start(althing: &Path, data: &Path, settings: &[String]) -> Result<Self> {
         let (althing, data, settings) = (althing.to_owned(), data.to_owned(), settings.to_vec());
         Launch { althing, data, settings, listen: HERE }.start().await
     }
 
-    /// The same, for clients of other machines too, which reach it at 127.0.0.1.
+    /// Like `start`, but also accepts remote clients. They connect to 127.0.0.1.
     pub(crate) async fn start_for_all(
         althing: &Path,
         data: &Path,
@@ -117,17 +116,17 @@ impl Node {
         Launch { althing, data, settings, listen: "0.0.0.0:0" }.start().await
     }
 
-    /// Where it answers, and to whom.
+    /// The node's address and token.
     pub(crate) fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }
 
-    /// A connection of its own. With a key, it signs.
+    /// Opens a new connection, which signs requests if it has a key.
     pub(crate) async fn client(&self, key: Option<SecretKey>) -> Result<Client> {
         Client::connect(&self.endpoint, key).await.context("connecting to the node")
     }
 
-    /// Makes a key known: it may do everything.
+    /// Grants a key all permissions.
     pub(crate) async fn admit(&self, key: impl Display) -> Result<()> {
         let grant = json!({"subject": format!("key:{key}"), "program": "*", "method": "*"});
         let client = self.client(None).await?;
@@ -139,12 +138,12 @@ impl Node {
         status(&self.client(None).await?, Freshness::Local).await
     }
 
-    /// A number of the status.
+    /// Reads a numeric status field.
     pub(crate) async fn number(&self, name: &str) -> Result<u64> {
         self.status().await?[name].as_u64().with_context(|| format!("{name} of the status"))
     }
 
-    /// Lets one machine join.
+    /// Creates an invitation for one machine.
     pub(crate) fn invite(&self) -> Result<String> {
         text(&output(self.command().args(["invite", "--json"]))?, "token")
     }
@@ -159,7 +158,7 @@ impl Node {
         text(&output(self.command().args(made))?, "token")
     }
 
-    /// Starts a node in `data` that is no member and reads along. It answers; it may have to read yet.
+    /// Starts an observer in `data`. It responds on return, but may still be catching up.
     pub(crate) async fn observe(&self, data: &Path) -> Result<Self> {
         let invite = ["invite", "--role", "observer", "--json"];
         let token = text(&output(self.command().args(invite))?, "token")?;
@@ -184,7 +183,7 @@ impl Node {
     }
 }
 
-/// Runs a command to its end. What it printed.
+/// Runs a command to completion and returns its stdout.
 pub(crate) fn output(command: &mut Command) -> Result<Vec<u8>> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("starting {command:?}"))?;
@@ -193,7 +192,7 @@ pub(crate) fn output(command: &mut Command) -> Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// A text of a JSON document.
+/// Reads a string field from a JSON document.
 pub(crate) fn text(document: &[u8], name: &str) -> Result<String> {
     let document: Value = serde_json::from_slice(document).context("what althing printed")?;
     let text = document[name].as_str().with_context(|| format!("{name} in {document}"))?;
@@ -209,7 +208,7 @@ pub(crate) async fn status(client: &Client, read: Freshness) -> Result<Value> {
 const INHERITED: [&str; 3] =
     ["ALTHING_NODE_BACKGROUND_NICENESS", "ALTHING_AI_OCR_NICENESS", "ALTHING_TIMINGS_ELECTION_MS"];
 
-/// The program on the directory `data`, apart from whatever this user has.
+/// A command for the directory `data`, isolated from the user's own configuration.
 pub(crate) fn command(althing: &Path, data: &Path) -> Command {
     let mut command = Command::new(althing);
     for (name, _) in std::env::vars_os() {

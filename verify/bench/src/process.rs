@@ -1,4 +1,4 @@
-//! A server as a process: started, measured from outside, and ended.
+//! Starts, measures and stops server processes.
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
@@ -12,12 +12,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What the kernel counts in (`USER_HZ`), the same for every program on Linux.
+/// The kernel's tick rate (`USER_HZ`), the same for every program on Linux.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Below those that Linux gives to outgoing connections: such a port could be taken before its server
-/// listens.
+/// Below Linux's ephemeral range, where a port could be taken before its server listens.
 const PORTS: Range<u16> = 20_000..32_000;
-/// Ports that are tried for a few that are free.
+/// How many ports to try when looking for free ones.
 const PORT_TRIES_MAX: usize = 1_000;
 /// How long a peer may take to be ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
@@ -32,7 +31,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Starts `command`; what it says goes to the file `output`.
+    /// Starts `command`, redirecting its output to the file `output`.
     pub(crate) fn start(command: &mut Command, output: &Path) -> Result<Self> {
         let name = command.get_program().to_string_lossy().into_owned();
         let file = File::create(output).with_context(|| format!("making {}", output.display()))?;
@@ -49,7 +48,7 @@ impl Process {
         self.child.id()
     }
 
-    /// Fails, with the last of what it said, when it has ended.
+    /// Fails with the tail of the process's output if it has exited.
     pub(crate) fn check(&mut self) -> Result<()> {
         let Some(status) = self.child.try_wait()? else { return Ok(()) };
         let said = fs::read_to_string(&self.output).unwrap_or_default();
@@ -70,7 +69,7 @@ impl Process {
         Ok(())
     }
 
-    /// Waits until it has ended well. Gives the peak of its memory, as of the last look before the end.
+    /// Waits for a successful exit. Returns peak memory as of the last poll.
     pub(crate) fn peak_bytes(mut self) -> Result<u64> {
         let mut peak = 0;
         while self.child.try_wait()?.is_none() {
@@ -95,7 +94,7 @@ impl Process {
         self.memory_bytes("VmRSS:")
     }
 
-    /// What the kernel says of the memory, on the line that begins with `name`.
+    /// Reads the memory field `name` from `/proc/PID/status`.
     pub(crate) fn memory_bytes(&self, name: &str) -> Result<u64> {
         let path = format!("/proc/{}/status", self.id());
         let status = fs::read_to_string(&path).with_context(|| format!("reading {path}"))?;
@@ -108,13 +107,13 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // It may have ended already, and there is nobody to tell.
+        // It may already have exited, and `drop` cannot report errors.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Tries `request` until the `server`, which has just started, takes it.
+/// Retries `request` until the newly started `server` accepts it.
 pub(crate) fn patiently<T>(server: &str, mut request: impl FnMut() -> Result<T>) -> Result<T> {
     let begun = Instant::now();
     loop {
@@ -127,7 +126,7 @@ pub(crate) fn patiently<T>(server: &str, mut request: impl FnMut() -> Result<T>)
     }
 }
 
-/// Addresses on loopback with ports that are free now, for servers that want to be told theirs.
+/// Loopback addresses with currently free ports, for servers that need an explicit port.
 pub(crate) fn free_addresses<const N: usize>() -> Result<[SocketAddr; N]> {
     // All are held until all are found, so that no two are the same.
     let mut listeners = Vec::with_capacity(N);
@@ -142,7 +141,7 @@ pub(crate) fn free_addresses<const N: usize>() -> Result<[SocketAddr; N]> {
     addresses.try_into().map_err(|_| anyhow!("no {N} ports are free in {PORTS:?}"))
 }
 
-/// Time that a process has spent on processors.
+/// The CPU time of a process.
 pub(crate) struct Cpu;
 
 impl Cpu {
@@ -151,7 +150,7 @@ impl Cpu {
     }
 }
 
-/// Time that the processes `ids` have spent on processors, their own and the kernel's for them.
+/// The total user and system CPU time of the processes `ids`.
 pub(crate) fn cpu_of(ids: &[u32]) -> Result<Duration> {
     ids.iter().map(|id| one_cpu_of(*id)).sum()
 }
@@ -166,7 +165,7 @@ fn one_cpu_of(id: u32) -> Result<Duration> {
     Ok(Duration::from_secs_f64(ticks as f64 / TICKS_PER_SECOND))
 }
 
-/// How often threads left their processor.
+/// Context switch counts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Switches {
     pub(crate) slept: u64,
@@ -215,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_ended_is_named_with_what_it_said() {
+    fn an_exited_process_is_reported_with_its_name_and_output() {
         let dir = tempfile::tempdir().unwrap();
         let mut shell = Command::new("sh");
         shell.args(["-c", "echo first; echo last words; exit 3"]);
@@ -236,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn own_numbers_can_be_read() {
+    fn reads_stats_of_the_current_process() {
         let mut sleep = Command::new("sleep");
         let dir = tempfile::tempdir().unwrap();
         let process = Process::start(sleep.arg("60"), &dir.path().join("output")).unwrap();

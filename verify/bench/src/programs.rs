@@ -1,5 +1,5 @@
-//! (z) Programs: a durable counter behind HTTP on one node, beside workerd and Restate. And what
-//! the callers of a slow program leave to a lone writer of keys.
+//! (z) Programs: a durable counter over HTTP on one node, compared with workerd and Restate. Also measures how much the
+//! callers of a slow program affect a lone key writer.
 
 mod caller;
 mod ours;
@@ -21,7 +21,7 @@ use ours::Program;
 use peers::Peers;
 use std::{ops::Range, time::Duration};
 
-/// The aims for one of our programs, in times the faster peer.
+/// The aims for one of our programs, as multiples of the faster peer's rate.
 struct Aims {
     program: Program,
     one_client: f64,
@@ -35,7 +35,7 @@ const AIMS: [Aims; 4] = [
     Aims { program: Program::Python, one_client: 0.6, many_clients: Some(1.0) },
 ];
 const ROUNDS: usize = 9;
-/// The part of its rate that a lone writer is to keep beside the callers.
+/// The fraction of its rate that a lone writer should keep while the callers run.
 const LONE_WRITER: Target = Target::Aim(Bound::AtLeast(0.3));
 /// The peers compile their JavaScript while it runs, so their first calls are slow.
 const WARM_UP: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_secs(5) };
@@ -53,7 +53,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let token = node.token_of_role("callers", "operator")?;
     let mut ours = Vec::new();
     for aims in AIMS {
-        // A glimpse does not wait for the compiler: the section `contracts` runs these guests too.
+        // A smoke run skips this compilation, since the section `contracts` runs these guests too.
         if bench.is_glimpse() && aims.program.has_interpreter() {
             continue;
         }

@@ -1,4 +1,4 @@
-//! (a) What everything else is made of: the disk, the log, signatures.
+//! (a) The primitives: disk, log and signatures.
 
 use crate::{
     Bench,
@@ -30,7 +30,7 @@ const SIGNATURES: usize = 64;
 pub(crate) struct Crypto {
     sign: Duration,
     verify: Duration,
-    /// Each, in a batch of 64 from as many authors.
+    /// Per signature, in a batch of 64 from different authors.
     verify_batched: Duration,
 }
 
@@ -59,8 +59,8 @@ impl Crypto {
         Self { sign, verify, verify_batched }
     }
 
-    /// Part of all processors that went into signatures, one for each `per_signature` writes: made
-    /// by a client, and checked by every node in batches.
+    /// The fraction of all CPUs spent on signatures, with one per `per_signature` writes. A client signs, and every
+    /// node verifies in batches.
     pub(crate) fn share(&self, sample: &Sample, per_signature: u64) -> f64 {
         let signatures = sample.count as f64 / per_signature as f64;
         let each = self.sign + self.verify_batched * sample.servers as u32;
@@ -185,7 +185,7 @@ async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
     Ok(all)
 }
 
-/// A state that only knows how far it is.
+/// A state that only tracks its log position.
 #[derive(Default)]
 struct Nothing(Mutex<Position>);
 

@@ -1,8 +1,7 @@
-//! (f) Restart behind a long history, and (g) what a node takes when it is idle.
+//! (f) Restart time with a long history, and (g) the footprint of an idle node.
 //!
-//! The state is a cache of the log. To have exactly a given part of the log run again, a copy of
-//! the state is taken when the node has stopped at its end, and put back after more was written
-//! and the node was killed: as if nothing had been flushed in between.
+//! The state is a cache of the log. To replay an exact part of the log, we stop the node and copy its state, write more
+//! entries, kill the node, and restore the copy. It is as if nothing had been flushed in between.
 
 use crate::{
     Bench,
@@ -25,7 +24,7 @@ use tokio::task::JoinSet;
 const HISTORY: u64 = 1_000_000;
 const TO_APPLY: u64 = 100_000;
 const STATE: &str = "realm/state.redb";
-/// In times the restart of an earlier binary. Without such a binary, in times the manual's figure.
+/// As a multiple of an earlier binary's restart time, or else of the figure in the manual.
 const TIMES_EARLIER: Target = Target::Guard(Bound::AtMost(1.4));
 const DOCUMENTED: Duration = Duration::from_millis(2_400);
 /// Entries that a writer keeps in flight.
@@ -124,11 +123,11 @@ struct Fresh {
     start: Duration,
 }
 
-/// A node that has only just begun.
+/// Measures a newly created node.
 async fn fresh(bench: &Bench, idle: Duration) -> Result<Fresh> {
     say("g: a fresh node");
     let data = bench.place("fresh");
-    // Making the realm is not starting it.
+    // Creating the realm does not count as startup time.
     Node::start(&bench.althing, &data, &[]).await?.process.stop()?;
     let node = Node::start(&bench.althing, &data, &[]).await?;
     tokio::time::sleep(idle).await;
@@ -146,9 +145,9 @@ struct History {
 }
 
 impl History {
-    /// Gives the node too, which still runs.
+    /// Also returns the node, which is still running.
     async fn write(bench: &Bench, althing: &Path, name: &str) -> Result<(Self, Node)> {
-        // With fewer entries to run again, a restart would show little but the start of a process.
+        // With fewer entries to replay, process startup would dominate the restart time.
         let last = if bench.is_glimpse() { 100 } else { TO_APPLY };
         let all = bench.count(HISTORY, last + 900);
         say(format_args!("   a history of {} entries", thousands(all)));
@@ -189,7 +188,7 @@ pub(crate) async fn write(node: &Node, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Waits until all that is applied is on disk.
+/// Waits until all applied entries are on disk.
 pub(crate) async fn settle(node: &Node) -> Result<()> {
     while node.number("durable_index").await? < node.number("index").await? {
         tokio::time::sleep(Duration::from_millis(100)).await;

@@ -1,4 +1,4 @@
-//! (v) Small objects over S3: one node beside one SeaweedFS and one Garage, under the same client.
+//! (v) Small objects over S3: one node compared with SeaweedFS and Garage, using the same client.
 
 mod client;
 mod servers;
@@ -24,10 +24,10 @@ const SMALL_BYTES: usize = 4 << 10;
 const LARGE_BYTES: usize = 256 << 10;
 /// Objects that each client reads in turn.
 const OBJECTS: u64 = 16;
-/// In times the faster peer.
+/// As a multiple of the faster peer's rate.
 const SMALL_GETS: Target = Target::Aim(Bound::AtLeast(2.0));
 const LARGE_GETS: Target = Target::Guard(Bound::AtLeast(1.0));
-/// As a part of our puts of keys.
+/// As a fraction of our key put rate.
 const SMALL_PUTS: Target = Target::Guard(Bound::AtLeast(0.1));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -56,7 +56,7 @@ fn sides(servers: &[&Server]) -> Vec<Rounds> {
     servers.iter().map(|server| Rounds::new(server.name)).collect()
 }
 
-/// Adds a line for each side, and gives the name of the work.
+/// Adds a row for each side, and returns the workload's name.
 fn add_rows(bench: &mut Bench, verb: &str, bytes: usize, sides: &[Rounds]) -> String {
     let work = format!("S3 {verb} of {} KiB, {}", bytes >> 10, people(clients(bench)));
     bench.table.extend(sides.iter().filter_map(|side| side.row('v', &work)));

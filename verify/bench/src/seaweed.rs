@@ -6,10 +6,10 @@ use std::{fs, process::Command, thread, time::Duration};
 use tempfile::TempDir;
 
 pub(crate) const INSTALL: &str = "micromamba install -c conda-forge seaweedfs";
-/// A new master pauses the making of volumes for 15 s. Puts stall or fail in this time.
+/// A new master creates no volumes for 15 s. Puts stall or fail during that time.
 const WARM_UP: Duration = Duration::from_secs(17);
 
-/// Servers that are killed with this value. An orderly stop takes them half a minute.
+/// Servers that are killed on drop. A graceful stop takes half a minute.
 pub(crate) struct Seaweed {
     processes: Vec<Process>,
     dir: TempDir,
@@ -20,7 +20,7 @@ impl Seaweed {
         Ok(Self { processes: Vec::new(), dir: tempfile::tempdir_in(bench.dir.path())? })
     }
 
-    /// Starts `weed` in a directory of its own, and gives the id of the process.
+    /// Starts `weed` in its own directory, and returns the process id.
     pub(crate) fn start(&mut self, weed: &mut Command) -> Result<u32> {
         let own = self.dir.path().join(self.processes.len().to_string());
         fs::create_dir(&own)?;

@@ -1,4 +1,4 @@
-//! The tables: the aims, the guards beside peers, and all other figures.
+//! The result tables: aims, guards relative to peers, and all other figures.
 
 use crate::{aims::Comparison, load::Sample};
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub(crate) struct Row {
 #[derive(Clone, Debug)]
 pub(crate) struct Limit {
     text: String,
-    /// Measured by limit.
+    /// The measured value divided by the limit.
     ratio: f64,
     /// Whether the guard is met, if the line is one.
     is_met: Option<bool>,
@@ -106,12 +106,12 @@ const HEAD: [&str; 9] =
     ["", "what", "measured", "p50", "p99", "where the time goes", "limit", "ratio", ""];
 
 impl Table {
-    /// A table that shows that every line measures, and judges none.
+    /// A table for a smoke run, which has no verdicts.
     pub(crate) fn glimpse() -> Self {
         Self { is_glimpse: true, ..Self::default() }
     }
 
-    /// Adds a line, and says it at once: the table takes minutes.
+    /// Adds a row and prints it immediately, since the full table takes minutes.
     pub(crate) fn add(&mut self, mut row: Row) {
         if let Some(limit) = row.limit.as_mut().filter(|_| self.is_glimpse) {
             limit.is_met = None;
@@ -124,7 +124,7 @@ impl Table {
         rows.into_iter().for_each(|row| self.add(row));
     }
 
-    /// Adds a line to the table of aims or to that of guards, and says it at once.
+    /// Adds a row to the aims or the guards, and prints it immediately.
     pub(crate) fn compare(&mut self, line: Comparison) {
         crate::say(format_args!("  {}", line.cells(!self.is_glimpse).join("  ").trim_end()));
         if line.is_aim() {
@@ -194,7 +194,7 @@ fn markdown<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> String {
     [&head, &rule].into_iter().chain(rows).map(line).collect()
 }
 
-/// What it was measured on.
+/// Describes the benchmark machine.
 fn machine(scale: f64) -> String {
     let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
     let cpu = read("/proc/cpuinfo");
@@ -255,14 +255,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_read_well() {
+    fn numbers_are_formatted_readably() {
         assert_eq!([0, 999, 1_000, 1_234_567].map(thousands), ["0", "999", "1,000", "1,234,567"]);
         let shown = [900, 12_300, 456_000, 1_840_000_000].map(|ns| time(Duration::from_nanos(ns)));
         assert_eq!(shown, ["0.90 us", "12.3 us", "456 us", "1.84 s"]);
     }
 
     #[test]
-    fn a_missed_guard_is_printed_so() {
+    fn a_missed_guard_is_marked() {
         let mut table = Table::default();
         table.add(Row::new('b', "later", "1").limit(Limit::at_least("2", 1.0, 2.0)));
         table.add(Row::new('a', "first", "1").limit(Limit::at_most("2", 1.0, 2.0)));
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_glimpse_judges_no_aim() {
+    fn a_smoke_run_has_no_verdicts() {
         let mut table = Table::glimpse();
         table.add(Row::new('a', "small", "1").limit(Limit::at_least("2", 1.0, 2.0)));
         let text = table.render(0.002);

@@ -1,5 +1,5 @@
-//! (p) Puts by token: the node signs for its callers. HTTP stands beside etcd's JSON gateway, and
-//! gRPC beside etcd's gRPC. etcd runs without authentication.
+//! (p) Puts by token: the node signs for its callers. HTTP is compared with etcd's JSON gateway, and gRPC with etcd's
+//! gRPC. etcd runs without authentication.
 
 pub(crate) mod http;
 
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use std::time::Instant;
 
 const PUT: &str = "action:kv.put.v1";
-/// For each number of clients, the guards in times etcd: with one token, and with a token each.
+/// For each client count, the guards as multiples of etcd's rate: with a shared token, and with a token each.
 const HTTP_GUARDS: [[Option<f64>; 2]; 3] =
     [[None, None], [Some(1.5), Some(1.15)], [Some(1.75), Some(1.05)]];
 const GRPC_GUARDS: [[Option<f64>; 2]; 3] =
@@ -150,7 +150,7 @@ fn pair(client: usize, number: u64) -> (String, String) {
 struct Revision(u64);
 
 impl Revision {
-    /// An answer counts only if it names a newer revision: a repeated answer is no write.
+    /// A response counts only if it has a newer revision, since a repeated response is not a write.
     fn advance(&mut self, revision: Option<u64>, answer: &Value) -> Result<()> {
         let newer = revision.filter(|revision| *revision > self.0);
         self.0 = newer.with_context(|| format!("no revision above {} in {answer}", self.0))?;

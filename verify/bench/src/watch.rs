@@ -1,5 +1,5 @@
-//! (m) Clients that follow a realm: how late a watcher hears of a write, what watchers cost those who write, what
-//! encryption costs, and how fast an observer reads a long log.
+//! (m) Clients that follow a realm: notification latency, the cost of watchers to writers, the cost of encryption, and
+//! how fast an observer replays a long log.
 
 mod many;
 mod observer;
@@ -13,7 +13,7 @@ use anyhow::Result;
 const SETTINGS: [&str; 3] = [
     // Each watcher has a connection of its own.
     "http.connections_max=2048",
-    // The observer is to read the log, and not to begin with a copy of the state.
+    // The observer must replay the log rather than start from a snapshot.
     "log.keep_entries=10000000",
     "log.keep_bytes=10000000000",
 ];

@@ -1,4 +1,4 @@
-//! A machine over a state on disk, and what one instruction takes in it.
+//! A machine with on-disk state, for timing single instructions.
 
 use crate::{load::histogram, raw::key};
 use althing_machine::{EntryAt, Halt, Images, Machine, genesis_writes};
@@ -17,7 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Instructions after which the state is flushed, out of the measured time.
+/// The number of instructions between flushes, which are not timed.
 const FLUSH_INTERVAL: u64 = 10_000;
 
 /// One author in a session; every instruction is an entry, and what it writes is kept.
@@ -60,7 +60,7 @@ impl World {
         Ok(world)
     }
 
-    /// Makes `image` the program `program`.
+    /// Deploys `image` as `program`.
     pub(crate) fn deploy(&mut self, program: &str, image: &Image) -> Result<()> {
         self.images.lock().insert(image.hash(), Arc::new(image.clone()));
         let image = image.hash().0.to_vec();
@@ -75,7 +75,7 @@ impl World {
         Ok(())
     }
 
-    /// Times each of `rounds` instructions, after a tenth more to warm up.
+    /// Times each of `rounds` instructions, after an extra 10% for warm-up.
     pub(crate) fn measure(
         &mut self,
         rounds: u64,
@@ -91,7 +91,7 @@ impl World {
         Ok(times)
     }
 
-    /// Runs one entry as a realm does. How long the machine took for it, and its output.
+    /// Applies one entry as a realm does. Returns the elapsed time and the output.
     pub(crate) fn apply(&mut self, instruction: v1::Instruction) -> Result<(Duration, Vec<u8>)> {
         let (took, outcome) = self.outcome(instruction)?;
         match outcome.result.context("an outcome without a result")? {
@@ -100,7 +100,7 @@ impl World {
         }
     }
 
-    /// The same, with all that the instruction gave.
+    /// Like `apply`, but returns the full outcome.
     pub(crate) fn outcome(
         &mut self,
         instruction: v1::Instruction,

@@ -29,7 +29,7 @@ const DEPTH_ALONE: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 256;
 /// Keys that each client writes, over and over.
 const KEYS_PER_CLIENT: u64 = 400;
-/// The guard for the middle number of streams, in times etcd with as many clients.
+/// The guard for the middle stream count, as a multiple of etcd's rate with as many clients.
 const STREAMED_TIMES_ETCD: f64 = 6.0;
 
 /// A load that later lines are compared with.
@@ -149,12 +149,12 @@ fn measure<T>(
     })
 }
 
-/// Clients of one node, each connected and in a session, and what they do.
+/// Connected clients of one node, each with a session, and their workload.
 pub(crate) struct Pool {
     clients: Vec<Arc<Client>>,
     work: Work,
     window: Window,
-    /// The processes that work for them.
+    /// The server process ids.
     servers: Vec<u32>,
 }
 
@@ -171,14 +171,14 @@ impl Pool {
         let mut clients = Vec::new();
         for at in 0..bench.clients.into_iter().max().unwrap_or(1) {
             let client = Arc::new(node.client(Some(key(at as u64 % KEYS))).await?);
-            // One after the other: they would contend for the numbers of sessions.
+            // Sequentially, because they would contend for session numbers.
             Single::new(at, &client, work).next().await?;
             clients.push(client);
         }
         Ok(Self { clients, work, window: window(bench), servers })
     }
 
-    /// Both ways, for each number of clients.
+    /// Runs the single and the streamed load for each client count.
     pub(crate) async fn both(&self, clients: &[usize]) -> Result<(Vec<Sample>, Vec<Sample>)> {
         let mut single = Vec::new();
         for clients in clients {
@@ -306,7 +306,7 @@ pub(crate) async fn put_entries(at: usize, client: Client, count: u64, depth: us
     Ok(())
 }
 
-/// A refused write is no write.
+/// Fails unless all `count` writes succeeded.
 pub(crate) fn check(outcomes: &[v1::Outcome], count: u64) -> Result<()> {
     ensure!(outcomes.len() as u64 == count, "{} outcomes for {count}", outcomes.len());
     for outcome in outcomes {

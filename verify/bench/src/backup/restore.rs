@@ -1,4 +1,4 @@
-//! (y) A restore of a realm, beside restic's restore of the same file. Both end with a flush.
+//! (y) Restoring a realm, compared with restic restoring the same file. Both end with a flush.
 
 use super::{data, has_restic, realm, restic, timed};
 use crate::{

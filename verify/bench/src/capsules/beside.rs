@@ -12,7 +12,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Gives the speeds of a put and a get.
+/// Returns the put and get speeds.
 type Tool = fn(&Path, &Data) -> Result<(f64, f64)>;
 
 pub(super) fn run(bench: &mut Bench, data: &Data, own_put: f64, own_get: f64) -> Result<()> {

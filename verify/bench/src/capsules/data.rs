@@ -10,7 +10,7 @@ use tempfile::{NamedTempFile, TempPath};
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
     Random,
-    /// Lines like those of a log of sensors.
+    /// Lines that resemble a sensor log.
     Text,
 }
 
@@ -38,7 +38,7 @@ impl Kind {
     }
 }
 
-/// A file that goes when this value does.
+/// A file that is deleted on drop.
 pub(crate) struct Data {
     pub(crate) file: TempPath,
     pub(crate) bytes: u64,
@@ -57,7 +57,7 @@ impl Data {
         Ok(Self { file: file.into_temp_path(), bytes: mebibytes * MIB, kind })
     }
 
-    /// The bytes of this file per second of `work`.
+    /// Runs `work`, and returns its throughput for this file in bytes per second.
     pub(crate) fn speed_of(&self, work: impl FnOnce() -> Result<()>) -> Result<f64> {
         let begun = Instant::now();
         work().map(|()| self.bytes as f64 / begun.elapsed().as_secs_f64())

@@ -1,4 +1,4 @@
-//! (x) Writes of keys while chunks travel between the same nodes.
+//! (x) Key writes while the same nodes transfer chunks.
 
 use super::{
     data::{Data, Kind},
@@ -24,11 +24,11 @@ use std::{
     time::Instant,
 };
 
-/// The part of their rate that writes are to keep beside a put.
+/// The fraction of their rate that writes should keep during a put.
 const RATE: Target = Target::Aim(Bound::AtLeast(0.7));
-/// By this factor, a put may stretch the p99 of writes.
+/// The factor by which a put may increase the p99 of writes.
 const P99: Target = Target::Guard(Bound::AtMost(4.0));
-/// By this factor, a repair may stretch the p99 of writes.
+/// The factor by which a repair may increase the p99 of writes.
 const STRETCH_MAX: f64 = 2.0;
 
 pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
@@ -42,7 +42,7 @@ pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
     let (leader, policy) = (bench.runtime.block_on(cluster.leader())?, bench.place("apart.yaml"));
     fs::write(&policy, "dedupe: false")?;
     cluster.founder().althing(&["policy", "set", "/", &policy.to_string_lossy()])?;
-    // One client needs longer for a p99, and the window is to see the end of a put too.
+    // A single client needs longer to yield a p99, and the window should include the end of a put.
     let window = aims::window(bench);
     let window = Window { measured: 2 * window.measured, ..window };
     let (mut busy, mut alone) = (Rounds::new("beside a put"), Rounds::new("alone"));
@@ -68,7 +68,7 @@ pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
     cluster.stop()
 }
 
-/// Puts `data` again and again until `load` ends. Gives the speed of each put too.
+/// Puts `data` repeatedly until `load` ends. Also returns the speed of each put.
 fn while_putting(
     node: &Node,
     data: &Data,
@@ -97,7 +97,7 @@ pub(super) fn write_keys(bench: &Bench, node: &Node, window: Window) -> Result<S
         .block_on(async { load::run(vec![Writer(node.client(None).await?)], window, &[]).await })
 }
 
-/// The guard for writes beside other work.
+/// The guard for writes that run alongside other work.
 pub(super) fn stretch(quiet: &Sample, busy: &Sample) -> Limit {
     let aim = quiet.quantile(0.99).mul_f64(STRETCH_MAX);
     Limit::at_most(

@@ -49,7 +49,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     programs::run(bench, &data)
 }
 
-/// The guard for a get. Gives our speed.
+/// The guard for a get. Returns our speed.
 fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Result<f64> {
     let filer = Filer::with(bench, data)?;
     bench.flush_disk()?;
@@ -72,7 +72,7 @@ fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Resu
     Ok(whole)
 }
 
-/// Puts `data`, and adds the line. Gives the speed.
+/// Puts `data` and adds a table row. Returns the speed.
 fn store(
     bench: &mut Bench,
     six: &Six,
@@ -101,7 +101,7 @@ fn fetch(bench: &Bench, six: &Six, data: &Data, path: &str) -> Result<(f64, Stri
     Ok((got, format!("between nodes {sent:.2} x")))
 }
 
-/// Reads while `spare` holders are dead. The first holders die, because they have the shards of data.
+/// Reads while `spare` holders are down. Kills the first holders, because they have the data shards.
 fn degraded(
     bench: &mut Bench,
     six: &mut Six,

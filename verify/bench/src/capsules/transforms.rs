@@ -1,4 +1,4 @@
-//! Reads through a transform that changes nothing, beside reads without one.
+//! Reads through an identity transform, compared with plain reads.
 
 use super::{
     data::{Data, Kind},

@@ -1,4 +1,4 @@
-//! A node that was away while much was written, and comes back while more is.
+//! A node that has missed many writes catches up under load.
 
 use super::members::{Cluster, number};
 use crate::{
@@ -21,21 +21,21 @@ use tokio::{sync::watch, task::JoinSet};
 const BEHIND: u64 = 1_000_000;
 /// Entries a second while it catches up.
 const LOAD: u64 = 5_000;
-/// Of the log, that all of them are kept.
+/// Enough log retention to keep all those entries.
 const KEEP_BYTES: u64 = 4 << 30;
 const WRITERS: u64 = 4;
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
-/// How often a writer sends what is due.
+/// How often a writer sends its due entries.
 const TICK: Duration = Duration::from_millis(10);
 const POLL: Duration = Duration::from_millis(20);
-/// Then it does not close the gap at all.
+/// After this long, assume that the node will never catch up.
 const GIVE_UP: Duration = Duration::from_secs(300);
 
 pub(super) async fn run(bench: &Bench) -> Result<Row> {
     let (behind, load) = (bench.count(BEHIND, 1_000), bench.count(LOAD, 100));
     say(format_args!("j: a node that was away for {} entries", thousands(behind)));
-    // Else the log would not have them any more, and the node would get a snapshot.
+    // Otherwise the log would be truncated, and the node would get a snapshot.
     let keep =
         [format!("log.keep_entries={}", 2 * BEHIND), format!("log.keep_bytes={}", KEEP_BYTES)];
     let mut cluster = Cluster::start(bench, "catch-up", &keep).await?;
@@ -76,7 +76,7 @@ pub(super) async fn run(bench: &Bench) -> Result<Row> {
     Ok(Row::new('j', what, shown).goes(goes).limit(limit))
 }
 
-/// Whether the node came to have what the leader had a moment before, in time.
+/// Whether the node reaches a recent index of the leader before `until`.
 async fn close(node: &Node, leader: &Node, until: Instant) -> Result<bool> {
     let (node, leader) = (node.client(None).await?, leader.client(None).await?);
     while Instant::now() < until {
@@ -89,7 +89,7 @@ async fn close(node: &Node, leader: &Node, until: Instant) -> Result<bool> {
     Ok(false)
 }
 
-/// Puts entries of one instruction at a rate, or as fast as it goes. How many there were.
+/// Writes single-instruction entries at a fixed rate, or as fast as possible. Returns their count.
 async fn steady(
     at: usize,
     client: Client,

@@ -1,4 +1,4 @@
-//! How long nobody can write after the leader was killed.
+//! How long writes are unavailable after the leader is killed.
 
 use super::members::Cluster;
 use crate::{
@@ -31,7 +31,7 @@ pub(super) async fn run(bench: &Bench, cluster: &mut Cluster) -> Result<Row> {
     Ok(Row::new('j', what, time(median)).times(median, last).goes(spread).limit(limit))
 }
 
-/// From the kill until one of the others has acknowledged a write that it got after it.
+/// The time from the kill until a surviving node acknowledges a new write.
 async fn once(cluster: &mut Cluster, round: u64) -> Result<Duration> {
     let mut writers = Vec::new();
     for node in cluster.followers().await? {

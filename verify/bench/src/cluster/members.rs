@@ -16,18 +16,18 @@ use std::{
 };
 
 pub(crate) const MEMBERS: usize = 3;
-/// For all of them to vote, and to be level.
+/// How long to wait for all nodes to become voters and catch up.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(20);
 
-/// The nodes that run, in no order that means anything.
+/// The running nodes, in no particular order.
 pub(crate) struct Cluster {
     pub(super) nodes: Vec<Node>,
     dir: PathBuf,
 }
 
 impl Cluster {
-    /// A realm of its own under the name `name`: one node makes it, two join. All vote.
+    /// Starts a new realm called `name`: one node creates it and two join. All are voters.
     pub(crate) async fn start(bench: &Bench, name: &str, settings: &[String]) -> Result<Self> {
         Self::start_of::<MEMBERS>(bench, name, settings).await
     }
@@ -66,7 +66,7 @@ impl Cluster {
         &self.nodes
     }
 
-    /// Takes a node back.
+    /// Adds a node back to the cluster.
     pub(crate) fn add(&mut self, node: Node) {
         self.nodes.push(node);
     }
@@ -75,17 +75,15 @@ impl Cluster {
         self.nodes.iter().map(|node| node.process.id()).collect()
     }
 
-    /// The node that made the realm, for as long as none was taken. Its caller is an owner.
+    /// The node that created the realm, provided that no node has been taken out. Its caller is an owner.
     pub(crate) fn founder(&self) -> &Node {
         &self.nodes[0]
     }
 
-    /// The one that leads.
     pub(crate) async fn leader(&self) -> Result<&Node> {
         self.with(true).await?.pop().context("no node leads")
     }
 
-    /// Those that do not.
     pub(super) async fn followers(&self) -> Result<Vec<&Node>> {
         self.with(false).await
     }
@@ -100,13 +98,13 @@ impl Cluster {
         Ok(found)
     }
 
-    /// The node that is process `id`, which from now on is not one of these.
+    /// Removes and returns the node with process id `id`.
     pub(crate) fn take(&mut self, id: u32) -> Result<Node> {
         let at = self.nodes.iter().position(|node| node.process.id() == id);
         Ok(self.nodes.swap_remove(at.context("no such node")?))
     }
 
-    /// Waits until all vote, each has all that is decided, and one leads.
+    /// Waits until all nodes are voters and have all committed entries, and there is a leader.
     pub(super) async fn settle(&self) -> Result<()> {
         let begun = Instant::now();
         while !self.is_settled().await? {
@@ -137,7 +135,7 @@ impl Cluster {
     }
 }
 
-/// A number of a node's status, as it is there now.
+/// Reads a numeric field from a node's local status.
 pub(super) async fn number(client: &Client, name: &str) -> Result<u64> {
     let status: Value = status(client, Freshness::Local).await?;
     status[name].as_u64().with_context(|| format!("{name} of the status"))

@@ -1,9 +1,9 @@
 //! The same values through NATS JetStream, three servers, a stream with three replicas on disk.
 //!
-//! A lower promise: a server says that a message is there when a quorum has written it to files, and
-//! flushes them to disk later, every two minutes. A power cut takes what was acknowledged.
+//! Its guarantee is weaker: it acknowledges a message once a quorum has written it to files, and flushes only every two
+//! minutes. A power cut loses acknowledged messages.
 //!
-//! Its protocol is lines of text over TCP; what is used of it is less than a library would bring.
+//! The protocol is lines of text over TCP, and we use too little of it to need a library.
 
 use crate::{
     Bench,
@@ -28,10 +28,10 @@ use tokio::{
 
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// While there is no leader, nobody answers.
+/// Requests go unanswered until there is a leader.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What it is called; nothing, and a line that says so, where there is none.
+/// The server's display name. Prints a note and returns `None` if it is not installed.
 pub(super) fn name(bench: &Bench) -> Option<String> {
     let mut version = Command::new(&bench.nats);
     version.arg("--version").stdin(Stdio::null()).stderr(Stdio::null());
@@ -67,7 +67,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Sample>> {
     })
 }
 
-/// Three servers, and where clients reach them.
+/// Starts three servers, and returns them with their client addresses.
 fn start(bench: &Bench) -> Result<(Vec<Process>, [SocketAddr; 3])> {
     let dir = bench.place("nats");
     fs::create_dir(&dir).context("making a directory")?;
@@ -88,7 +88,7 @@ fn start(bench: &Bench) -> Result<(Vec<Process>, [SocketAddr; 3])> {
     Ok((servers, clients))
 }
 
-/// Makes the stream as soon as the servers have found each other. Which of them leads it.
+/// Creates the stream once the servers have formed a cluster. Returns the index of its leader.
 async fn create_stream(server: SocketAddr) -> Result<usize> {
     let stream = json!({
         "name": "bench", "subjects": ["bench.>"], "storage": "file", "num_replicas": 3,
@@ -118,7 +118,7 @@ async fn create_stream(server: SocketAddr) -> Result<usize> {
 /// A connection that does one request at a time.
 struct Connection {
     stream: BufReader<TcpStream>,
-    /// Where answers come to, and to no other connection.
+    /// The reply subject, unique to this connection.
     inbox: String,
     line: Vec<u8>,
 }
@@ -135,7 +135,7 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Publishes `body`, and waits for what comes to the inbox.
+    /// Publishes `body` and waits for the reply.
     async fn request(&mut self, subject: &str, body: &[u8]) -> Result<Vec<u8>> {
         let head = format!("PUB {subject} {} {}\r\n", self.inbox, body.len());
         self.stream.write_all(&[head.as_bytes(), body, b"\r\n"].concat()).await?;
@@ -157,7 +157,7 @@ impl Connection {
         }
     }
 
-    /// The next line, without its end.
+    /// The next line, without its terminator.
     async fn next_line(&mut self) -> Result<&[u8]> {
         self.line.clear();
         self.stream.read_until(b'\n', &mut self.line).await.context("NATS is gone")?;

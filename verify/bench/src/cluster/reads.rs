@@ -1,4 +1,4 @@
-//! What reading on the followers costs the leader: nothing, when a read says that it is local.
+//! Checks that local reads on followers cost the leader nothing.
 
 use super::members::Cluster;
 use crate::{
@@ -17,7 +17,7 @@ use anyhow::Result;
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// Of the leader's time. What it does anyway is not the same from one second to the next.
+/// Leader CPU time per read. This is not zero, because its background work varies from second to second.
 const PER_READ_MAX: Duration = Duration::from_micros(1);
 
 pub(super) async fn run(bench: &Bench, cluster: &Cluster) -> Result<Row> {
@@ -31,7 +31,7 @@ pub(super) async fn run(bench: &Bench, cluster: &Cluster) -> Result<Row> {
         let client = followers[at % followers.len()].client(None).await?;
         loops.push(Reader { client });
     }
-    // The leader is to have nothing left to do.
+    // Wait until the leader is idle.
     cluster.settle().await?;
     settle(leader).await?;
 

@@ -35,7 +35,7 @@ impl Day {
         SERIES * self.times_us.len() as u64
     }
 
-    /// Imports the day at `node`. The number of readings that were new there.
+    /// Imports the day at `node`. Returns the number of new readings.
     async fn import(&self, node: &Node) -> Result<u64> {
         let client = node.client(None).await?;
         let import = async |series: u64| {

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 const SEARCH: &str = "query:vdfs.search_similar.v1";
 const SEARCH_MAX: Duration = Duration::from_millis(50);
-/// The most that `vdfs.set_embeddings` takes.
+/// The largest batch that `vdfs.set_embeddings` accepts.
 const BATCH: u64 = 64;
 const DIMENSIONS: usize = 384;
 const LABELS: [&str; 6] = ["groceries", "travel", "medicine", "rent", "fuel", "clothes"];

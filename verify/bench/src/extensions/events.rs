@@ -1,4 +1,4 @@
-//! Events to 1 and 100 extensions: the rate, and the node's time on processors.
+//! Events to 1 and 100 extensions: the rate, and the node's CPU time.
 //!
 //! The guests return at once, so the rows show the cost of the host. A run ends when all queues are empty.
 
@@ -19,7 +19,7 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// Events that are under way at once.
+/// The number of events in flight.
 const PUBLISHERS: usize = 32;
 /// The guard: 100 extensions cost at most this many times the cost of one.
 const FACTOR_MAX: u32 = 2;

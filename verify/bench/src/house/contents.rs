@@ -1,4 +1,4 @@
-//! Fills a house with files, a trash and histories, by the operations of a client.
+//! Fills a house with files, trash and histories through client operations.
 
 use crate::{http::Connection, node::Node};
 use althing_client::Client;
@@ -12,12 +12,12 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// The trash has one version for so many files.
+/// The trash gets one version per this many files.
 const FILES_PER_DELETION: u64 = 10;
 const FOLDER_FILES: u64 = 200;
-/// A node takes so many puts at once.
+/// The number of concurrent puts that a node accepts.
 const IN_FLIGHT: usize = 64;
-/// An import takes values of at most 200 different hours.
+/// An import may cover at most 200 distinct hours.
 const DAYS_AT_ONCE: usize = 200;
 const DAY_US: u64 = 86_400_000_000;
 
@@ -41,7 +41,7 @@ pub(super) fn series(number: u64) -> String {
     format!("house/room-{}/value-{}", number / 5, number % 5)
 }
 
-/// Adds the things that a house of the size `to` has beyond one of the size `from`.
+/// Grows a house from size `from` to size `to`.
 pub(super) async fn grow(node: &Node, from: Size, to: Size) -> Result<()> {
     let client = node.client(None).await?;
     let files = RefCell::new(from.files..to.files);
@@ -52,7 +52,7 @@ pub(super) async fn grow(node: &Node, from: Size, to: Size) -> Result<()> {
     histories.buffer_unordered(IN_FLIGHT).try_collect().await
 }
 
-/// Puts one file after the other, each with bytes of its own. A connection for each would use up the ports.
+/// Puts files with unique content sequentially. A connection per file would exhaust the ports.
 async fn add_files(node: &Node, client: &Client, files: impl Iterator<Item = u64>) -> Result<()> {
     let host = node.endpoint().url.trim_start_matches("http://");
     let token = node.endpoint().token.expose();

@@ -1,4 +1,4 @@
-//! Starts the node of a house anew, and does the things that its people do.
+//! Restarts a house's node and times typical user actions.
 
 use super::contents::{folder, name, series};
 use crate::node::Node;
@@ -12,10 +12,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A short wait is the median of so many.
+/// Short latencies are the median of this many rounds.
 const ROUNDS: usize = 11;
 const PATIENCE: Duration = Duration::from_secs(900);
-/// Between two looks at work in the background. A look for the index of names makes the node read 10,000 paths.
+/// The interval for polling background work. Each poll for the name index makes the node read 10,000 paths.
 const LOOK: Duration = Duration::from_millis(250);
 
 /// The first four times run from the start of the process.
@@ -32,7 +32,7 @@ pub(super) struct Figures {
     pub(super) resident_bytes: u64,
     pub(super) heap_bytes: u64,
     pub(super) peak_bytes: u64,
-    /// Of the process that took the files.
+    /// Peak memory of the process that received the files.
     pub(super) upload_peak_bytes: u64,
     pub(super) trash_versions: u64,
     /// Whether the node has the program that reads the dates of pictures.
@@ -91,7 +91,7 @@ async fn call(client: &Client, operation: &str, input: Value) -> Result<Value> {
     client.call(operation, input, Freshness::default()).await.context(operation.to_owned())
 }
 
-/// Waits until the node has looked for the chunks of all files. Gives the number of versions in the trash.
+/// Waits until the node has checked the chunks of all files. Returns the number of versions in the trash.
 async fn settle(client: &Client) -> Result<u64> {
     let begun = Instant::now();
     loop {

@@ -28,7 +28,7 @@ pub(super) fn request() -> v1::Instruction {
     jobs::request(&v1::JobRequest { spec: Some(v1::JobSpec::of(JOB_TYPE)), ..Default::default() })
 }
 
-/// One job after the other. Gives the times from request to result.
+/// Runs jobs one at a time. Returns the times from request to result.
 pub(super) async fn alone(node: &Node, jobs: u64) -> Result<Histogram<u64>> {
     let (client, mut results) = connect(node, "jobs.done").await?;
     let mut times = histogram()?;
@@ -41,7 +41,7 @@ pub(super) async fn alone(node: &Node, jobs: u64) -> Result<Histogram<u64>> {
     Ok(times)
 }
 
-/// Requests with a signature each, which wait for no answer. Gives the times from request to claim.
+/// Sends individually signed requests without waiting for responses. Returns the times from request to claim.
 pub(super) async fn paced(node: &Node, pace: Pace) -> Result<Histogram<u64>> {
     let (client, mut claims) = connect(node, "jobs.running").await?;
     let stream = client.submit_stream().await?;
@@ -89,7 +89,7 @@ pub(super) async fn full(bench: &Bench, plan: &Plan, node: &Node, ids: &[u32]) -
         load::Client::next(&mut filler).await?;
     }
     let sample = load::run(vec![filler], window(bench), ids).await?;
-    // A late request must not reach into the next load.
+    // A late request must not spill into the next load.
     Arc::into_inner(shared).context("the load still runs")?.finish().await;
     Ok(sample)
 }
@@ -125,7 +125,7 @@ async fn connect(node: &Node, topic: &'static str) -> Result<(Client, Events)> {
     Ok((node.client(Some(key(0))).await?, Events { log, topic, unread: VecDeque::new() }))
 }
 
-/// Reads the log, because the stream of events gathers news for 10 ms. Workers do not wait for that stream.
+/// Reads the log, because the event stream batches for 10 ms. Workers do not wait for that stream.
 struct Events {
     log: BoxStream<'static, althing_protocol::Result<LogEntry>>,
     topic: &'static str,

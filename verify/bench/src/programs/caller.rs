@@ -88,7 +88,7 @@ impl load::Client for Caller {
     }
 }
 
-/// The value of a client's counter. Earlier rounds have counted too, so the first answer tells it.
+/// The value of a client's counter. Earlier rounds have incremented it, so it is taken from the first response.
 #[derive(Default)]
 struct Count(Option<u64>);
 

@@ -37,12 +37,12 @@ impl Program {
         }
     }
 
-    /// Whether the guest brings an interpreter along, which takes a node long to compile.
+    /// Whether the guest bundles an interpreter, which is slow to compile.
     pub(super) fn has_interpreter(self) -> bool {
         matches!(self, Self::JavaScript | Self::Python)
     }
 
-    /// Makes the program ready for so many `clients`, who all call it with `token`.
+    /// Sets up the program for `clients` clients, which all call it with `token`.
     pub(super) async fn deploy(
         self,
         bench: &Bench,

@@ -23,7 +23,7 @@ const INSTALL: &str = "cargo xtask bench programs";
 const WORKERD: &str = "workerd";
 const WORKERD_THREADED: &str = "workerd with threads";
 const RESTATE: &str = "Restate";
-/// The aims were set beside the peers' default settings.
+/// The aims were set against the peers' default settings.
 const JUDGED: [&str; 2] = [WORKERD, RESTATE];
 
 const PROGRAMS: [(&str, &str); 3] = [
@@ -53,7 +53,7 @@ const BINARIES: Binaries = if cfg!(target_arch = "aarch64") {
     }
 };
 
-/// The peers that are installed. They are killed with this value.
+/// The installed peers, killed on drop.
 pub(super) struct Peers {
     pub(super) sides: Vec<Side>,
     processes: Vec<Process>,
@@ -154,14 +154,14 @@ impl Peers {
         self.add(bench, side(RESTATE, ingress.to_string(), processes, path))
     }
 
-    /// Without the user's environment, where both peers would find settings and collectors of traces.
+    /// Clears the user's environment, from which both peers would pick up settings and trace collectors.
     fn command(&self, binary: &str) -> Command {
         let mut command = Command::new(self.modules.join(binary));
         command.current_dir(self.dir.path()).env_clear().env("HOME", self.dir.path());
         command
     }
 
-    /// Gives the id of the process.
+    /// Returns the process id.
     fn spawn(&mut self, name: &str, command: &mut Command) -> Result<u32> {
         let process = Process::start(command, &self.dir.path().join(format!("{name}.output")))?;
         let id = process.id();
@@ -176,7 +176,7 @@ impl Peers {
         Ok(())
     }
 
-    /// Tries `request` until the peer takes it. A process that has ended ends the wait with its last words.
+    /// Retries `request` until the peer accepts it. If a process exits, fails with its last output.
     fn wait<T>(&mut self, peer: &str, request: impl Fn() -> Result<T>) -> Result<()> {
         patiently(peer, || match self.processes.iter_mut().try_for_each(Process::check) {
             Ok(()) => request().map(|_| Ok(())),
@@ -192,7 +192,7 @@ impl Peers {
     }
 }
 
-/// The rounds of the faster peer. There is none while a peer is missing, which might be that one.
+/// The rounds of the faster peer. `None` if a peer is missing, since that one might be faster.
 pub(super) fn faster(rounds: &[Rounds]) -> Option<&Rounds> {
     let judged = JUDGED.iter().map(|name| rounds.iter().find(|side| side.name == *name));
     Rounds::fastest(judged.collect::<Option<Vec<_>>>()?)

@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(crate) struct Args {
     /// A folder of `althing receipts samples`, or receipts with a NAME.json beside each
     dir: PathBuf,
-    /// The model of OCR
+    /// The OCR model
     #[arg(long, default_value = "target/models/ocr")]
     model: String,
 }
@@ -60,7 +60,7 @@ pub(crate) async fn run(args: &Args, althing: &Path, guests: &Path, data: &Path)
             None => "has no known values; left out".into(),
         };
         say(format_args!("{}: {verdict}", name.display()));
-        // Public collections have one purchase in several files, and a duplicate loses its marks.
+        // Public data sets have the same purchase in several files, and a duplicate loses its review flags.
         node.althing(&["capsule", "rm", &path])?;
     }
     node.process.stop()?;

@@ -1,5 +1,5 @@
-//! The known values of a receipt: from our generator, from SROIE, from invoice2data, or from the
-//! XML in the PDF. No code of the extension takes part.
+//! Ground truth for a receipt: from our generator, SROIE, invoice2data, or the XML in the PDF. It uses no code from the
+//! extension.
 
 use althing_receipt_samples::TRUTH_FILE;
 use anyhow::{Context, Result};
@@ -58,7 +58,7 @@ fn of_record(record: &Value) -> Result<Truth> {
     })
 }
 
-/// The truth in the attachments of an output of OCR.
+/// The ground truth in the attachments of an OCR result.
 pub(super) fn embedded(scan: &Value) -> Option<Truth> {
     let mut texts = scan["attachments"].as_array()?.iter().filter_map(|file| file["text"].as_str());
     let xml = texts.find(|text| text.contains("GrandTotalAmount"))?;
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_are_read_in_their_spellings() {
+    fn labels_are_parsed_in_each_format() {
         for text in ["2025-03-24", "24/3/25", "24 MAR 2025", "Mar 24, 2025", "20250324", "24032025"]
         {
             assert_eq!(date(text).as_deref(), Some("2025-03-24"), "{text}");

@@ -1,4 +1,4 @@
-//! One client of S3 for all servers. It signs each request with version 4, and hashes no payload.
+//! One S3 client for all servers. It signs each request with SigV4, and does not hash payloads.
 
 use crate::{
     http::Connection,
@@ -14,10 +14,10 @@ pub(super) const REGION: &str = "us-east-1";
 pub(super) const BUCKET: &str = "/bench";
 const SIGNED_HEADERS: &str = "host;x-amz-content-sha256;x-amz-date";
 const PAYLOAD: &str = "UNSIGNED-PAYLOAD";
-/// Each stretch of this length differs from put to put, so that no server can share chunks.
+/// Each block of this length differs between puts, so that no server can deduplicate.
 const STAMP_EVERY_BYTES: usize = 1 << 10;
 
-/// A running server of S3.
+/// A running S3 server.
 pub(super) struct Server {
     pub(super) name: &'static str,
     pub(super) process: u32,
@@ -32,7 +32,7 @@ impl Server {
     }
 }
 
-/// A connection, and the key that signs its requests. All carry the time at which it was opened.
+/// A connection and its signing key. All requests use the time at which it was opened.
 struct Session {
     connection: Connection,
     host: String,

@@ -1,4 +1,4 @@
-//! The three servers of S3, each with one copy, on loopback, and told to flush before it acknowledges.
+//! The three S3 servers, each with one copy, on loopback, and configured to flush before acknowledging.
 
 use super::client::{BUCKET, REGION, Server};
 use crate::{
@@ -27,7 +27,7 @@ pub(super) fn althing(bench: &Bench) -> Result<(Node, Server)> {
     Ok((node, server))
 }
 
-/// The peers that are installed. They are killed with this value.
+/// The installed peers, killed on drop.
 #[derive(Default)]
 pub(super) struct Peers {
     pub(super) servers: Vec<Server>,

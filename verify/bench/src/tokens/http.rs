@@ -10,7 +10,7 @@ use data_encoding::BASE64;
 use serde_json::Value;
 use std::time::Instant;
 
-/// The server, as far as requests and answers differ.
+/// Selects the server's request and response format.
 pub(crate) enum Api {
     Althing { token: String },
     Etcd,

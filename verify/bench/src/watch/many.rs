@@ -1,4 +1,4 @@
-//! Many watchers of one prefix. First every write is below it; then none is.
+//! Many watchers of one prefix. First every write matches it, then none does.
 
 use super::{
     watchers::{PREFIX, QUIET, Watchers},
@@ -16,7 +16,7 @@ const WATCHERS: u64 = 1_000;
 const PUTS_PER_SECOND: u64 = 5_000;
 /// More than any node can do: each writer writes again when it has its answer.
 const FULL_SPEED: u64 = 1_000_000_000;
-/// What watchers leave of the rate of those who write, at least.
+/// The minimum fraction of their rate that writers keep with watchers connected.
 const PART_MIN: f64 = 0.9;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
@@ -49,7 +49,7 @@ fn busy(bench: &mut Bench, node: &Node) -> Result<()> {
     Ok(())
 }
 
-/// Those who write go as fast as they can, and the watchers hear nothing.
+/// Writers run at full speed, and no write matches the watchers.
 fn idle(bench: &mut Bench, node: &Node) -> Result<()> {
     let count = bench.count(WATCHERS, 8);
     say(format_args!("m: puts at full speed, alone and beside {} idle watchers", thousands(count)));

@@ -1,4 +1,4 @@
-//! An observer that begins behind a long log, beside the rate at which three nodes write one.
+//! An observer replaying a long log, compared with the write rate of three nodes.
 
 use crate::{
     Bench,
@@ -12,9 +12,9 @@ use anyhow::Result;
 use std::time::{Duration, Instant};
 
 const ENTRIES: u64 = 1_000_000;
-/// Of a cluster.
+/// The number of entries that the cluster writes.
 const WRITTEN: u64 = 100_000;
-/// How much faster than a cluster writes an observer reads, at least.
+/// The minimum ratio of the observer's read rate to the cluster's write rate.
 const TIMES_MIN: f64 = 2.0;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {

@@ -1,4 +1,4 @@
-//! Reads over HTTPS beside the same reads over plain HTTP, at the same port of the same node.
+//! Reads over HTTPS compared with plain HTTP, on the same port of the same node.
 
 use crate::{
     Bench,
@@ -15,7 +15,7 @@ use serde_json::json;
 use std::time::Instant;
 
 const CLIENTS: u64 = 64;
-/// What encryption may leave of the plain rate.
+/// The minimum HTTPS rate, as a fraction of the HTTP rate.
 const PART_MIN: f64 = 0.8;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {

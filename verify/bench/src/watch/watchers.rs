@@ -1,4 +1,4 @@
-//! Connections that watch a prefix, on a thread of their own: reading must not hold up those who write.
+//! Connections that watch a prefix. They have their own thread, so that reading does not delay the writers.
 
 use super::writers::age;
 use crate::{load::histogram, node::Node};
@@ -13,13 +13,13 @@ use tokio::{
     task::JoinSet,
 };
 
-/// All writes are below it.
+/// All writes go under this prefix.
 pub(super) const PREFIX: &str = "/bench/watch/";
-/// Nothing is written below it.
+/// Nothing is written under this prefix.
 pub(super) const QUIET: &str = "/bench/quiet/";
-/// Read at once, in bytes.
+/// The read buffer size.
 const READ_BYTES: usize = 64 << 10;
-/// Until all have heard of the last write.
+/// How long to wait for all watchers to receive the last write.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Watchers that are connected.
@@ -30,18 +30,18 @@ pub(super) struct Watchers {
     written: watch::Sender<Option<u64>>,
 }
 
-/// What they heard.
+/// The watchers' notification latencies.
 pub(super) struct Heard(Histogram<u64>);
 
 impl Heard {
-    /// From sending a write until a watcher had it.
+    /// The time from sending a write until a watcher receives it.
     pub(super) fn lag(&self, quantile: f64) -> Duration {
         Duration::from_nanos(self.0.value_at_quantile(quantile))
     }
 }
 
 impl Watchers {
-    /// Connects `count` watchers of what is below `prefix`. They hear of each write there from now on.
+    /// Connects `count` watchers, which receive every later write under `prefix`.
     pub(super) fn start(node: &Node, count: u64, prefix: &str) -> Result<Self> {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.context("starting a thread")?;
@@ -54,7 +54,7 @@ impl Watchers {
         Ok(Self { runtime, tasks, written })
     }
 
-    /// Waits until each has heard of all `written` writes.
+    /// Waits until each watcher has received all `written` writes.
     pub(super) fn stop(mut self, written: u64) -> Result<Heard> {
         self.written.send_replace(Some(written));
         let all = async {
@@ -69,7 +69,7 @@ impl Watchers {
     }
 }
 
-/// A connection that has its answer: whatever is written from now on comes.
+/// Opens a watch and waits for the response, so that no later write is missed.
 async fn connect(node: &Node, prefix: &str) -> Result<TcpStream> {
     let endpoint = node.endpoint();
     let address = endpoint.url.strip_prefix("http://").context("a node without http://")?;
@@ -87,7 +87,7 @@ async fn connect(node: &Node, prefix: &str) -> Result<TcpStream> {
     Ok(stream)
 }
 
-/// Reads until all writes were heard of. Of each read, the oldest write counts.
+/// Reads until all writes have arrived. Records the latency of the oldest write in each read.
 async fn listen(
     mut stream: impl AsyncRead + Unpin,
     mut written: watch::Receiver<Option<u64>>,
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_whole_value_of_a_read() {
+    fn finds_the_first_complete_value_in_a_read() {
         let event = |value| format!("id: 1.0\ndata: {{\"key\":\"/a\",\"value\":\"{value}\"}}\n\n");
         let both = event(12) + &event(34);
         assert_eq!(first_value(both.as_bytes()), Some(12));
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_watcher_that_is_cut_off_is_no_result() {
+    async fn a_disconnected_watcher_is_an_error() {
         let (_sender, written) = watch::channel(None);
         let error = listen(&b"data: {}"[..], written).await.unwrap_err();
         assert!(error.to_string().contains("after 1 writes"), "{error}");

@@ -22,7 +22,7 @@ use tokio::time::{Interval, interval_at};
 
 /// Puts under one signature.
 pub(super) const PUTS: u64 = 10;
-/// Values count from here.
+/// The origin of the timestamps in the values.
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// The time since a value was sent.
@@ -36,7 +36,7 @@ pub(super) struct Written {
     pub(super) written: u64,
 }
 
-/// So many puts a second, if the node can do them.
+/// Sends `per_second` puts a second, if the node keeps up.
 pub(super) async fn load(bench: &Bench, node: &Node, per_second: u64) -> Result<Written> {
     let written = Arc::new(AtomicU64::new(0));
     let pause = Duration::from_secs_f64((KEYS * PUTS) as f64 / per_second as f64);
@@ -45,7 +45,7 @@ pub(super) async fn load(bench: &Bench, node: &Node, per_second: u64) -> Result<
         node.admit(&key(at).public()).await?;
         let client = node.client(Some(key(at))).await?;
         let written = Arc::clone(&written);
-        // They take turns.
+        // Stagger the writers.
         let first = Instant::now() + pause.mul_f64(at as f64 / KEYS as f64);
         writers.push(Writer { at, client, ticks: interval_at(first.into(), pause), written });
     }

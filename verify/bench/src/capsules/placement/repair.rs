@@ -1,4 +1,4 @@
-//! A node loses the disk of its chunks, and rebuilds them while a client writes keys.
+//! A node loses its chunk disk, and rebuilds the chunks while a client writes keys.
 
 use super::six::Six;
 use crate::{
@@ -31,7 +31,7 @@ pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
     let (took, bytes) = (begun.elapsed(), six.counted(bench, "repaired_bytes")? - before);
 
     bench.table.add(Row::load('r', "six nodes: writes of keys, 1 client", &quiet));
-    // Without this, both figures would measure something else than a repair.
+    // Otherwise both figures would measure something other than a repair.
     if health["is_settled"] == true {
         say("r: the repair ended before the writes did, so its lines are left out");
         return Ok(());

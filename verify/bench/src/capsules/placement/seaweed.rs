@@ -1,6 +1,6 @@
 //! The same file in SeaweedFS with three copies on six volume servers, if `weed` and `curl` are installed.
 //!
-//! SeaweedFS codes only whole volumes that take no more writes, so it has no put that makes shards.
+//! SeaweedFS erasure-codes only whole, read-only volumes, so it has no put that creates shards.
 
 use crate::{
     Bench,

@@ -27,7 +27,7 @@ impl Six {
         self.0.founder()
     }
 
-    /// Sets a policy with this scheme, and gives a path under it.
+    /// Sets a policy with this scheme, and returns a path under it.
     pub(super) fn prepare(&self, bench: &Bench, scheme: &str) -> Result<String> {
         let (prefix, file) = (format!("/{}", scheme.replace('+', "-")), bench.place("scheme.json"));
         let placement = json!({"program": "placement", "args": {"scheme": scheme}});
@@ -59,7 +59,7 @@ impl Six {
         self.counted(bench, "peer_sent_bytes")
     }
 
-    /// The sum of a counter of capsules over the running nodes.
+    /// Sums a capsule metric over the running nodes.
     pub(super) fn counted(&self, bench: &Bench, counter: &str) -> Result<u64> {
         let name = format!("althing_capsules_{counter}_total ");
         let of = async |node: &Node| {

@@ -1,4 +1,4 @@
-//! The files of bindings, and the options of wit-bindgen for each.
+//! The binding files, and the wit-bindgen options for each.
 
 /// One generated file.
 pub(crate) struct Bindings {
@@ -6,7 +6,7 @@ pub(crate) struct Bindings {
     pub(crate) file: &'static str,
     /// The folder of `wit/` that it reads.
     pub(crate) folder: Option<&'static str>,
-    /// A package of its own, for a world that `wit/` lacks.
+    /// An inline package, for a world that is not in `wit/`.
     pub(crate) inline: Option<&'static str>,
     pub(crate) world: &'static str,
     pub(crate) exporter: Exporter,
@@ -17,7 +17,7 @@ pub(crate) struct Bindings {
 /// The crate that calls the macro `export!` of the bindings.
 #[derive(Clone, Copy)]
 pub(crate) enum Exporter {
-    /// The crate of the bindings, if any does.
+    /// The crate that contains the bindings, or none at all.
     Own,
     /// A guest, which finds the bindings in this module of the SDK.
     Guest(&'static str),

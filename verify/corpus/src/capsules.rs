@@ -1,4 +1,4 @@
-//! Capsules of scenarios, and the part of the leader: it vouches for the capsules that a call names.
+//! Capsules in scenarios. Also plays the leader, which vouches for the capsules that a call names.
 
 use crate::{contents::Chunks, scenario::Bytes};
 use althing_protocol::{Hash, capsules, sys, v1};
@@ -60,7 +60,7 @@ impl Known {
         })
     }
 
-    /// Ends an entry, and gives its field `prepared`.
+    /// Ends an entry, and returns its `prepared` field.
     pub(crate) fn end_entry(&mut self) -> Option<v1::Prepared> {
         self.ids_before.clone_from(&self.ids);
         self.prepared.take()
@@ -76,7 +76,7 @@ impl Known {
         Ok(record)
     }
 
-    /// Vouches for the capsules of `names`, and gives the names as the instruction has them.
+    /// Vouches for the capsules in `names`, and returns the names to use in the instruction.
     fn prepare(&mut self, names: &[String]) -> Result<Vec<String>> {
         let nothing = || v1::Prepared { capsules: Vec::new(), key: b"corpus".to_vec() };
         let prepared = self.prepared.get_or_insert_with(nothing);

@@ -1,4 +1,4 @@
-//! Two runs of one log, line by line.
+//! Compares two runs of one log, line by line.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use std::fmt;
 pub struct Difference {
     /// Which step it is.
     pub at: String,
-    /// What is different there: of the first run, and of the second.
+    /// The differing text in the first and in the second run.
     pub parts: (String, String),
 }
 
@@ -37,7 +37,7 @@ impl Difference {
         if at != theirs_at {
             return Self { at, parts: (ours.to_owned(), theirs.to_owned()) };
         }
-        // The first field that differs says most: later ones follow from it.
+        // The first differing field is the most useful, since later ones follow from it.
         let (mut fields, mut others) = (ours.split(" | "), theirs.split(" | "));
         loop {
             let (field, other) = (fields.next(), others.next());
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_field_of_the_first_line_is_named() {
+    fn reports_the_first_differing_line_and_field() {
         let same = "entry 1 | ok 0 | results aa";
         check(&[same], &[same], None);
         let (a, b) = ("entry 2 | ok 5 | results bb", "entry 2 | ok 6 | results cc");

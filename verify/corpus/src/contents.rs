@@ -12,7 +12,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// A chunk of a capsule that a contract writes, in bytes.
+/// The chunk size of capsules that contracts write.
 const PIECE_BYTES: usize = 64 << 10;
 
 /// Chunks by name.
@@ -20,8 +20,8 @@ const PIECE_BYTES: usize = 64 << 10;
 pub struct Chunks(BTreeMap<Hash, Bytes>);
 
 impl Chunks {
-    /// Keeps a chunk for each of `pieces`, and gives their record. The names of the chunks depend on `seed`, so
-    /// a seed that differs between two runs shows in the lines.
+    /// Stores a chunk for each of `pieces`, and returns their record. Chunk names depend on `seed`, so a seed that
+    /// differs between two runs shows up in the output.
     pub(crate) fn store(&mut self, path: &str, seed: &[u8; 32], pieces: Vec<Vec<u8>>) -> Vec<u8> {
         let keep = |piece: Vec<u8>| {
             let (name, size) = (Hash(blake3::keyed_hash(seed, &piece).into()), piece.len() as u64);

@@ -1,4 +1,4 @@
-//! Logs that nobody wrote: many instructions, by chance that is always the same.
+//! Generates long logs from a deterministic random seed.
 
 use crate::{Corpus, Log, LogBuilder, Step, guests::Guest, key};
 use althing_protocol::{sys, v1};
@@ -8,8 +8,8 @@ use anyhow::Result;
 const PROGRAMS: [&str; 3] = ["alpha", "beta", "gamma"];
 const AUTHORS: [&str; 4] = ["founder", "founder", "alice", "bob"];
 
-/// A log of `instructions` or a few more, of `sys` and of contracts, in batches of up to 32. Equal
-/// seeds give equal logs. The realm is founded at the semantics `number`.
+/// Generates at least `instructions` calls to `sys` and to contracts, in batches of up to 32. The same seed produces
+/// the same log. The realm starts at semantics `number`.
 ///
 /// # Errors
 /// When the guest is missing.
@@ -18,12 +18,12 @@ pub fn generate(corpus: &Corpus, number: u32, seed: u64, instructions: usize) ->
     let (image, component) = Guest::Text("ops.wat".into()).load(corpus)?;
     log.image(image, component);
     let image = image.0.to_vec();
-    // Small enough for a trap, which costs all of it, to cost little time.
+    // A trap uses up all the fuel, so keep the limit small enough for that to be quick.
     let manifest = Some(v1::Manifest { fuel_max: 2_000_000, ..v1::Manifest::default() });
     let subject = |name: &str| format!("key:{}", key(name).public());
     let mut first = vec![
         sys::grant(&everything(&subject("alice"))),
-        // He may do little, until the log gives him more.
+        // Bob starts with few permissions, until the log grants him more.
         sys::grant(&v1::Grant { program: "gamma".into(), ..everything(&subject("bob")) }),
     ];
     for program in PROGRAMS {
@@ -105,7 +105,7 @@ fn text(chance: &mut Chance) -> String {
     chance.of(&["x", "yy", "zzz"]).repeat(1 + chance.below(40) as usize)
 }
 
-/// Words for the guest `ops.wat`.
+/// Generates commands for the guest `ops.wat`.
 fn words(chance: &mut Chance, may_nest: bool) -> String {
     let count = 1 + chance.below(8);
     let words: Vec<String> = (0..count).map(|_| word(chance, may_nest)).collect();
@@ -133,7 +133,7 @@ fn word(chance: &mut Chance, may_nest: bool) -> String {
             let inner = words(chance, false).replace(' ', ",").replace('=', ":");
             format!("{}{}={inner}", chance.of(&["o", "q"]), chance.of(&PROGRAMS))
         }
-        // The called one calls on: into itself, or back into the first.
+        // The callee makes a nested call: to itself, or back to its caller.
         _ => {
             let inner = format!("o{}:c", chance.of(&PROGRAMS));
             format!("o{}={inner}", chance.of(&PROGRAMS))
@@ -141,7 +141,7 @@ fn word(chance: &mut Chance, may_nest: bool) -> String {
     }
 }
 
-/// Numbers that look like chance: the output of a hash.
+/// A pseudorandom generator based on hash output.
 struct Chance(blake3::OutputReader);
 
 impl Chance {

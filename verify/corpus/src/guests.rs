@@ -1,4 +1,4 @@
-//! Guests of scenarios: texts of the corpus, and built ones.
+//! The guests of scenarios: WAT files in the corpus, and built components.
 
 use crate::{Corpus, read};
 use althing_protocol::Hash;
@@ -30,8 +30,8 @@ impl<'de> Deserialize<'de> for Guest {
 }
 
 impl Guest {
-    /// The component, and what names it in the log: for a text the hash of the text, so that the
-    /// log does not change with the tools that make a component of it.
+    /// Returns the component and its hash in the log. A WAT guest uses the hash of its source, so that the log does not
+    /// depend on the tools that assemble it.
     pub(crate) fn load(&self, corpus: &Corpus) -> Result<(Hash, Vec<u8>)> {
         match self {
             Self::Built(name) => {
@@ -49,11 +49,11 @@ impl Guest {
     }
 }
 
-/// Imports by the names that texts use: interface, function, and signature. Only those that a text
-/// names are imported.
+/// Maps the import names used in WAT to interface, function and signature. Only those that a guest mentions are
+/// imported.
 type Imports = &'static [(&'static str, &'static str, &'static str, &'static str)];
 
-/// What texts of one kind become components with.
+/// The template that turns one kind of WAT guest into a component.
 struct Shape {
     /// The package of its worlds, in `wit`. The name of each world ends with it.
     package: &'static str,
@@ -106,8 +106,8 @@ const ACTOR: Shape = Shape {
 
 const PLACEMENT: Shape = Shape { package: "placement", imports: &[], prelude: "" };
 
-/// What every text has besides its own functions. `$ret` is where imports leave what they return;
-/// memory below 1,024 is the prelude's, and 128 KiB and more are for what is passed in.
+/// Code shared by all WAT guests. Imports write their results to `$ret`. Memory below 1,024 belongs to the prelude, and
+/// memory from 128 KiB up holds inputs.
 const PRELUDE: &str = include_str!("../guests/prelude.wat");
 
 /// The files of `verify/corpus/guests` that are parts of other guests.

@@ -11,7 +11,7 @@ const SECOND_US: u64 = 1_000_000;
 /// Each author has one worker.
 const WORKER: &str = "worker";
 
-/// The entry of each named step. A scenario writes a fence as the name of the step that gave it.
+/// The entry index of each named step. A scenario refers to a fence by the name of the step that granted it.
 pub(crate) type Fences = BTreeMap<String, u64>;
 type Pairs = BTreeMap<String, String>;
 
@@ -68,7 +68,7 @@ pub(crate) struct Rules {
     resume: Vec<String>,
 }
 
-/// The type of its jobs is its name.
+/// A schedule, whose name is also its job type.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Schedule {
@@ -191,7 +191,7 @@ impl Schedule {
     }
 }
 
-/// Not `JobSpec::of`: the defaults of clients may change, and a log on record may not.
+/// Avoids `JobSpec::of`, because client defaults may change and a recorded log must not.
 fn spec(job_type: String) -> v1::JobSpec {
     v1::JobSpec { job_type, attempts: 3, backoff_us: 10 * SECOND_US, ..Default::default() }
 }

@@ -1,16 +1,15 @@
-//! The corpus: logs whose every result is on record, and the means to run them.
+//! The corpus: logs with recorded results, and a runner for them.
 //!
-//! A realm's nodes must arrive at the same state whatever they run on. This crate takes logs through
-//! the machine, over a state in memory, and says entry by entry what came of it. The same log is run
-//! in several ways (compiled for this processor, interpreted, on another processor) and the lines
-//! must be equal; and for each semantics number they are kept, so that a change of semantics is seen.
+//! A realm's nodes must reach the same state on any platform. This crate runs logs through the machine with in-memory
+//! state, and prints the result of each entry. The output must be identical when a log runs natively, interpreted, or
+//! on another processor. It is also recorded for each semantics number, to detect changes in semantics.
 //!
 //! ```text
-//!   Scenario   a text that people write: verify/corpus/logs/NUMBER/NAME.toml
+//!   Scenario   the source file: verify/corpus/logs/NUMBER/NAME.toml
 //!     | guests verify/corpus/guests/NAME.wat, or a built one: target/guests/NAME.wasm
-//!   Log        the entries it stands for, times, seeds and signatures among them
+//!   Log        the resulting entries, including times, seeds and signatures
 //!     | run    machine and state; no realm, no disk
-//!   Line       what one entry gave, as a text that is the same everywhere
+//!   Line       the result of one entry, as platform-independent text
 //! ```
 
 mod capsules;
@@ -56,12 +55,12 @@ impl Corpus {
         Self { root: root.into() }
     }
 
-    /// The scenarios of the semantics `number`, by name: its own, and those of all lower numbers. Of
-    /// two files with one name, the file of the higher number counts. A scenario that is `also` for
-    /// other guests is there once for each: `NAME` and `NAME/GUEST`.
+    /// The scenarios for semantics `number`, by name, including those of all lower numbers. If two files share a name,
+    /// the higher number wins. A scenario that lists other guests in `also` appears once for each: `NAME` and
+    /// `NAME/GUEST`.
     ///
     /// # Errors
-    /// When a number has no directory, or a file is no scenario.
+    /// If a number has no directory, or a file is not a valid scenario.
     pub fn scenarios(&self, number: u32) -> Result<BTreeMap<String, Scenario>> {
         let mut scenarios = BTreeMap::new();
         for dir in (SEMANTICS_FIRST..=number).map(|number| self.logs(number)) {
@@ -81,7 +80,7 @@ impl Corpus {
         Ok(scenarios)
     }
 
-    /// The file with the lines on record for the scenario `name`.
+    /// The file with the expected output of the scenario `name`.
     pub fn expected(&self, number: u32, name: &str) -> PathBuf {
         self.logs(number).join(name).with_extension("expected")
     }

@@ -1,4 +1,4 @@
-//! Logs: entries with all that a realm would have put into them.
+//! Logs whose entries have every field that a realm would set.
 
 use crate::Chunks;
 use althing_protocol::{
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// When the first entry of a log is proposed: microseconds since the epoch, in 2023.
 const START_US: u64 = 1_700_000_000_000_000;
-/// What passes between two entries, in microseconds.
+/// The time between entries, in microseconds.
 const STEP_US: u64 = 1_000;
 
 /// A log, and the components that its programs run.
@@ -22,7 +22,7 @@ pub struct Log {
     pub images: BTreeMap<Hash, Vec<u8>>,
     /// The chunks of the capsules that entries put.
     pub chunks: Chunks,
-    /// The entries, the first at index 1, and what is asked between them.
+    /// The entries, starting at index 1, and the queries between them.
     pub steps: Vec<Step>,
 }
 
@@ -32,8 +32,7 @@ pub struct Log {
 pub enum Step {
     /// The next entry.
     Entry(v1::Entry),
-    /// A question about the state after the last entry. It is not in the log, and answered by every
-    /// node alike.
+    /// A query on the state after the last entry. It is not logged, and every node gives the same answer.
     Query { caller: PublicKey, program: String, method: String, args: Vec<u8> },
     /// The state of an actor after the last entry, which is not in the log either.
     Actor(String),
@@ -47,8 +46,7 @@ pub fn key(name: &str) -> SecretKey {
     SecretKey::from_seed(&blake3::derive_key("althing corpus key", name.as_bytes()))
 }
 
-/// Makes a log: gives entries their times and seeds, instructions their numbers, authors their
-/// sessions.
+/// Builds a log, assigning times, seeds, sequence numbers and sessions.
 #[derive(Debug, Default)]
 pub struct LogBuilder {
     name: String,
@@ -103,7 +101,7 @@ impl LogBuilder {
         self.now_us = at_us;
     }
 
-    /// The number of the author's session `label`; opens it, with an entry of its own.
+    /// Returns the id of the author's session `label`, opening it in a separate entry if needed.
     pub fn session(&mut self, author: &str, label: &str) -> u64 {
         let named = (author.to_owned(), label.to_owned());
         if let Some((session, _)) = self.sessions.get(&named) {
@@ -114,7 +112,7 @@ impl LogBuilder {
         *next += 1;
         let envelope = self.sign(author, 0, sequence, vec![sys::session_open(label)]);
         self.submit(envelope);
-        // A session has the number of its entry, and of the place in it in the lowest byte.
+        // A session id is its entry's index, with its position in the entry as the lowest byte.
         let session = self.index << 8;
         self.sessions.insert(named, (session, 1));
         session

@@ -1,4 +1,4 @@
-//! Runs logs of the corpus and prints what each entry gave: the same lines on every machine.
+//! Runs corpus logs and prints each entry's result. The output is the same on every machine.
 
 use althing_corpus::{Corpus, Log, NUMBERS, Runner, first_difference, generate};
 use althing_sandbox::{Backend, EngineOptions};
@@ -13,12 +13,12 @@ use std::{
     time::Instant,
 };
 
-/// The log that nobody wrote: its name, its seed, and how many instructions it has at least.
+/// The generated log's name, seed, and minimum instruction count.
 const GENERATED: &str = "generated";
 const GENERATED_SEED: u64 = 1;
 const GENERATED_INSTRUCTIONS: usize = 4_000;
 
-/// Runs logs of the corpus and prints what each entry gave: the same lines on every machine.
+/// Runs corpus logs and prints each entry's result, identically on every machine
 #[derive(Parser)]
 #[command(version)]
 struct Args {
@@ -42,9 +42,9 @@ enum Command {
 
 #[derive(clap::Args)]
 struct Run {
-    /// Their names; a name stands for all that begin with it
+    /// Scenario names or name prefixes
     names: Vec<String>,
-    /// What runs the guests
+    /// The guest backend
     #[arg(long, default_value = "native")]
     backend: Engine,
     /// Take instances from a pool, as a node does; needs address space
@@ -148,14 +148,14 @@ impl Run {
         names.len() == 0 || names.any(|wanted| name.starts_with(wanted.as_str()))
     }
 
-    /// Runs `log` and prints its lines, or compares them with those of the same name among `others`.
-    /// Says how many they are.
+    /// Runs `log` and prints its lines, or compares them with those of the same name in `others`. Returns the line
+    /// count.
     fn one(runner: &Runner, name: &str, log: &Log, others: Option<&str>) -> Result<usize> {
         let begun = Instant::now();
         let ran = runner.run(log).with_context(|| format!("running {name}"))?;
         let prefix = format!("{name}: ");
         let Some(others) = others else {
-            // In one piece: whoever reads half of it sees that the end is missing.
+            // Write it all at once, so that partial output is recognizable by its missing end.
             let lines: String = ran.lines.iter().map(|line| format!("{prefix}{line}\n")).collect();
             io::stdout().write_all(lines.as_bytes())?;
             return Ok(ran.lines.len());

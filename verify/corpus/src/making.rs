@@ -1,4 +1,4 @@
-//! From the text of a scenario to its log.
+//! Converts a scenario to a log.
 
 use crate::{
     Corpus,
@@ -15,7 +15,7 @@ use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::BTreeMap;
 
-/// The log that `scenario` stands for.
+/// Builds the log that `scenario` describes.
 pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
     let log = LogBuilder::new(name, scenario.genesis.unwrap_or(number));
     let mut making = Making { log, ..Making::default() };
@@ -30,7 +30,7 @@ pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str)
     Ok(Log { chunks: making.capsules.chunks, ..making.log.finish() })
 }
 
-/// A log while its scenario is read.
+/// A log under construction.
 #[derive(Default)]
 struct Making {
     log: LogBuilder,
@@ -100,7 +100,7 @@ impl Making {
         self.log.submit_signed(v1::Signed { envelope, semantics: step.field, prepared });
     }
 
-    /// Adds what `instruction` stands for: one, or two for a deployment.
+    /// Expands `instruction` into one instruction, or two for a deployment.
     fn instructions(
         &mut self,
         instruction: &Instruction,

@@ -1,10 +1,10 @@
-//! Questions to placement programs, and their answers as text.
+//! Requests to placement programs, and their decisions as text.
 
 use althing_sandbox::placement::{Capsule, Decision, Facts, Label, Node, Scheme, Stripe};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// The facts of a decision, as a scenario has them.
+/// The inputs to a decision, as written in a scenario.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Decide {

@@ -1,4 +1,4 @@
-//! Running a log, and what is said about each entry.
+//! Runs a log and reports each entry's result.
 
 use crate::{Log, Step, contents::InMemory, placement};
 use althing_machine::{EntryAt, Fault, Halt, Images, Machine, Queried, genesis_writes};
@@ -16,15 +16,15 @@ use std::{
     thread,
 };
 
-/// Bytes of an output or an error that a line shows; all of them are in the chain of results.
+/// How much of an output or error a line shows. The result chain covers all of it.
 const SHOWN_BYTES_MAX: usize = 72;
 
-/// What one step gave. Shown, it is one line of text that is the same on every machine.
+/// The result of one step. It displays as one line that is the same on every machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     /// Which step: `entry INDEX`, `query PROGRAM/METHOD`, `actor ID`, `decide PROGRAM`, or `end`.
     pub at: String,
-    /// One for each instruction, or for what was asked.
+    /// One per instruction or query.
     pub outcomes: Vec<Outcome>,
     /// Names and values: digest of the writes, chains, state hash.
     pub digests: Vec<(&'static str, Hash)>,
@@ -53,7 +53,7 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// The lines, as they are put on record.
+    /// The lines in their recorded form.
     pub fn texts(&self) -> Vec<String> {
         self.lines.iter().map(ToString::to_string).collect()
     }
@@ -84,8 +84,8 @@ impl Runner {
         self.run_flushing(log, u64::MAX)
     }
 
-    /// [`Self::run`], and the state is written to its store after each `entries` entries: nodes
-    /// flush when they like, so what is read may come from the store, or be newer, or both.
+    /// Like [`Self::run`], but flushes the state every `entries` entries. Nodes flush at arbitrary times, so a read may
+    /// see stored data, unflushed data, or both.
     ///
     /// # Errors
     /// As [`Self::run`].
@@ -99,7 +99,7 @@ impl Runner {
     }
 }
 
-/// What a log runs on: as much of a node as decides results.
+/// The parts of a node that determine results.
 struct Node {
     machine: Machine,
     tip: Tip,
@@ -141,7 +141,7 @@ impl Node {
         Ok(Ran { lines, state })
     }
 
-    /// Applies an entry as a realm does, whatever its intake would have said.
+    /// Applies an entry as a realm does, bypassing the intake checks.
     fn entry(&mut self, entry: &v1::Entry) -> Result<Line> {
         let position = self.tip.applied().clone();
         let index = position.index + 1;
@@ -198,7 +198,7 @@ impl Node {
         Ok(Line { at: format!("decide {program}"), outcomes: vec![outcome], digests: Vec::new() })
     }
 
-    /// The state of an actor, and the chain of all that happened to it.
+    /// An actor's state and the hash chain of its history.
     fn actor(&self, actor: &str) -> Result<Line> {
         let at = format!("actor {actor}");
         Ok(match self.machine.actor_state(&self.tip.view(), actor, None) {
@@ -230,7 +230,7 @@ impl Images for Compiled {
             return Ok(Ok(Arc::clone(image)));
         }
         let component = &self.component(hash)?;
-        // An image of a text goes by the hash of the text, in what is said of it as well.
+        // A WAT image is identified by the hash of its source, including in error messages.
         let own = Hash::of(component);
         match self.runner.engine.load(&own, component) {
             Ok(image) => {
@@ -296,7 +296,7 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// The bytes as printable text without the separator of a line's fields, cut where it gets long.
+/// Formats bytes as printable text without the field separator, truncated if long.
 fn shown(bytes: &[u8]) -> String {
     let head = &bytes[..bytes.len().min(SHOWN_BYTES_MAX)];
     let text = head.escape_ascii().to_string().replace('|', "\\x7c");

@@ -1,4 +1,4 @@
-//! Scenarios: logs as people write them.
+//! Scenarios: the source format of logs.
 
 use crate::{
     Corpus, Log,
@@ -12,19 +12,18 @@ use anyhow::Result;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// A log as people write it. `verify/corpus/README.md` describes the file.
+/// The source form of a log. `verify/corpus/README.md` describes the format.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
-    /// What it is for.
+    /// The scenario's purpose.
     pub about: String,
     /// The semantics number of the genesis, if the scenario switches from a lower number.
     pub(crate) genesis: Option<u32>,
     /// The guests, by the name that the steps use.
     #[serde(default)]
     pub(crate) guests: BTreeMap<String, Guest>,
-    /// Built guests that do the same: the steps are for each of them as well, in place of the one
-    /// guest that there is.
+    /// Equivalent built guests. The steps also run with each of them in place of the scenario's only guest.
     #[serde(default)]
     pub(crate) also: Vec<String>,
     #[serde(rename = "step")]
@@ -55,7 +54,7 @@ pub(crate) struct Text {
     pub(crate) field: u32,
     /// Sends the envelope of that step again.
     pub(crate) replay: Option<String>,
-    /// Asks a program.
+    /// Queries a program.
     pub(crate) query: Option<Query>,
     /// Reads the state of an actor.
     pub(crate) read: Option<String>,
@@ -66,7 +65,7 @@ pub(crate) struct Text {
     pub(crate) tick: bool,
     /// The entry's time, when it is not a millisecond after the last one.
     pub(crate) at_us: Option<u64>,
-    /// So many entries of this kind, each with the next number.
+    /// Repeats the entry this many times, with consecutive sequence numbers.
     #[serde(default = "once")]
     pub(crate) times: u32,
 }
@@ -101,8 +100,7 @@ pub(crate) struct Query {
     pub(crate) args: Bytes,
 }
 
-/// Bytes: a text, in which `${NAME}` is the public key of that name; hexadecimal digits; or many of
-/// the same.
+/// Bytes, given as text (where `${NAME}` is that name's public key), as hexadecimal, or as a repetition.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub(crate) enum Bytes {
@@ -273,7 +271,7 @@ fn run_method() -> String {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Swap {
     pub(crate) key: Bytes,
-    /// The value it has; without this and `modify`, the key is absent.
+    /// The expected value. Without this and `modify`, the key must be absent.
     pub(crate) value: Option<Bytes>,
     pub(crate) modify: Option<u64>,
     pub(crate) new: Bytes,
@@ -294,7 +292,7 @@ pub(crate) struct Grant {
     pub(crate) expires_us: u64,
 }
 
-/// Who may manage a program, and whose images it takes; keys by their names.
+/// Who may manage a program, and whose images it accepts. Keys are given by name.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Rules {
@@ -304,7 +302,7 @@ pub(crate) struct Rules {
     pub(crate) publishers: Option<Vec<String>>,
 }
 
-/// What a member is to be.
+/// The desired settings of a member.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Member {
@@ -315,7 +313,7 @@ pub(crate) struct Member {
     pub(crate) given: Option<BTreeMap<String, String>>,
 }
 
-/// What an actor is told of; without more, changed keys.
+/// An actor's subscription. Defaults to key changes.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Topic {
@@ -379,7 +377,7 @@ pub(crate) enum Op {
 }
 
 impl Scenario {
-    /// Whether every guest is a text of the corpus: then what it gives is on record.
+    /// Whether all guests are WAT files in the corpus, in which case the results are recorded.
     pub fn is_golden(&self) -> bool {
         self.guests.values().all(|guest| matches!(guest, Guest::Text(_)))
     }
@@ -400,7 +398,7 @@ impl Scenario {
         })
     }
 
-    /// The same for the other guests that it is for.
+    /// A copy of this scenario for each guest in `also`.
     pub(crate) fn variants(&self) -> impl Iterator<Item = (String, Self)> {
         let Self { about, genesis, guests, steps, .. } = self.clone();
         self.also.clone().into_iter().map(move |guest| {
@@ -411,10 +409,10 @@ impl Scenario {
         })
     }
 
-    /// The log it stands for at the semantics `number`.
+    /// Builds the scenario's log at semantics `number`.
     ///
     /// # Errors
-    /// When a guest is missing, or a step is none.
+    /// If a guest is missing, or a step is invalid.
     pub fn log(&self, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
         making::log(self, corpus, number, name)
     }

@@ -1,15 +1,15 @@
-//! One log, one result: on this processor's code and on the portable interpreter, however a node
-//! gets its memory, whenever it writes its state to disk.
+//! A log has the same result natively and on the portable interpreter, regardless of memory allocation and flush
+//! timing.
 
 use crate::common::{cached, corpus};
 use althing_corpus::{Log, NUMBERS, Runner, first_difference, generate};
 use althing_protocol::SEMANTICS;
 use althing_sandbox::{Backend, EngineOptions, Reservation};
 
-/// After how many entries the state is written to its store, where it is at all.
+/// A flush interval that disables flushing.
 const NEVER: u64 = u64::MAX;
 
-/// What nodes may choose differently, each against what a node does by default.
+/// The alternative node configurations, each compared with the default.
 fn others() -> Vec<(&'static str, EngineOptions, u64)> {
     let native = EngineOptions::default();
     let portable = EngineOptions { backend: Backend::Portable, ..native.clone() };
@@ -24,7 +24,7 @@ fn others() -> Vec<(&'static str, EngineOptions, u64)> {
     ]
 }
 
-/// Of those, the one that differs most: for guests that take long to compile.
+/// Only the most different configuration, for guests that are slow to compile.
 fn interpreter() -> Vec<(&'static str, EngineOptions, u64)> {
     let others = others().into_iter().take(1);
     others.map(|(how, options, flush_entries)| (how, cached(options), flush_entries)).collect()
@@ -48,7 +48,7 @@ fn check(logs: &[(String, Log)], ours: &EngineOptions, others: Vec<(&str, Engine
     }
 }
 
-/// The scenarios whose lines are on record, or the others, as logs of every number.
+/// The golden or the non-golden scenarios, as logs for every semantics number.
 fn logs(are_golden: bool) -> Vec<(String, Log)> {
     let (corpus, mut logs) = (corpus(), Vec::new());
     for number in NUMBERS {
@@ -63,24 +63,24 @@ fn logs(are_golden: bool) -> Vec<(String, Log)> {
 }
 
 #[test]
-fn every_scenario_of_texts() {
+fn backends_agree_on_wat_guests() {
     check(&logs(true), &EngineOptions::default(), others());
 }
 
 #[test]
-fn every_scenario_of_built_guests() {
+fn backends_agree_on_built_guests() {
     crate::common::build_guests();
     check(&logs(false), &cached(EngineOptions::default()), interpreter());
 }
 
 #[test]
-fn a_generated_log() {
+fn backends_agree_on_a_generated_log() {
     let log = |number| generate(&corpus(), number, 7, 2_500).unwrap();
     let logs: Vec<_> = NUMBERS.map(|number| (format!("{number}/generated"), log(number))).collect();
     check(&logs, &EngineOptions::default(), others());
 }
 
-/// Another seed is another log, so that the test above compares something.
+/// Different seeds must produce different logs, or the test above would prove nothing.
 #[test]
 fn logs_are_generated_from_their_seeds() {
     let runner = Runner::new(&EngineOptions::default()).unwrap();

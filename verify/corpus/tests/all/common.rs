@@ -13,7 +13,7 @@ pub fn build_guests() {
     }
 }
 
-/// With images kept between runs: to compile Python takes most of a minute here.
+/// Caches images between runs, because compiling Python takes most of a minute here.
 pub fn cached(options: EngineOptions) -> EngineOptions {
     EngineOptions { cache_dir: Some(althing_testing::compiled()), ..options }
 }

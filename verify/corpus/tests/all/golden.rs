@@ -1,4 +1,4 @@
-//! What every entry of the corpus gives is on record.
+//! Compares the result of every corpus entry with the recorded one.
 
 use crate::common::corpus;
 use althing_corpus::{NUMBERS, Outcome, Runner, first_difference};
@@ -30,9 +30,9 @@ fn the_files_of_released_numbers_are_unchanged() {
     }
 }
 
-/// With `ALTHING_BLESS=1`, the lines of the newest number go on record, unless it is frozen.
+/// `ALTHING_BLESS=1` records the output of the newest number, unless it is frozen.
 #[test]
-fn the_lines_on_record_come_out() {
+fn output_matches_the_golden_files() {
     let bless = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
     let (corpus, runner) = (corpus(), Runner::new(&EngineOptions::default()).unwrap());
     let mut differences = Vec::new();
@@ -57,9 +57,9 @@ fn the_lines_on_record_come_out() {
     );
 }
 
-/// The lines of the newest number can be put on record anew, but these words belong to the released binary.
+/// The newest number's output can be re-recorded, but these messages must match the released binary.
 #[test]
-fn number_1_refuses_new_worlds_in_its_own_words() {
+fn semantics_1_rejects_new_worlds_with_its_released_messages() {
     const NO_IMPORT: &str = "component: imports `althing:contract/capsules@0.1.0`, which is not offered \
         to contracts; offered are althing:contract/types@0.1.0, althing:contract/db@0.1.0, \
         althing:contract/context@0.1.0, althing:contract/events@0.1.0, althing:contract/log@0.1.0, \

@@ -5,7 +5,7 @@ use althing_corpus::{NUMBERS, Ran, Runner};
 use althing_sandbox::EngineOptions;
 use std::ops::Bound;
 
-/// What its authors promise: outcomes without fuel, and every pair of its keyspace.
+/// What must match across languages: outcomes apart from fuel, and every pair in the keyspace.
 #[derive(Debug, PartialEq)]
 struct Seen {
     outcomes: Vec<(&'static str, Vec<u8>, Vec<String>)>,
@@ -15,7 +15,7 @@ struct Seen {
 fn seen(ran: &Ran) -> Seen {
     // The first two entries open the session and deploy, and name the image.
     let outcomes = ran.lines.iter().skip(2).flat_map(|line| &line.outcomes);
-    // What the text of an error says is up to the language.
+    // Error messages may differ between languages.
     let bytes = |kind, bytes: &Vec<u8>| if kind == "ok" { bytes.clone() } else { Vec::new() };
     let page = ran.state.scan("counter", Bound::Unbounded, b"", 1_000, usize::MAX).unwrap();
     Seen {
@@ -29,7 +29,7 @@ fn seen(ran: &Ran) -> Seen {
 }
 
 #[test]
-fn every_language_gives_the_state_that_rust_gives() {
+fn every_language_produces_the_same_state_as_rust() {
     let runner = Runner::new(&cached(EngineOptions::default())).unwrap();
     for number in NUMBERS {
         compare_counters(&runner, number);

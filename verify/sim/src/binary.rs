@@ -38,8 +38,8 @@ impl Binary {
         if self.is_old() { SEMANTICS_FIRST } else { SEMANTICS }
     }
 
-    /// Whether the binary must stop at a `place` with the number `semantics`. Notes the stop, so
-    /// that the end of the node is no breach.
+    /// Whether the binary must stop at a `place` with the number `semantics`. Records the stop, so that the node's exit
+    /// is not reported as a violation.
     pub(crate) fn stops_at(&self, place: Stop, semantics: u32) -> bool {
         let stops = semantics > self.semantics();
         if stops {

@@ -1,5 +1,5 @@
-//! Known bugs, to see that the simulation finds them. None is in the code that ships: each is made
-//! at the edge where the simulation stands in for disk, intake or peer.
+//! Known bugs, to check that the simulation finds them. None is in production code: each is injected where the
+//! simulation replaces the disk, the intake or a peer.
 
 use std::fmt;
 use std::str::FromStr;
@@ -17,7 +17,7 @@ pub enum Bug {
     ReusedId,
     /// A snapshot carries no decided instructions.
     LostSessions,
-    /// An old binary overlooks the field of the switch, and goes on.
+    /// An old binary ignores the switch field and keeps running.
     IgnoredSwitch,
 }
 

@@ -1,11 +1,11 @@
-//! Numbers drawn from a seed: the same on every machine and in every version.
+//! Seeded random numbers, identical on every machine and in every version.
 
 /// A repeatable sequence (splitmix64).
 #[derive(Clone, Debug)]
 pub(crate) struct Chance(u64);
 
 impl Chance {
-    /// A sequence of its own for each purpose: what one of them draws does not shift the others.
+    /// Each purpose gets an independent sequence, so that drawing from one does not shift the others.
     pub(crate) fn new(seed: u64, purpose: u64) -> Self {
         let mut chance = Self(seed ^ purpose.wrapping_mul(0xd6e8_feb8_6659_fd93));
         chance.next();
@@ -20,12 +20,12 @@ impl Chance {
         z ^ (z >> 31)
     }
 
-    /// From 0 to `end`, without it; 0 when `end` is.
+    /// A number in `0..end`, or 0 if `end` is 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next().checked_rem(end).unwrap_or(0)
     }
 
-    /// From `low` to `high`, with both.
+    /// A number in `low..=high`.
     pub(crate) fn within(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high - low + 1)
     }

@@ -1,4 +1,4 @@
-//! Clients: they write, count and read, and ask again with the same bytes until they know.
+//! Clients that write, increment and read. They resend the same bytes until they know the outcome.
 
 use crate::chance::Chance;
 use crate::net::{Connection, Purpose};
@@ -15,11 +15,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
-/// A request without an answer for so long is sent again.
+/// A request is resent after this long without a response.
 const PATIENCE_MS: u64 = 600;
 /// Keys that the clients share.
 const KEYS: u64 = 3;
-/// The key that all of them count up.
+/// The key that all clients increment.
 pub(crate) const COUNTER: &str = "/count";
 
 /// One author with one session.
@@ -27,7 +27,7 @@ pub(crate) struct Client {
     world: Arc<World>,
     key: SecretKey,
     chance: Chance,
-    /// The node that answered last, or that one said leads.
+    /// The node that answered last, or the leader that it named.
     target: Option<u64>,
     session: u64,
     next: u64,
@@ -49,7 +49,7 @@ impl Client {
         client
     }
 
-    /// Works until the driver says that no more is to begin.
+    /// Runs until the driver signals the end.
     pub(crate) async fn run(mut self) {
         while !self.world.is_ending.load(SeqCst) {
             let key = format!("/k/{}", self.chance.below(KEYS));
@@ -76,7 +76,7 @@ impl Client {
         }
     }
 
-    /// Counts up by one, unless another client was faster.
+    /// Increments the counter, unless another client gets there first.
     async fn count(&mut self) {
         use v1::compare_and_swap::Expected;
         let stored = self.read(COUNTER).await;
@@ -97,7 +97,7 @@ impl Client {
         }
     }
 
-    /// Reads linearizably, wherever: what is stored, with its revisions.
+    /// Does a linearizable read on any node. Returns the stored value with its revisions.
     async fn read(&mut self, key: &str) -> Vec<u8> {
         let request = Request { read: Some(key.into()), ..Request::default() };
         let anywhere = self.chance.percent(50);
@@ -130,7 +130,7 @@ impl Client {
         }
     }
 
-    /// Asks a node; nothing when it cannot say, after a pause.
+    /// Sends a request to a node. If that fails, pauses and returns `None`.
     async fn ask(&mut self, request: &Request) -> Option<Answer> {
         let machine = self.machine();
         let patience = Duration::from_millis(PATIENCE_MS);
@@ -148,7 +148,7 @@ impl Client {
         None
     }
 
-    /// Where the leader is said to be, or any machine with a member.
+    /// The presumed leader's machine, or any machine with a member.
     fn machine(&mut self) -> usize {
         let known = self.target.and_then(|node| self.world.book.machine(node));
         let machines = 0..self.world.machines.len();

@@ -14,7 +14,7 @@ pub struct Counts {
     pub crashes: u64,
     /// Snapshots that were installed.
     pub snapshots: u64,
-    /// Leaders there were.
+    /// Leaders that were elected.
     pub leaders: u64,
     /// Entries that were applied.
     pub entries: u64,

@@ -1,5 +1,5 @@
-//! What goes wrong, drawn from the seed. Each seed has a few kinds of faults, so that some runs see
-//! one kind alone, and some all of them.
+//! Faults, drawn from the seed. Each seed enables a subset of the kinds, so that some runs see only one kind and some
+//! see all.
 
 use crate::bug::Bug;
 use crate::chance::Chance;
@@ -18,7 +18,7 @@ use std::time::Duration;
 pub(crate) enum Kind {
     /// A machine crashes.
     Crash,
-    /// A machine crashes at a sync to come.
+    /// A machine crashes at a future sync.
     CrashAtSync,
     /// All machines lose power at once.
     Outage,
@@ -26,15 +26,15 @@ pub(crate) enum Kind {
     Partition,
     /// Messages from one machine to others are lost; the other way they arrive.
     OneWay,
-    /// The leader hears nobody, or nobody hears it.
+    /// The leader's incoming or outgoing messages are dropped.
     IsolateLeader,
-    /// Messages take long.
+    /// Messages are delayed.
     Slow,
-    /// Links fail for moments.
+    /// Links fail briefly.
     Lossy,
     /// A clock jumps.
     Clock,
-    /// A machine joins, a member's role changes, or a member goes.
+    /// A machine joins, a member's role changes, or a member leaves.
     Members,
     /// A machine loses its disk, and comes back as a new member.
     LoseDisk,
@@ -62,18 +62,18 @@ impl Kind {
     ];
 }
 
-/// Machines are down for so long.
+/// How long a machine stays down.
 pub(crate) const DOWN_MS: (u64, u64) = (50, 2_500);
-/// The network is as it is for so long.
+/// How long a network fault lasts.
 const NETWORK_MS: (u64, u64) = (200, 3_000);
-/// Between two faults.
+/// The pause between faults.
 const PAUSE_MS: (u64, u64) = (20, 900);
-/// A clock jumps by up to so much, in microseconds: an hour.
+/// The largest clock jump, in microseconds: one hour.
 const CLOCK_US: u64 = 3_600_000_000;
-/// Fewer voters than these are never left on purpose.
+/// The voter count is never deliberately reduced below this.
 const VOTERS_MIN: usize = 3;
 
-/// What the driver is to do with machines and network.
+/// An action for the driver to apply to the machines or the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Act {
     Crash {
@@ -81,7 +81,7 @@ pub(crate) enum Act {
         crash: Crash,
         down: Duration,
     },
-    /// The disks of a machine that is down are gone.
+    /// Erases the disks of a machine that is down.
     Wipe {
         machine: usize,
     },
@@ -90,7 +90,7 @@ pub(crate) enum Act {
         machine: usize,
         is_old: bool,
     },
-    /// These pairs lose what goes from the first to the second; all others are whole.
+    /// Drops messages for these `(from, to)` pairs. All other links work.
     Block(BTreeSet<(usize, usize)>),
     /// The longest that a message takes.
     Latency(Duration),
@@ -98,19 +98,19 @@ pub(crate) enum Act {
     Loss(u64),
 }
 
-/// Draws faults and says what to do.
+/// Draws faults and turns them into actions.
 pub(crate) struct Faults {
     kinds: Vec<Kind>,
     chance: Chance,
     next: Duration,
-    /// When the network is whole again.
+    /// When the network heals.
     whole: Option<Duration>,
     /// A machine that lost its disk, until it is a member again.
     lost: Option<usize>,
     pub(crate) switch: Switch,
 }
 
-/// Messages take up to so long when nothing is wrong.
+/// The maximum message latency without faults.
 pub(crate) const LATENCY: Duration = Duration::from_millis(20);
 
 impl Faults {
@@ -128,7 +128,7 @@ impl Faults {
         &self.kinds
     }
 
-    /// What goes wrong, or is whole again, at `now`.
+    /// The faults and repairs that are due at `now`.
     pub(crate) fn due(&mut self, world: &Arc<World>, now: Duration) -> Vec<Act> {
         let mut acts = Vec::new();
         if self.whole.is_some_and(|at| at <= now) {
@@ -261,8 +261,7 @@ impl Faults {
         Some(Vec::new())
     }
 
-    /// Only while all that was lost before is made good: else a quorum would be gone, and with it
-    /// what was acknowledged.
+    /// Only after recovery from any earlier loss. Otherwise a quorum could be lost, along with acknowledged writes.
     fn lose_disk(&mut self, world: &World) -> Option<Vec<Act>> {
         if !world.jobs.is_idle() || self.lost.is_some_and(|lost| !is_voter(world, lost)) {
             return None;

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-/// Runs seeds in order until one shows a breach: gives the first that does. `done` hears of each
-/// run, on the thread that ran it.
+/// Runs seeds in order, and returns the first that violates an invariant. `done` is called after each run, on the
+/// thread that ran it.
 pub fn hunt(
     seeds: Range<u64>,
     options: Options,
@@ -15,7 +15,7 @@ pub fn hunt(
     done: impl Fn(&Report) + Sync,
 ) -> Option<Report> {
     let next = AtomicU64::new(seeds.start);
-    // Seeds behind one that shows a breach need not run; those before it must.
+    // Seeds after a failing one can be skipped, but earlier ones must run.
     let end = AtomicU64::new(seeds.end);
     let first: Mutex<Option<Report>> = Mutex::new(None);
     thread::scope(|scope| {

@@ -8,7 +8,7 @@ fn key(kind: u8, number: u64) -> SecretKey {
     SecretKey::from_seed(&seed)
 }
 
-/// Who may do everything.
+/// The key that holds every grant.
 pub(crate) fn founder() -> SecretKey {
     key(1, 0)
 }
@@ -23,12 +23,10 @@ pub(crate) fn invite(number: u64) -> SecretKey {
     key(3, number)
 }
 
-/// A worker's.
 pub(crate) fn worker(number: u64) -> SecretKey {
     key(5, number)
 }
 
-/// A client's.
 pub(crate) fn client(number: u64) -> SecretKey {
     key(4, number)
 }

@@ -1,4 +1,4 @@
-//! What must hold at every moment, checked as it happens. The first breach ends the run.
+//! Invariants, checked continuously. The first violation ends the run.
 
 use crate::binary::Stop;
 use crate::counts::Counts;
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// An entry as the first node that applied it found it. All others must find the same.
+/// An entry as seen by the first node to apply it. All other nodes must agree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Found {
     term: u64,
@@ -26,7 +26,7 @@ type Name = (PublicKey, u64, u64);
 #[derive(Debug, Default)]
 struct Inner {
     breach: Option<String>,
-    /// Every entry that was ever written: what it followed, and what it says.
+    /// Every entry ever written, with its predecessor and its content hash.
     written: BTreeMap<Id, (Option<Id>, blake3::Hash)>,
     /// Every entry that was ever applied.
     applied: BTreeMap<u64, Found>,
@@ -39,11 +39,11 @@ struct Inner {
     counts: Counts,
     /// The last entry of which a client knows the outcome.
     acknowledged_to: u64,
-    /// By key: the entry that last changed it, as far as any client knows.
+    /// For each key, the latest modifying entry that any client has seen.
     known: BTreeMap<Vec<u8>, u64>,
 }
 
-/// Clones are the same ledger.
+/// Clones share the same ledger.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
     inner: Arc<Mutex<Inner>>,
@@ -68,7 +68,7 @@ impl Ledger {
         }
     }
 
-    /// The last entry of which a client knows the outcome: all must have it in the end.
+    /// The last entry acknowledged to a client. Every node must eventually have it.
     pub(crate) fn acknowledged_to(&self) -> u64 {
         self.lock().acknowledged_to
     }
@@ -85,7 +85,7 @@ impl Ledger {
         self.lock().counts.switches += 1;
     }
 
-    /// A worker has the outcome of its result.
+    /// Records whether a worker's result was accepted.
     pub(crate) fn completed(&self, is_accepted: bool) {
         let counts = &mut self.lock().counts;
         counts.jobs += u64::from(is_accepted);
@@ -101,13 +101,13 @@ impl Ledger {
         }
     }
 
-    /// Records a breach, unless there is one.
+    /// Records a violation, unless one is already recorded.
     pub(crate) fn fail(&self, what: String) {
         self.trace.note("BREACH", &what);
         self.lock().breach.get_or_insert(what);
     }
 
-    /// Log matching: an entry of one name says the same on all disks, and follows the same entry.
+    /// Log matching: entries with the same id have the same content and predecessor on all disks.
     pub(crate) fn appended(&self, node: u64, previous: Option<Id>, record: &Record) {
         let this = (previous, body_hash(&record.body));
         let other = match self.lock().written.entry(record.id) {
@@ -117,7 +117,7 @@ impl Ledger {
             }
             Slot::Occupied(other) => *other.get(),
         };
-        // Behind a purged log the one before is known by its place only.
+        // After a purge, the predecessor is known only by its position.
         if other.1 != this.1 || other.0 != this.0 {
             self.fail(format!(
                 "log matching: node {node} writes {:?} behind {previous:?} with content {}, \
@@ -184,7 +184,7 @@ impl Ledger {
         let envelope = signed.envelope.unwrap_or_default();
         let Ok(batch) = althing_protocol::Batch::decode(&envelope) else { return };
         for (sequence, outcome) in (batch.sequence..).zip(&result.outcomes) {
-            // A retry has the outcome of the first time, and its index.
+            // A retry returns the outcome and index of the original.
             if outcome.index != index {
                 continue;
             }
@@ -202,7 +202,7 @@ impl Ledger {
         }
     }
 
-    /// A client has these outcomes: they are those of the log.
+    /// Checks that the outcomes that a client received match the log.
     pub(crate) fn acknowledged(
         &self,
         author: &PublicKey,
@@ -256,7 +256,7 @@ impl Ledger {
         }
     }
 
-    /// The same state behind the same entry.
+    /// Checks that all nodes have the same state after the same entry.
     pub(crate) fn state(&self, node: u64, index: u64, hash: Hash) {
         let other = *self.lock().states.entry(index).or_insert(hash);
         if other != hash {
@@ -268,7 +268,7 @@ impl Ledger {
         }
     }
 
-    /// Election safety: a term and an id are led by one run of one machine.
+    /// Election safety: only one run of one machine leads with a given term and id.
     pub(crate) fn leads(&self, term: u64, node: u64, machine: usize, run: u64) {
         let first = match self.lock().leaders.entry((term, node)) {
             Slot::Vacant(slot) => {
@@ -293,7 +293,6 @@ impl Ledger {
     }
 }
 
-/// Names what an entry says.
 fn body_hash(body: &Body) -> blake3::Hash {
     let (kind, bytes): (u8, &[u8]) = match body {
         Body::Blank => (0, &[]),

@@ -1,20 +1,20 @@
-//! The cluster in simulation: real log, real machine, real state; network, disks, clocks and chance
-//! are drawn from a seed.
+//! A deterministic cluster simulation. The log, machine and state are real; network, disks, clocks and randomness are
+//! driven by a seed.
 //!
 //! ```text
-//!   simulation    one run: steps, faults, and what must hold behind every step
+//!   simulation    one run: steps, faults, and the checks after every step
 //!     |-- faults      what goes wrong, and when
 //!     |     `-- switch      old binaries, and the switch of the semantics
-//!     |-- client, operator    who asks: writes, reads, members
+//!     |-- client, operator    the workload: writes, reads, membership changes
 //!     |-- node        one run of a node: log, replica, and what the realm does around them
 //!     |     |-- net         the log's transport over turmoil's TCP
 //!     |     |-- replica     machine over state
 //!     |     `-- log_disk, state_disk    lose what was not synced
-//!     `-- ledger      what must hold; the first breach ends the run
+//!     `-- ledger      invariants; the first violation ends the run
 //! ```
 //!
-//! A run is a function of its seed: turmoil has one thread, chance comes from the seed, and
-//! its runtime keeps out what tokio draws by itself.
+//! A run is a function of its seed: turmoil is single-threaded, randomness comes from the seed, and our runtime removes
+//! tokio's own randomness.
 
 mod binary;
 mod bug;

@@ -1,4 +1,4 @@
-//! The disk under the log: the log's own simulated one, as slow as a real one, and observed.
+//! Wraps the log's own simulated disk with realistic latency and invariant checks.
 
 use crate::bug::Bug;
 use crate::chance::Chance;
@@ -14,14 +14,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::Notify;
 
-/// A flush takes up to so long, in milliseconds.
+/// The maximum duration of a flush, in milliseconds.
 const FLUSH_MS_MAX: u64 = 20;
 
 /// The disk of a machine, until it is lost.
 #[derive(Default)]
 pub(crate) struct LogDisk(Mutex<Disk>);
 
-/// The disk, as one run of a node has it open.
+/// A handle to the disk for one run of a node.
 struct Observed {
     inner: Box<dyn Storage>,
     node: u64,
@@ -57,7 +57,7 @@ impl LogDisk {
         Box::new(Observed { inner, node, power: power.clone(), ledger: ledger.clone() })
     }
 
-    /// What is there after a crash.
+    /// Simulates the effect of a crash on the disk.
     pub(crate) fn crash(&self, chance: &mut Chance) {
         self.disk().crash(chance.next());
     }
@@ -75,7 +75,7 @@ impl LogDisk {
     }
 }
 
-/// One flush after the other, each with all that waits for one.
+/// Runs flushes sequentially. Each covers all pending writes.
 async fn flush(disk: Disk, waits: Arc<Notify>, mut chance: Chance) {
     loop {
         waits.notified().await;

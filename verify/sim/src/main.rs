@@ -1,4 +1,4 @@
-//! `cargo xtask sim`: runs seeds, or one seed again.
+//! `cargo xtask sim`: runs many seeds, or replays one.
 
 use althing_sim::{Bug, Counts, Options, Report, hunt, run, threads};
 use clap::Parser;
@@ -10,20 +10,20 @@ use std::time::{Duration, Instant};
 /// Lines of the trace that a failing seed prints.
 const LINES_SHOWN: usize = 40;
 
-/// Runs the cluster in simulation, and stops at the first seed that shows a breach
+/// Simulates a cluster, and stops at the first seed that violates an invariant
 #[derive(Parser)]
 #[command(name = "cargo xtask sim", bin_name = "cargo xtask sim")]
 struct Args {
     /// How many seeds to run
     #[arg(long, default_value_t = 200, value_name = "N", conflicts_with = "seed")]
     seeds: u64,
-    /// The first of them
+    /// The first seed
     #[arg(long, default_value_t = 0, value_name = "SEED", conflicts_with = "seed")]
     from: u64,
     /// Runs this seed alone, twice, and compares
     #[arg(long)]
     seed: Option<u64>,
-    /// Prints all that happens
+    /// Prints the full trace
     #[arg(long, requires = "seed")]
     trace: bool,
     /// Prints what the code itself logs, to standard error: a level, or a filter like `openraft=debug`
@@ -110,7 +110,7 @@ fn search(args: &Args) -> ExitCode {
     }
 }
 
-/// Says what was found. To find a bug that was switched on is no failure.
+/// Reports a violation. Finding an injected bug counts as success.
 fn failed(found: &Report, args: &Args) -> ExitCode {
     let seed = found.seed;
     let report = run(seed, Options { bug: args.bug, trace: true });

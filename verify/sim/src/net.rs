@@ -19,9 +19,9 @@ use turmoil::net::TcpStream;
 
 /// The port that every node listens on.
 pub(crate) const PORT: u16 = 4100;
-/// A machine that does not answer within this cannot be reached.
+/// A machine that does not answer within this time is unreachable.
 const CONNECT: Duration = Duration::from_millis(500);
-/// A snapshot that is not received and installed within this has got stuck.
+/// A snapshot that is not received and installed within this time is stuck.
 const SNAPSHOT: Duration = Duration::from_secs(3);
 /// Snapshots travel in pieces, so that a broken connection breaks them.
 const PIECE_BYTES: usize = 2_048;
@@ -37,7 +37,7 @@ pub(crate) enum Purpose {
     Snapshot,
     /// One request of a client, and its answer.
     Client,
-    /// Up to where a read must see, asked of the leader.
+    /// A request to the leader for the read index.
     Index,
 }
 
@@ -64,10 +64,10 @@ pub(crate) fn host(machine: usize) -> String {
     format!("m{machine}")
 }
 
-/// A connection, in frames.
+/// A framed connection.
 pub(crate) struct Connection {
     frames: Framed<TcpStream, LengthDelimitedCodec>,
-    /// Of the machine at this end; clients have none.
+    /// The power of the local machine. `None` for clients.
     power: Option<Power>,
 }
 
@@ -76,7 +76,7 @@ impl Connection {
         Self { frames: Framed::new(stream, LengthDelimitedCodec::new()), power }
     }
 
-    /// Connects to a machine and says what for, who asks, and whom.
+    /// Connects to a machine, and sends the purpose, sender and recipient.
     pub(crate) async fn open(
         machine: usize,
         purpose: Purpose,
@@ -91,7 +91,7 @@ impl Connection {
         Ok(connection)
     }
 
-    /// The first frame: what the connection is for, who asks, and whom.
+    /// Reads the first frame: purpose, sender and recipient.
     pub(crate) async fn greeted(&mut self) -> io::Result<(Purpose, u64, u64)> {
         let hello = self.receive().await?;
         let greeting = || {
@@ -104,7 +104,7 @@ impl Connection {
         greeting().ok_or_else(|| io::Error::other("unknown greeting"))
     }
 
-    /// A machine without power sends nothing, and waits for its end.
+    /// A machine without power sends nothing, and blocks until it is shut down.
     pub(crate) async fn send(&mut self, frame: Bytes) -> io::Result<()> {
         if self.power.as_ref().is_some_and(|power| !power.is_on()) {
             return std::future::pending().await;
@@ -122,13 +122,13 @@ impl Connection {
         self.receive().await
     }
 
-    /// Both directions, apart.
+    /// Splits the connection into its sending and receiving halves.
     pub(crate) fn split(self) -> (Outgoing, BoxStream<'static, io::Result<Bytes>>) {
         let (sink, incoming) = self.frames.split();
         (Outgoing { sink, power: self.power }, incoming.map(|frame| Ok(frame?.freeze())).boxed())
     }
 
-    /// Frames out of `frames`, and those that come in. The task that sends ends with the stream.
+    /// Sends `frames` and returns the incoming ones. The sending task ends with the stream.
     fn exchange(
         self,
         mut frames: BoxStream<'static, Bytes>,
@@ -151,7 +151,7 @@ impl Connection {
     }
 }
 
-/// The direction away from here.
+/// The sending half.
 pub(crate) struct Outgoing {
     sink: SplitSink<Framed<TcpStream, LengthDelimitedCodec>, Bytes>,
     power: Option<Power>,
@@ -218,7 +218,7 @@ impl Transport for Wire {
 
     async fn snapshot(&self, to: u64, offer: Bytes, file: SnapshotFile) -> io::Result<Bytes> {
         let bytes = self.replica.snapshot_bytes(&file.position)?;
-        // The log waits as long as bytes move; that they do is for the transport to see.
+        // The log has no timeout for a transfer, so the transport must detect a stall.
         let sending = async {
             let mut connection = self.open(to, Purpose::Snapshot).await?;
             connection.send(offer).await?;

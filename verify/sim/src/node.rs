@@ -24,21 +24,21 @@ use turmoil::net::{TcpListener, TcpStream};
 
 const HEARTBEAT_MS: u64 = 100;
 const ELECTION_MS: u64 = 400;
-/// A proposal that is not decided within this is given up; it may take effect later.
+/// A proposal is abandoned after this long. It may still take effect later.
 const DECIDE_WAIT_MS: u64 = 3_000;
-/// How often the leader compares the log's members with those that are wanted.
+/// How often the leader compares the log's membership with the desired one.
 const RECONCILE: Duration = Duration::from_millis(150);
-/// How often the leader looks whether a tick is due.
+/// How often the leader checks whether a tick is due.
 const TICK: Duration = Duration::from_millis(100);
 /// How often a node purges its log.
 const COMPACT: Duration = Duration::from_millis(700);
-/// How often a read looks whether its entry is applied. The client gives up in the end.
+/// How often a read checks whether its entry is applied. The client eventually times out.
 const APPLIED: Duration = Duration::from_millis(5);
-/// A leader that does not say within this up to where a read must see is asked no longer.
+/// How long to wait for the leader's read index.
 const INDEX: Duration = Duration::from_millis(500);
-/// Entries that it keeps.
+/// The number of entries kept after a purge.
 const ENTRIES_KEEP: u64 = 8;
-/// A learner that is at most so far behind is caught up.
+/// A learner that lags by at most this many entries is caught up.
 const BEHIND_MAX: u64 = 16;
 
 /// A node that is up.
@@ -51,8 +51,7 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// Waits until the state here has all that was acknowledged before: the leader says up to where
-    /// that is.
+    /// Waits until the local state reaches the leader's read index, and so includes all acknowledged writes.
     async fn reach(&self, world: &World) -> Result<(), Refusal> {
         let index = match self.log.read_index().await {
             Err(Refusal::Elsewhere { leader: Some(leader) }) if leader != self.id => {
@@ -79,7 +78,7 @@ impl Running {
     }
 }
 
-/// The life of a node, until the machine goes down. A machine without a member does nothing.
+/// Runs a node until its machine goes down. A machine without a member does nothing.
 pub(crate) async fn run(world: Arc<World>, machine: usize) {
     let power = world.machines[machine].supply.start();
     let Some(id) = world.machines[machine].member() else { return };
@@ -142,7 +141,7 @@ async fn serve(world: &Arc<World>, machine: usize, node: Running) -> io::Result<
     loop {
         let (stream, _) = listener.accept().await?;
         let (world, node) = (world.clone(), node.clone());
-        // A connection that breaks is the other side's to notice.
+        // The peer is responsible for handling a broken connection.
         Runtime::spawn(async move { drop(answer(&world, machine, node, stream).await) });
     }
 }
@@ -151,7 +150,7 @@ async fn answer(world: &World, machine: usize, node: Running, stream: TcpStream)
     let mut connection = Connection::new(stream, Some(node.power.clone()));
     let (purpose, from, to) = connection.greeted().await?;
     if purpose != Purpose::Client && to != node.id {
-        // The machine has another member now. In a realm, keys tell.
+        // The machine now hosts another member. A real realm detects this by its key.
         return Err(io::Error::other(format!("node {to} does not live here")));
     }
     match purpose {
@@ -265,15 +264,14 @@ fn internal(error: impl std::fmt::Display) -> Error {
     Error::internal(error.to_string())
 }
 
-/// Brings the log's members to those that the state wants, while this node leads; hands over when
-/// it is asked to.
+/// While this node leads, updates the log's membership to match the state, and transfers leadership on request.
 async fn reconcile(world: Arc<World>, node: Running) {
     loop {
         Runtime::sleep(RECONCILE).await;
         if !node.power.is_on() || !node.log.standing().leads {
             continue;
         }
-        // Whatever fails is tried again, or not: somebody leads in any case.
+        // Failures can be ignored: some are retried, and there is a leader either way.
         if let Some(to) = world.take_transfer() {
             drop(node.log.transfer_leader(to).await);
         }
@@ -299,7 +297,7 @@ async fn tick(world: Arc<World>, machine: usize, node: Running) {
 
 type Ids = BTreeSet<u64>;
 
-/// The next step: new members learn first, those that have caught up vote, the others go.
+/// The next membership step: add new members as learners, promote those that have caught up, and remove former members.
 fn next_members(node: &Running) -> Option<(Ids, Ids)> {
     let members = node.replica.machine.members(&node.replica.store.view()).ok()?;
     let current: Vec<_> = members.iter().filter(|member| member.is_current()).collect();
@@ -328,7 +326,7 @@ fn next_members(node: &Running) -> Option<(Ids, Ids)> {
     (!is_there && !voters.is_empty()).then_some((voters, learners))
 }
 
-/// Purges what the state has on disk.
+/// Purges the entries that the state has flushed.
 async fn compact(node: Running) {
     loop {
         Runtime::sleep(COMPACT).await;

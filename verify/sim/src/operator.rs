@@ -1,4 +1,4 @@
-//! Who runs the realm: invites machines, changes roles, removes members, with signed instructions.
+//! The realm's operator, who invites machines, changes roles and removes members with signed instructions.
 
 use crate::client::{Client, written};
 use crate::keys;
@@ -14,10 +14,10 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How often the operator looks.
+/// How often the operator polls.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// What the operator is to do.
+/// A task for the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Job {
     /// A machine joins.
@@ -45,7 +45,7 @@ impl Jobs {
         self.lock().waiting.push_back(job);
     }
 
-    /// Whether all are done, in the log's membership too.
+    /// Whether all jobs are done and reflected in the log's membership.
     pub(crate) fn is_idle(&self) -> bool {
         let queue = self.lock();
         queue.waiting.is_empty() && !queue.is_busy
@@ -63,7 +63,7 @@ impl Jobs {
     }
 }
 
-/// Works until the driver says that no more is to begin and nothing is left to do.
+/// Runs until the driver signals the end and the queue is empty.
 pub(crate) async fn run(world: Arc<World>, mut client: Client) {
     let mut invited = 0;
     while !(world.is_ending.load(SeqCst) && world.jobs.is_idle()) {
@@ -135,7 +135,7 @@ fn start(world: &World, machine: usize, node: u64) {
     world.to_start.lock().unwrap_or_else(PoisonError::into_inner).insert(machine);
 }
 
-/// Waits until the log's membership is what the job wants.
+/// Waits until the log's membership reflects the job.
 async fn settle(world: &World, job: Job) {
     loop {
         if let Some((_, leader)) = world.leader() {

@@ -1,4 +1,4 @@
-//! A task that panics ends alone, and quietly: here it is a breach like any other.
+//! A panicking task normally dies silently. Here a panic counts as a violation.
 
 use std::cell::{Cell, RefCell};
 use std::panic;
@@ -9,7 +9,7 @@ thread_local! {
     static CATCHES: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Has panics on this thread remembered instead of printed.
+/// Records panics on this thread instead of printing them.
 pub(crate) fn catch() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
@@ -28,7 +28,7 @@ pub(crate) fn catch() {
     FIRST.set(None);
 }
 
-/// The first panic on this thread since it was asked for last. From then on they are printed again.
+/// Takes the first panic recorded on this thread since the last call.
 pub(crate) fn take() -> Option<String> {
     FIRST.take()
 }

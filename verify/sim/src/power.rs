@@ -1,4 +1,4 @@
-//! The power of a simulated machine: when it goes, nothing of that run reaches disk or network.
+//! The power supply of a simulated machine. Once it is cut, nothing from that run reaches the disk or the network.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,25 +6,25 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// How a machine goes down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Crash {
-    /// The process is gone; what it wrote, of the state, is in the system's hands.
+    /// The process dies, but the operating system keeps its writes to the state.
     Kill,
-    /// What was not synced is lost, or a part of it.
+    /// Some or all unsynced writes are lost.
     Power,
 }
 
-/// A crash that waits for a sync.
+/// A crash that a future sync triggers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fuse {
     /// Syncs that still succeed.
     pub(crate) syncs: u64,
-    /// Whether the sync that blows it takes effect.
+    /// Whether the triggering sync takes effect.
     pub(crate) after: bool,
     pub(crate) crash: Crash,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// Counts the starts of the machine. What an earlier run still holds is dead.
+    /// Counts the machine's starts. Handles from earlier runs are dead.
     run: u64,
     off: Option<Crash>,
     fuse: Option<Fuse>,
@@ -42,7 +42,7 @@ pub(crate) struct Power {
 }
 
 impl Supply {
-    /// The machine is started.
+    /// Powers the machine on.
     pub(crate) fn start(&self) -> Power {
         let mut state = self.lock();
         state.run += 1;
@@ -54,12 +54,12 @@ impl Supply {
         self.lock().fuse = Some(fuse);
     }
 
-    /// From here on nothing that runs has an effect.
+    /// Cuts the power. Code that is still running has no further effect.
     pub(crate) fn cut(&self, crash: Crash) {
         self.lock().off.get_or_insert(crash);
     }
 
-    /// How the machine went down, when it did.
+    /// How the machine went down, if it did.
     pub(crate) fn off(&self) -> Option<Crash> {
         self.lock().off
     }
@@ -80,12 +80,12 @@ impl Power {
         state.run == self.run && state.off.is_none()
     }
 
-    /// An error when the power is gone.
+    /// Fails if the power is off.
     pub(crate) fn check(&self) -> io::Result<()> {
         if self.is_on() { Ok(()) } else { Err(no_power()) }
     }
 
-    /// Does `sync`, unless the power goes before. An error when it goes, before or after.
+    /// Runs `sync` unless the power is cut first. Fails if it is cut either before or after.
     pub(crate) fn sync(&self, sync: &mut dyn FnMut()) -> io::Result<()> {
         self.check()?;
         let blown = {

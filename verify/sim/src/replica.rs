@@ -21,14 +21,14 @@ use std::ops::Bound;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 
-/// The state is flushed at every such entry, on all nodes alike: there its hash is compared.
+/// All nodes flush the state at multiples of this index, where their hashes are compared.
 const FLUSH_INTERVAL: u64 = 16;
-/// Views of flushed states that a snapshot may still be asked of.
+/// The number of flushed views kept for snapshot requests.
 const VIEWS_MAX: usize = 4;
-/// Pages that a state keeps in memory.
+/// The size of the state's page cache.
 const CACHE_BYTES: usize = 64 << 10;
 
-/// The birth of the simulated realm: the same for all seeds, so that its first state is made once.
+/// The genesis of the simulated realm. All seeds share it, so the initial state is built only once.
 pub(crate) struct Birth {
     pub(crate) realm: RealmId,
     /// The file of a state at entry 0.
@@ -94,7 +94,7 @@ struct Inner {
     received: BTreeMap<PathBuf, Vec<u8>>,
 }
 
-/// Envelopes whose signature was checked: by any node, since all would find the same.
+/// Envelopes with a verified signature. Shared between nodes, since all would get the same result.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Verified(Arc<Mutex<BTreeSet<Hash>>>);
 
@@ -124,7 +124,7 @@ impl Images for NoImages {
 }
 
 impl Replica {
-    /// Opens the state on `disk`, or makes the first one.
+    /// Opens the state on `disk`, or creates the initial state.
     pub(crate) fn open(
         node: u64,
         binary: Binary,
@@ -176,7 +176,7 @@ impl Replica {
         Ok(SnapshotFile { position, path: Some(path) })
     }
 
-    /// The hash of the whole state now, and behind which entry that is.
+    /// The last applied index, and the hash of the whole state.
     pub(crate) fn state_hash(&self) -> Result<(u64, Hash), Halt> {
         let view = self.store.view();
         Ok((view.applied().index, view.state_hash().map_err(halt)?))
@@ -303,7 +303,7 @@ impl althing_log::Replica for Replica {
     }
 }
 
-/// [`Bug::LostSessions`]: what was decided is not in the state any more.
+/// [`Bug::LostSessions`]: removes the decided instructions from the state.
 fn forget_decided(tip: &mut Tip) -> Result<(), Halt> {
     let view = tip.view();
     let page = view.scan("sys.decided", Bound::Unbounded, b"", usize::MAX, usize::MAX);

@@ -1,9 +1,9 @@
-//! What clients and nodes say to each other.
+//! The messages between clients and nodes.
 
 use althing_protocol::v1;
 use prost::Message;
 
-/// To a node. One of the fields is there.
+/// A request to a node. Exactly one field is set.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Request {
     /// Instructions to run.
@@ -14,19 +14,19 @@ pub(crate) struct Request {
     pub(crate) read: Option<Vec<u8>>,
 }
 
-/// From a node.
+/// A node's response.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Answer {
-    /// Why there is nothing else.
+    /// Why the request failed.
     #[prost(string, optional, tag = "1")]
     pub(crate) error: Option<String>,
     /// The node that leads, as far as this one knows.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) leader: Option<u64>,
-    /// What was submitted ran.
+    /// The result of the submitted instructions.
     #[prost(message, optional, tag = "3")]
     pub(crate) result: Option<v1::Result>,
-    /// What is stored at the key.
+    /// The value stored at the key.
     #[prost(bytes = "vec", optional, tag = "4")]
     pub(crate) stored: Option<Vec<u8>>,
     /// The node that answers.

@@ -1,10 +1,9 @@
-//! The async runtime of the simulated nodes: tokio's, with chance drawn from the seed.
+//! The async runtime of the simulated nodes: tokio, with seeded randomness.
 //!
-//! Three things of tokio's would differ from run to run, and are replaced: its watch channel wakes
-//! those who wait in an order that it draws from the operating system; blocking work runs on threads;
-//! and tasks that end with their runtime go in an order that depends on how many there were in the
-//! process before, so that a crash closed connections in that order. With these gone a seed gives the
-//! same run without any compiler flag.
+//! Three nondeterministic parts of tokio are replaced. Its watch channel wakes waiters in an order seeded by the
+//! operating system. Blocking work runs on threads. And at shutdown, tasks are dropped in an order that depends on how
+//! many the process had before, which changed the order in which a crash closed connections. Without these, a seed
+//! reproduces its run with no compiler flag.
 
 use crate::watch::FifoWatch;
 use openraft_rt::deterministic_rng::DeterministicRng;
@@ -86,7 +85,7 @@ impl AsyncRuntime for OneThread {
         self.0.block_on(tasks.run_until(future))
     }
 
-    /// At once: simulated disks do not block.
+    /// Runs inline, because simulated disks do not block.
     fn spawn_blocking<F, T>(f: F) -> impl Future<Output = io::Result<T>> + Send
     where
         F: FnOnce() -> T + Send + 'static,
@@ -103,11 +102,11 @@ mod tests {
     use std::sync::mpsc::{Sender, channel};
 
     #[test]
-    fn it_is_a_runtime() {
+    fn passes_the_runtime_test_suite() {
         Suite::<OneThread>::test_all();
     }
 
-    /// Says its number when it goes.
+    /// Sends its number when dropped.
     struct Goes(usize, Sender<usize>);
 
     impl Drop for Goes {
@@ -117,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_that_are_cut_off_go_in_one_order() {
+    fn cancelled_tasks_are_dropped_in_a_fixed_order() {
         let order = |tasks_before: usize| {
             let (sender, gone) = channel();
             OneThread::new(1).block_on(async {

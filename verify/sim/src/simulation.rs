@@ -1,4 +1,4 @@
-//! One run: a seed, simulated machines, and what became of them.
+//! Runs one seed on simulated machines and reports the result.
 
 use crate::bug::Bug;
 use crate::client::{self, Client, count};
@@ -28,11 +28,11 @@ const STEP: Duration = Duration::from_millis(10);
 const MACHINES: usize = 6;
 /// Clients that work on jobs.
 const WORKERS: u64 = 2;
-/// The first members are there within this.
+/// The time limit for the initial members to join.
 const BEGIN_MAX: Duration = Duration::from_secs(20);
-/// Faults happen for so long, in milliseconds.
+/// How long the fault phase lasts, in milliseconds.
 const FAULTS_MS: (u64, u64) = (4_000, 12_000);
-/// When nothing is wrong any more, all is done within this.
+/// The time limit for all work to finish once the faults end.
 const HEAL_MAX: Duration = Duration::from_secs(30);
 
 /// What to run.
@@ -44,18 +44,18 @@ pub struct Options {
     pub trace: bool,
 }
 
-/// What became of a run.
+/// The result of a run.
 #[derive(Clone, Debug)]
 pub struct Report {
     /// Its seed.
     pub seed: u64,
-    /// What did not hold, if anything.
+    /// The violated invariant, if any.
     pub breach: Option<String>,
-    /// A hash of all that happened: two runs of a seed have the same.
+    /// A hash of the trace. Two runs of a seed have the same hash.
     pub hash: String,
-    /// What happened, if it was asked for.
+    /// The trace, if requested.
     pub trace: Vec<Line>,
-    /// What was done.
+    /// Statistics of the run.
     pub counts: Counts,
     /// How long it took, in simulated time.
     pub simulated: Duration,
@@ -67,7 +67,7 @@ pub fn run(seed: u64, options: Options) -> Report {
     let mut run = Run::new(seed, options);
     let breach = run.play().err();
     let Run { world, sim, now, .. } = run;
-    // Nodes end before the report: what they say on the way is no part of it.
+    // Nodes shut down before the report is returned. Their shutdown output is excluded from it.
     let hash = world.trace.hash();
     let (trace, counts) = (world.trace.take_lines(), world.ledger.counts());
     for machine in &world.machines {
@@ -172,7 +172,7 @@ impl Run {
         Ok(())
     }
 
-    /// As `until`, and all clients have ended.
+    /// Like `until`, but also waits for all clients to finish.
     fn until_finished(
         &mut self,
         within: Duration,
@@ -196,7 +196,7 @@ impl Run {
         }
     }
 
-    /// One step of simulated time, and all that must hold behind it.
+    /// Advances simulated time by one step, then checks the invariants.
     fn step(&mut self) -> Result<bool, String> {
         self.world.set_time(self.now);
         self.restart();
@@ -227,7 +227,7 @@ impl Run {
         }
     }
 
-    /// Takes down what lost its power by itself, and starts what is due.
+    /// Takes down machines that have lost power, and starts those that are due.
     fn restart(&mut self) {
         for machine in 0..MACHINES {
             let off = self.world.machines[machine].supply.off();
@@ -265,7 +265,7 @@ impl Run {
         }
     }
 
-    /// Makes the links what they are to be.
+    /// Applies the desired state of each link.
     fn connect(&mut self) {
         for from in 0..MACHINES {
             for to in from + 1..MACHINES {
@@ -283,7 +283,7 @@ impl Run {
         this.supply.cut(crash);
         this.set_running(None);
         if crash == Crash::Power {
-            // Nobody is told: connections do not end, they fall silent.
+            // Peers are not notified: connections go silent rather than close.
             for other in (0..MACHINES).filter(|other| *other != machine) {
                 self.sim.partition(host(machine), host(other));
             }
@@ -319,7 +319,7 @@ impl Run {
         self.world.is_ending.store(true, SeqCst);
     }
 
-    /// In the end all nodes hold the same, and it is what clients were told.
+    /// Checks that all nodes end with the same state, and that it matches what clients were told.
     fn compare(&mut self) -> Result<(), String> {
         for (_, node) in self.world.running() {
             let (index, hash) = node.replica.state_hash().map_err(|halt| halt.0)?;
@@ -341,7 +341,7 @@ impl Run {
     }
 }
 
-/// All members run, and have applied the same, with all that clients know.
+/// Whether all members are running and have applied the same entries, including all acknowledged ones.
 fn has_converged(world: &World) -> bool {
     let Some((_, leader)) = world.leader() else { return false };
     let members = leader.log.membership();

@@ -17,7 +17,7 @@ enum Change {
 
 #[derive(Debug, Default)]
 struct File {
-    /// What a sync has confirmed.
+    /// The synced contents.
     stable: Vec<u8>,
     /// What reads see.
     current: Vec<u8>,
@@ -25,11 +25,11 @@ struct File {
     pending: Vec<Change>,
 }
 
-/// Clones are the same file.
+/// Clones share the same file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StateDisk(Arc<Mutex<File>>);
 
-/// The file, as one run of the machine has it open.
+/// A handle to the file for one run of the machine.
 #[derive(Debug)]
 pub(crate) struct OpenFile {
     disk: StateDisk,
@@ -41,7 +41,7 @@ impl StateDisk {
         OpenFile { disk: self.clone(), power: power.clone() }
     }
 
-    /// Puts another file in the place of this one, in one durable step.
+    /// Replaces the file atomically and durably.
     pub(crate) fn replace(&self, image: &[u8]) {
         *self.lock() =
             File { stable: image.to_vec(), current: image.to_vec(), pending: Vec::new() };
@@ -56,7 +56,7 @@ impl StateDisk {
         self.lock().current.is_empty()
     }
 
-    /// What is there after a crash.
+    /// Simulates the effect of a crash on the file.
     pub(crate) fn crash(&self, crash: Crash, chance: &mut Chance) {
         let mut file = self.lock();
         let pending = std::mem::take(&mut file.pending);

@@ -18,7 +18,7 @@ const OLD_PERCENT: u64 = 40;
 const AGAIN_PERCENT: u64 = 25;
 /// How many machines crash around the switch, in percent.
 const CRASH_PERCENT: u64 = 30;
-/// Such a machine crashes within so many syncs: of the entry, or of the state behind the entry.
+/// Such a machine crashes within this many syncs, of either the entry or the state after it.
 const CRASH_SYNCS: u64 = 16;
 
 /// Decides which machine has which binary, and when the realm switches.

@@ -1,15 +1,15 @@
-//! What happened, in order: to be read when a seed fails, and hashed to compare two runs.
+//! An ordered event trace, for debugging a failed seed. Its hash is used to compare two runs.
 
 use std::fmt::Display;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// One thing that happened.
+/// One event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     /// Simulated time, who, and what.
     pub text: String,
-    /// Whether it happens all the time: messages, entries, answers.
+    /// Whether this is a routine event: a message, entry or response.
     pub is_detail: bool,
 }
 
@@ -20,12 +20,12 @@ struct Inner {
     now: Duration,
 }
 
-/// Clones are the same trace.
+/// Clones share the same trace.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Trace(Arc<Mutex<Inner>>);
 
 impl Trace {
-    /// One that keeps its lines; else it is a hash alone.
+    /// Creates a trace that keeps its lines if `lines` is set, and otherwise only a hash.
     pub(crate) fn keeping(lines: bool) -> Self {
         let trace = Self::default();
         trace.lock().lines = lines.then(Vec::new);
@@ -36,7 +36,7 @@ impl Trace {
         self.lock().now = now;
     }
 
-    /// Simulated time, of all machines alike.
+    /// The simulated time, shared by all machines.
     pub(crate) fn now(&self) -> Duration {
         self.lock().now
     }

@@ -1,4 +1,4 @@
-//! A watch channel that wakes those who wait in the order they came.
+//! A watch channel that wakes waiters in FIFO order.
 
 use openraft_rt::{
     OptionalSend, OptionalSync, RecvError, Watch, WatchReceiver, WatchSender, watch,
@@ -88,7 +88,7 @@ impl<T: OptionalSend + OptionalSync> WatchSender<FifoWatch, T> for Sender<T> {
 impl<T: OptionalSend + OptionalSync> WatchReceiver<FifoWatch, T> for Receiver<T> {
     async fn changed(&mut self) -> Result<(), RecvError> {
         loop {
-            // Before the look at the version: it hears of all that is sent from here on.
+            // Register before checking the version, so that no send is missed.
             let notified = self.shared.changed.notified();
             let version = self.shared.version.load(SeqCst);
             if version != self.seen {

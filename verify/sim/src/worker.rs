@@ -14,7 +14,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Of the job type and of each worker.
+/// The name of the job type and of each worker.
 const NAME: &str = "simulated";
 const PLACE: &str = "/results";
 /// How often a worker sleeps beyond its lease, in percent.

@@ -18,17 +18,17 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// When all clocks are right: microseconds since the Unix epoch at the start.
+/// The true start time, in microseconds since the Unix epoch.
 const EPOCH_US: u64 = 1_700_000_000_000_000;
 
-/// A simulated machine: what survives the runs of the node on it.
+/// A simulated machine: the state that survives node restarts.
 #[derive(Default)]
 pub(crate) struct Machine {
     pub(crate) binary: Binary,
     pub(crate) supply: Supply,
     pub(crate) log_disk: LogDisk,
     pub(crate) state_disk: StateDisk,
-    /// What its clock is wrong by, in microseconds.
+    /// Its clock offset, in microseconds.
     pub(crate) clock_us: AtomicI64,
     /// The Raft id of the node on it; none while it is spare.
     member: Mutex<Option<u64>>,
@@ -54,7 +54,7 @@ impl Machine {
     }
 
     pub(crate) fn set_running(&self, running: Option<Running>) {
-        // What a run held goes outside of the lock.
+        // Drop the previous run outside the lock.
         let _old = std::mem::replace(
             &mut *self.running.lock().unwrap_or_else(PoisonError::into_inner),
             running,
@@ -62,12 +62,12 @@ impl Machine {
     }
 }
 
-/// What is the same for all nodes of a run.
+/// Settings shared by all nodes of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Settings {
     pub(crate) seed: u64,
     pub(crate) bug: Option<Bug>,
-    /// Whether nodes purge their logs, so that those who lag need snapshots.
+    /// Whether nodes purge their logs, so that lagging nodes need snapshots.
     pub(crate) compacts: bool,
     /// How many clients there are.
     pub(crate) clients: u64,
@@ -84,13 +84,13 @@ pub(crate) struct World {
     pub(crate) results: Results,
     /// Machines that the driver is to start.
     pub(crate) to_start: Mutex<BTreeSet<usize>>,
-    /// Machines whose node is no member any more.
+    /// Machines whose node is no longer a member.
     pub(crate) to_retire: Mutex<BTreeSet<usize>>,
     /// The first node has begun the realm's log.
     pub(crate) is_founded: AtomicBool,
     /// The operator waits for the outcome of the switch.
     pub(crate) is_switching: AtomicBool,
-    /// Clients begin nothing more.
+    /// Clients start no new requests.
     pub(crate) is_ending: AtomicBool,
     transfer_to: Mutex<Option<u64>>,
     /// Increments of the counter that were acknowledged.
@@ -137,7 +137,7 @@ impl World {
         self.trace.set_time(now);
     }
 
-    /// Nodes that run, with the machine they are on. Those without power do not.
+    /// The running nodes and their machines, excluding those without power.
     pub(crate) fn running(&self) -> Vec<(usize, Running)> {
         let on = |(_, machine): &(usize, &Machine)| machine.supply.off().is_none();
         let machines = self.machines.iter().enumerate().filter(on);
@@ -149,12 +149,12 @@ impl World {
         *self.transfer_to.lock().unwrap_or_else(PoisonError::into_inner) = Some(to);
     }
 
-    /// Who the leader is to hand over to, if it was asked.
+    /// Takes the target of a requested leadership transfer.
     pub(crate) fn take_transfer(&self) -> Option<u64> {
         self.transfer_to.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    /// What to say of a run that does not come to its end.
+    /// Diagnostics for a run that does not finish.
     pub(crate) fn summary(&self) -> String {
         let of = |(machine, node): (usize, Running)| {
             let seen = node.log.metrics();

@@ -1,13 +1,13 @@
-//! A bounded number of seeds, with all that can go wrong.
+//! Runs a fixed number of seeds with all kinds of faults.
 
 use althing_sim::{Counts, Options, Report, hunt, run, threads};
 use std::sync::Mutex;
 
-/// How many; `cargo xtask sim --seeds N` runs as many as wanted.
+/// Use `cargo xtask sim --seeds N` to run more.
 const SEEDS: u64 = 20;
 
 #[test]
-fn all_holds() {
+fn all_invariants_hold() {
     let sum = Mutex::new(Counts::default());
     let count = |report: &Report| *sum.lock().unwrap() += report.counts;
     if let Some(report) = hunt(0..SEEDS, Options::default(), threads(), count) {

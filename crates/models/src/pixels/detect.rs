@@ -13,7 +13,7 @@ pub(super) const GRID: usize = 32;
 /// The longest side of one input. Tiles bound the memory, however long the page is.
 const TILE: usize = 1024;
 /// Tiles overlap, because the model is unsure this near to an edge.
-const RIM: usize = 32;
+const MARGIN: usize = 32;
 /// A pixel above this probability belongs to a core.
 const PIXEL_MIN: f32 = 0.25;
 /// A core below this mean probability is noise.
@@ -69,7 +69,7 @@ impl Detector {
         let output = self.0.run_one(input.into(), None).map_err(failed)?;
         let output: NdTensor<f32, 4> = output.try_into().map_err(failed)?;
         // The previous tile has filled the leading margin, and the next tile overwrites the trailing one.
-        let inner = |range: &Range<usize>| range.start.min(RIM)..range.len();
+        let inner = |range: &Range<usize>| range.start.min(MARGIN)..range.len();
         for y in inner(&ys) {
             for x in inner(&xs) {
                 map.values[(ys.start + y) * map.width + xs.start + x] = output[[0, 0, y, x]];
@@ -81,9 +81,9 @@ impl Detector {
 
 /// Overlapping ranges of about equal length that cover `0..length`.
 fn tiles(length: usize) -> impl Iterator<Item = Range<usize>> {
-    let inner = length.saturating_sub(2 * RIM).max(1);
-    let step = inner.div_ceil(inner.div_ceil(TILE - 2 * RIM)).next_multiple_of(GRID);
-    (0..inner).step_by(step).map(move |start| start..length.min(start + step + 2 * RIM))
+    let inner = length.saturating_sub(2 * MARGIN).max(1);
+    let step = inner.div_ceil(inner.div_ceil(TILE - 2 * MARGIN)).next_multiple_of(GRID);
+    (0..inner).step_by(step).map(move |start| start..length.min(start + step + 2 * MARGIN))
 }
 
 impl Map {

@@ -18,11 +18,11 @@ use rten::ModelOptions;
 use std::{f64::consts::TAU, fmt::Display};
 
 /// Detection time grows with the pixel count. This is enough for most receipts.
-const GLANCE_PIXELS: f64 = 500_000.0;
+const FIRST_PASS_PIXELS: f64 = 500_000.0;
 /// A long receipt gets more pixels, so that its short side keeps this length.
-const GLANCE_SIDE_MIN: f64 = 448.0;
+const FIRST_PASS_SIDE_MIN: f64 = 448.0;
 /// The maximum number of pixels in one detection pass over a page.
-const LOOK_PIXELS_MAX: f64 = 8_000_000.0;
+const PASS_PIXELS_MAX: f64 = 8_000_000.0;
 /// Below this line height in pixels, the detector misses some lines and merges others.
 const LINE_HEIGHT_MIN: f64 = 16.0;
 /// The target line height for the second pass.
@@ -96,7 +96,7 @@ impl Engine {
     fn find(&self, picture: &Picture) -> Result<Vec<Strip>> {
         let size = picture.size();
         let page = Strip { center: size.to_rect().center(), size, angle: 0.0 };
-        let wanted = (GLANCE_PIXELS / size.area()).sqrt().max(GLANCE_SIDE_MIN / size.min_side());
+        let wanted = (FIRST_PASS_PIXELS / size.area()).sqrt().max(FIRST_PASS_SIDE_MIN / size.min_side());
         let mut scale = affordable(size, wanted);
         let mut strips = self.detector.find(picture, page, scale)?;
         if strips.len() < SAMPLES && scale < 0.5 {
@@ -142,8 +142,8 @@ fn legibility(piece: &Piece) -> f64 {
 /// Caps `scale` where the detector would get too many pixels or no extra detail.
 fn affordable(size: Size, scale: f64) -> f64 {
     // However thin the page is, the detector's input has whole cells of the grid.
-    let length_max = LOOK_PIXELS_MAX / (8 * GRID) as f64;
-    scale.min((LOOK_PIXELS_MAX / size.area()).sqrt()).min(length_max / size.max_side()).min(2.0)
+    let length_max = PASS_PIXELS_MAX / (8 * GRID) as f64;
+    scale.min((PASS_PIXELS_MAX / size.area()).sqrt()).min(length_max / size.max_side()).min(2.0)
 }
 
 /// The part of `page` within `margin` of the text, turned by `angle`.

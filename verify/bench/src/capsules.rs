@@ -103,16 +103,16 @@ fn settle(bench: &Bench, node: &Node) -> Result<()> {
 }
 
 /// One read over HTTP.
-struct Got {
+struct Download {
     speed: f64,
     first_byte: Duration,
 }
 
-fn get(bench: &Bench, node: &Node, path: &str, expected: u64) -> Result<Got> {
+fn get(bench: &Bench, node: &Node, path: &str, expected: u64) -> Result<Download> {
     download(bench, node.endpoint(), &format!("/v1/capsules{path}"), expected)
 }
 
-fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Result<Got> {
+fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Result<Download> {
     bench.runtime.block_on(async {
         let begun = Instant::now();
         let mut body = server.get(path).await?;
@@ -122,7 +122,7 @@ fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Resu
             bytes += piece.len() as u64;
         }
         ensure!(bytes == expected, "{path}: gave {bytes} bytes, not {expected}");
-        Ok(Got {
+        Ok(Download {
             speed: bytes as f64 / begun.elapsed().as_secs_f64(),
             first_byte: first_byte.unwrap_or_default(),
         })

@@ -32,7 +32,7 @@ const SETTINGS: [&str; 2] = ["board.kind=machine", "polling.interval_seconds=1"]
 const CYCLE: Duration = Duration::from_secs(1);
 const RELOADS: u64 = 5;
 /// Compiling an interpreter takes a while, the first time.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A node without a board. Its plugins can access only the machine.
 struct Machine {
@@ -167,7 +167,7 @@ impl Machine {
             if polled.count() as u64 == count {
                 return Ok(devices);
             }
-            ensure!(begun.elapsed() < PATIENCE, "{count} plugins do not run: {devices:#}");
+            ensure!(begun.elapsed() < TIMEOUT, "{count} plugins do not run: {devices:#}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -181,7 +181,7 @@ impl Machine {
             if let Some(reading) = readings.find(|reading| reading["value"] == value) {
                 return Ok(Duration::from_micros(reading["time_us"].as_u64().context("its time")?));
             }
-            ensure!(begun.elapsed() < PATIENCE, "no plugin measures {value}");
+            ensure!(begun.elapsed() < TIMEOUT, "no plugin measures {value}");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

@@ -15,7 +15,7 @@ use std::{
 
 const FILES: u64 = 100_000;
 const FILES_PER_DIRECTORY: u64 = 100;
-const ENDINGS: [&str; 4] = ["txt", "jpg", "toml", "log"];
+const FILE_EXTENSIONS: [&str; 4] = ["txt", "jpg", "toml", "log"];
 const RULES: [&str; 2] = [
     r#"{"tag":"picture","rule":{"extensions":["jpg","png"]}}"#,
     r#"{"tag":"text","rule":{"globs":["*.txt","*.log"]}}"#,
@@ -61,7 +61,7 @@ fn grow(tree: &Path, files: u64) -> Result<()> {
         fs::create_dir_all(&path).context("making a directory")?;
         let left = files - directory * FILES_PER_DIRECTORY;
         for file in 0..left.min(FILES_PER_DIRECTORY) {
-            let ending = ENDINGS[(file % ENDINGS.len() as u64) as usize];
+            let ending = FILE_EXTENSIONS[(file % FILE_EXTENSIONS.len() as u64) as usize];
             File::create(path.join(format!("file-{file:03}.{ending}"))).context("making a file")?;
         }
     }

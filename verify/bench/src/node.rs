@@ -18,7 +18,7 @@ use std::{
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Any free port of this machine.
-pub(crate) const HERE: &str = "127.0.0.1:0";
+pub(crate) const ANY_LOOPBACK_PORT: &str = "127.0.0.1:0";
 
 /// Raises the admission limits, which are not under test.
 const SETTINGS: &[&str] = &[
@@ -101,7 +101,7 @@ impl Node {
     /// Starts the node in `data`, creating a realm if there is none.
     pub(crate) async fn start(althing: &Path, data: &Path, settings: &[String]) -> Result<Self> {
         let (althing, data, settings) = (althing.to_owned(), data.to_owned(), settings.to_vec());
-        Launch { althing, data, settings, listen: HERE }.start().await
+        Launch { althing, data, settings, listen: ANY_LOOPBACK_PORT }.start().await
     }
 
     /// Like `start`, but also accepts remote clients. They connect to 127.0.0.1.
@@ -163,7 +163,7 @@ impl Node {
         let invite = ["invite", "--role", "observer", "--json"];
         let token = text(&output(self.command().args(invite))?, "token")?;
         let (data, settings) = (data.to_owned(), Vec::new());
-        let launch = Launch { data, settings, listen: HERE, ..self.launch.clone() };
+        let launch = Launch { data, settings, listen: ANY_LOOPBACK_PORT, ..self.launch.clone() };
         launch.begin_as(&["observe", &token]).await
     }
 

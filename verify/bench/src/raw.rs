@@ -166,8 +166,8 @@ fn appends(path: &Path, bytes: usize, rounds: u64) -> Result<Histogram<u64>> {
 
 /// The same records through consensus and the log of a realm, with a state that does nothing.
 async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
-    let replica = Arc::new(Nothing::default());
-    let log: Log<Nothing> =
+    let replica = Arc::new(NoopReplica::default());
+    let log: Log<NoopReplica> =
         Log::start_in_dir(LogConfig::new(dir, 1), replica, Alone, Start::Create).await?;
     let mut all = Vec::new();
     for records in RECORDS {
@@ -187,15 +187,15 @@ async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
 
 /// A state that only tracks its log position.
 #[derive(Default)]
-struct Nothing(Mutex<Position>);
+struct NoopReplica(Mutex<Position>);
 
-impl Nothing {
+impl NoopReplica {
     fn position(&self) -> Position {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-impl Replica for Nothing {
+impl Replica for NoopReplica {
     type Response = ();
 
     fn applied(&self) -> Position {

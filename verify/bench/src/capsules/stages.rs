@@ -85,7 +85,7 @@ fn encrypt(chunks: &mut [Vec<u8>]) -> Result<()> {
 
 /// Sends `bytes` over loopback to a reader that drops them.
 fn send(bytes: &[u8]) -> Result<()> {
-    let listener = TcpListener::bind(crate::node::HERE)?;
+    let listener = TcpListener::bind(crate::node::ANY_LOOPBACK_PORT)?;
     let mut sender = TcpStream::connect(listener.local_addr()?)?;
     let mut receiver = BufReader::with_capacity(CHUNK_BYTES, listener.accept()?.0);
     thread::scope(|scope| {

@@ -2,7 +2,7 @@
 
 use crate::{
     Bench,
-    node::{HERE, Launch, Node, status},
+    node::{ANY_LOOPBACK_PORT, Launch, Node, status},
     process::{Process, free_addresses},
 };
 use althing_client::Client;
@@ -48,7 +48,7 @@ impl Cluster {
                 data: dir.join((at + 1).to_string()),
                 settings: [&[format!("peers.listen={peers}"), bench.flush_idle()], settings]
                     .concat(),
-                listen: HERE,
+                listen: ANY_LOOPBACK_PORT,
             })
             .collect();
         let mut nodes = vec![launches[0].start().await?];

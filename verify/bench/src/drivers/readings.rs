@@ -1,6 +1,6 @@
 //! A day of 30 series: into three nodes, and from a spoke to its hub.
 
-use super::PATIENCE;
+use super::TIMEOUT;
 use crate::{
     Bench,
     cluster::members::Cluster,
@@ -83,7 +83,7 @@ pub(super) async fn from_a_spoke(bench: &Bench) -> Result<Row> {
     let spoke = launch.start().await?;
     while standing(&spoke).await?["hub"]["state"] != "delivered" {
         ensure!(
-            begun.elapsed() < PATIENCE,
+            begun.elapsed() < TIMEOUT,
             "the spoke does not deliver: {}",
             standing(&spoke).await?
         );

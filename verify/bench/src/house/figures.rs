@@ -14,9 +14,9 @@ use std::{
 
 /// Short latencies are the median of this many rounds.
 const ROUNDS: usize = 11;
-const PATIENCE: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(900);
 /// The interval for polling background work. Each poll for the name index makes the node read 10,000 paths.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The first four times run from the start of the process.
 pub(super) struct Figures {
@@ -54,7 +54,7 @@ impl Figures {
         process.stop()?;
         let begun = Instant::now();
         let node = launch.start().await?;
-        let options = Options { answer_timeout: PATIENCE, ..Options::default() };
+        let options = Options { answer_timeout: TIMEOUT, ..Options::default() };
         let client = Client::connect_with(node.endpoint(), None, options).await?;
         list(&client).await?;
         let first_list = begun.elapsed();
@@ -100,8 +100,8 @@ async fn settle(client: &Client) -> Result<u64> {
         if report["to_fill"] == 0 && report["to_measure"] == 0 {
             return report["trash_versions"].as_u64().context("the versions in the trash");
         }
-        ensure!(begun.elapsed() < PATIENCE, "the node does not come to rest: {status}");
-        tokio::time::sleep(LOOK).await;
+        ensure!(begun.elapsed() < TIMEOUT, "the node does not come to rest: {status}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -113,11 +113,11 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
         let page = call(client, "query:media.list.v1", input.clone()).await?;
         if page["pending"] != 0 {
             ensure!(
-                begun.elapsed() < PATIENCE,
+                begun.elapsed() < TIMEOUT,
                 "the node reads no dates behind {}",
                 input["after"]
             );
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         } else if page["next"].is_null() {
             return Ok(());
         } else {
@@ -132,8 +132,8 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
 async fn wait_for_index(client: &Client) -> Result<()> {
     let begun = Instant::now();
     while !first_page_of_search(client).await?["next"].is_null() {
-        ensure!(begun.elapsed() < PATIENCE, "the node builds no index of names");
-        tokio::time::sleep(LOOK).await;
+        ensure!(begun.elapsed() < TIMEOUT, "the node builds no index of names");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use crate::{
     Bench,
     aims::Rounds,
     http::Connection,
-    process::{Process, free_addresses, patiently},
+    process::{Process, free_addresses, retry_until_ready},
 };
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -178,7 +178,7 @@ impl Peers {
 
     /// Retries `request` until the peer accepts it. If a process exits, fails with its last output.
     fn wait<T>(&mut self, peer: &str, request: impl Fn() -> Result<T>) -> Result<()> {
-        patiently(peer, || match self.processes.iter_mut().try_for_each(Process::check) {
+        retry_until_ready(peer, || match self.processes.iter_mut().try_for_each(Process::check) {
             Ok(()) => request().map(|_| Ok(())),
             ended => Ok(ended),
         })?

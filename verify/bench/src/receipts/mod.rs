@@ -17,7 +17,7 @@ use std::{
 };
 use walkdir::WalkDir;
 
-const ENDINGS: [&str; 9] = ["pdf", "jpg", "jpeg", "png", "webp", "heic", "heif", "tif", "tiff"];
+const FILE_EXTENSIONS: [&str; 9] = ["pdf", "jpg", "jpeg", "png", "webp", "heic", "heif", "tif", "tiff"];
 /// OCR has the lowest priority, so it is slow on a busy machine.
 const FILE_TIMEOUT: Duration = Duration::from_secs(600);
 const PAUSE: Duration = Duration::from_millis(50);
@@ -72,7 +72,7 @@ fn files(dir: &Path) -> Result<Vec<PathBuf>> {
     for entry in WalkDir::new(dir).min_depth(1).sort_by_file_name() {
         let path = entry.with_context(|| format!("reading {}", dir.display()))?.into_path();
         let is_hidden = text(path.strip_prefix(dir)?)?.split('/').any(|part| part.starts_with('.'));
-        if !is_hidden && ENDINGS.iter().any(|ending| ends_with(&path, ending)) {
+        if !is_hidden && FILE_EXTENSIONS.iter().any(|ending| ends_with(&path, ending)) {
             files.push(path);
         }
     }

@@ -5,7 +5,7 @@ use crate::{
     Bench, capsules,
     http::Connection,
     node::{Node, output, text},
-    process::{Process, free_addresses, patiently},
+    process::{Process, free_addresses, retry_until_ready},
     seaweed::{self, Seaweed},
     table::cores,
 };
@@ -91,7 +91,7 @@ impl Peers {
             "PUT /etc/seaweedfs/filer.conf HTTP/1.1\r\nhost: {filer}\r\ncontent-length: {}\r\n\r\n",
             rules.len()
         );
-        patiently("SeaweedFS", || {
+        retry_until_ready("SeaweedFS", || {
             bench.runtime.block_on(async {
                 Connection::open(&filer).await?.ask(&head, rules.as_bytes()).await.map(drop)
             })
@@ -135,7 +135,7 @@ impl Peers {
             garage
         };
         let process = Process::start(&mut garage(&["server"]), &dir.path().join("output"))?;
-        patiently("Garage", || output(&mut garage(&["status"])))?;
+        retry_until_ready("Garage", || output(&mut garage(&["status"])))?;
         let node = String::from_utf8(output(&mut garage(&["node", "id", "--quiet"]))?)?;
         let (node, _) = node.split_once('@').context("the id of Garage's node")?;
         output(&mut garage(&["layout", "assign", "--zone", "here", "--capacity", "100G", node]))?;
@@ -167,8 +167,8 @@ fn ready(
     (access_key, secret_key): (String, String),
 ) -> Result<Server> {
     let server = Server { name, process, host: address.to_string(), access_key, secret_key };
-    patiently(name, || bench.runtime.block_on(server.put(BUCKET, &[])))?;
+    retry_until_ready(name, || bench.runtime.block_on(server.put(BUCKET, &[])))?;
     let first = format!("{BUCKET}/first");
-    patiently(name, || bench.runtime.block_on(server.put(&first, &[0; 4 << 10])))?;
+    retry_until_ready(name, || bench.runtime.block_on(server.put(&first, &[0; 4 << 10])))?;
     Ok(server)
 }

@@ -17,7 +17,7 @@ const PUTS_PER_SECOND: u64 = 5_000;
 /// More than any node can do: each writer writes again when it has its answer.
 const FULL_SPEED: u64 = 1_000_000_000;
 /// The minimum fraction of their rate that writers keep with watchers connected.
-const PART_MIN: f64 = 0.9;
+const RATIO_MIN: f64 = 0.9;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
     busy(bench, node)?;
@@ -38,8 +38,8 @@ fn busy(bench: &mut Bench, node: &Node) -> Result<()> {
     let heard = watchers.stop(beside.written)?;
 
     let watched = format!("{} watchers", thousands(count));
-    let (ours, aim) = (beside.sample.per_second(), PART_MIN * alone.sample.per_second());
-    let limit = Limit::at_least(format!("{PART_MIN} x the line above, {}", rate(aim)), ours, aim);
+    let (ours, aim) = (beside.sample.per_second(), RATIO_MIN * alone.sample.per_second());
+    let limit = Limit::at_least(format!("{RATIO_MIN} x the line above, {}", rate(aim)), ours, aim);
     compare(bench, &format!("{puts}, nobody watches"), &watched, &alone, &beside, limit);
     let told = rate(beside.sample.per_second() * count as f64);
     let row = Row::new('m', "changes told, from the put to the watcher", told)

@@ -16,7 +16,7 @@ use std::time::Instant;
 
 const CLIENTS: u64 = 64;
 /// The minimum HTTPS rate, as a fraction of the HTTP rate.
-const PART_MIN: f64 = 0.8;
+const RATIO_MIN: f64 = 0.8;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
     let token = Token::new(&node.token("secure")?);
@@ -34,8 +34,8 @@ pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
         })
     };
     let (http, https) = (measure("HTTP", &plain)?, measure("HTTPS", &encrypted)?);
-    let aim = PART_MIN * http.per_second();
-    let limit = format!("{PART_MIN} x HTTP, {}", rate(aim));
+    let aim = RATIO_MIN * http.per_second();
+    let limit = format!("{RATIO_MIN} x HTTP, {}", rate(aim));
     let limit = Limit::at_least(limit, https.per_second(), aim);
     let rows = [
         Row::load('m', format!("reads over HTTP, {clients} clients"), &http).goes(http.cpu()),

@@ -20,7 +20,7 @@ pub(super) const QUIET: &str = "/bench/quiet/";
 /// The read buffer size.
 const READ_BYTES: usize = 64 << 10;
 /// How long to wait for all watchers to receive the last write.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Watchers that are connected.
 pub(super) struct Watchers {
@@ -31,9 +31,9 @@ pub(super) struct Watchers {
 }
 
 /// The watchers' notification latencies.
-pub(super) struct Heard(Histogram<u64>);
+pub(super) struct WatchLatencies(Histogram<u64>);
 
-impl Heard {
+impl WatchLatencies {
     /// The time from sending a write until a watcher receives it.
     pub(super) fn lag(&self, quantile: f64) -> Duration {
         Duration::from_nanos(self.0.value_at_quantile(quantile))
@@ -55,16 +55,16 @@ impl Watchers {
     }
 
     /// Waits until each watcher has received all `written` writes.
-    pub(super) fn stop(mut self, written: u64) -> Result<Heard> {
+    pub(super) fn stop(mut self, written: u64) -> Result<WatchLatencies> {
         self.written.send_replace(Some(written));
         let all = async {
             let mut lags = histogram()?;
             while let Some(ended) = self.tasks.join_next().await {
                 lags.add(ended.context("a watcher")??).context("adding lags")?;
             }
-            Ok(Heard(lags))
+            Ok(WatchLatencies(lags))
         };
-        let heard = self.runtime.block_on(async { tokio::time::timeout(PATIENCE, all).await });
+        let heard = self.runtime.block_on(async { tokio::time::timeout(TIMEOUT, all).await });
         heard.context("watchers do not hear of all writes")?
     }
 }

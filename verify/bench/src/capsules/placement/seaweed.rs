@@ -6,7 +6,7 @@ use crate::{
     Bench,
     capsules::{data::Data, speed},
     node::output,
-    process::{free_addresses, patiently},
+    process::{free_addresses, retry_until_ready},
     say,
     seaweed::{self, Seaweed},
     table::Row,
@@ -39,7 +39,7 @@ impl Filer {
         // Like Althing, the servers flush before they acknowledge.
         let address = format!("{}{FILE}?fsync=true", filer.endpoint.url);
         // The first put also makes the volumes, so it does not count.
-        patiently("SeaweedFS", || curl(&["--request", "PUT", "--data-raw", "first", &address]))?;
+        retry_until_ready("SeaweedFS", || curl(&["--request", "PUT", "--data-raw", "first", &address]))?;
         let put =
             data.speed_of(|| curl(&["--upload-file", &data.file.to_string_lossy(), &address]))?;
         bench.table.add(Row::new('r', "SeaweedFS, 3 copies: put", speed(put)));

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 /// Builds the log that `scenario` describes.
 pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
     let log = LogBuilder::new(name, scenario.genesis.unwrap_or(number));
-    let mut making = Making { log, ..Making::default() };
+    let mut making = ScenarioCompiler { log, ..ScenarioCompiler::default() };
     for (name, guest) in &scenario.guests {
         let (hash, component) = guest.load(corpus).with_context(|| format!("guest {name}"))?;
         making.log.image(hash, component);
@@ -32,7 +32,7 @@ pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str)
 
 /// A log under construction.
 #[derive(Default)]
-struct Making {
+struct ScenarioCompiler {
     log: LogBuilder,
     images: BTreeMap<String, Hash>,
     named: BTreeMap<String, v1::Envelope>,
@@ -40,7 +40,7 @@ struct Making {
     capsules: Known,
 }
 
-impl Making {
+impl ScenarioCompiler {
     fn step(&mut self, step: &Text) -> Result<()> {
         for _ in 0..step.times {
             if let Some(at_us) = step.at_us {

@@ -2,7 +2,7 @@
 
 use crate::chance::Chance;
 use crate::net::{Connection, Purpose};
-use crate::replica::BIRTH;
+use crate::replica::INITIAL_STATE;
 use crate::request::{Answer, Request};
 use crate::runtime::Runtime;
 use crate::world::World;
@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 /// A request is resent after this long without a response.
-const PATIENCE_MS: u64 = 600;
+const REQUEST_TIMEOUT_MS: u64 = 600;
 /// Keys that the clients share.
 const KEYS: u64 = 3;
 /// The key that all clients increment.
@@ -119,7 +119,7 @@ impl Client {
         let (author, sequence) = (self.key.public(), self.next);
         self.next += instructions.len() as u64;
         let batch =
-            Batch { realm: BIRTH.realm, author, session: self.session, sequence, instructions };
+            Batch { realm: INITIAL_STATE.realm, author, session: self.session, sequence, instructions };
         let request = Request { submit: Some(sign(&self.key, batch)), ..Request::default() };
         loop {
             if let Some(Answer { result: Some(result), .. }) = self.ask(&request).await {
@@ -133,7 +133,7 @@ impl Client {
     /// Sends a request to a node. If that fails, pauses and returns `None`.
     async fn ask(&mut self, request: &Request) -> Option<Answer> {
         let machine = self.machine();
-        let patience = Duration::from_millis(PATIENCE_MS);
+        let patience = Duration::from_millis(REQUEST_TIMEOUT_MS);
         let answer = Runtime::timeout(patience, ask(machine, request)).await;
         match answer {
             Ok(Ok(answer)) if answer.error.is_none() => {

@@ -20,9 +20,9 @@ use turmoil::net::TcpStream;
 /// The port that every node listens on.
 pub(crate) const PORT: u16 = 4100;
 /// A machine that does not answer within this time is unreachable.
-const CONNECT: Duration = Duration::from_millis(500);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// A snapshot that is not received and installed within this time is stuck.
-const SNAPSHOT: Duration = Duration::from_secs(3);
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Snapshots travel in pieces, so that a broken connection breaks them.
 const PIECE_BYTES: usize = 2_048;
 
@@ -84,7 +84,7 @@ impl Connection {
         power: Option<Power>,
     ) -> io::Result<Self> {
         let connecting = TcpStream::connect((host(machine), PORT));
-        let stream = Runtime::timeout(CONNECT, connecting).await.map_err(late)??;
+        let stream = Runtime::timeout(CONNECT_TIMEOUT, connecting).await.map_err(late)??;
         let mut connection = Self::new(stream, power);
         let hello = [&[purpose as u8][..], &from.to_le_bytes(), &to.to_le_bytes()].concat();
         connection.send(hello.into()).await?;
@@ -227,7 +227,7 @@ impl Transport for Wire {
             }
             connection.ask(Bytes::new()).await
         };
-        Runtime::timeout(SNAPSHOT, sending).await.map_err(late)?
+        Runtime::timeout(SNAPSHOT_TIMEOUT, sending).await.map_err(late)?
     }
 }
 

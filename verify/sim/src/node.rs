@@ -27,15 +27,15 @@ const ELECTION_MS: u64 = 400;
 /// A proposal is abandoned after this long. It may still take effect later.
 const DECIDE_WAIT_MS: u64 = 3_000;
 /// How often the leader compares the log's membership with the desired one.
-const RECONCILE: Duration = Duration::from_millis(150);
+const RECONCILE_INTERVAL: Duration = Duration::from_millis(150);
 /// How often the leader checks whether a tick is due.
-const TICK: Duration = Duration::from_millis(100);
+const TICK_INTERVAL: Duration = Duration::from_millis(100);
 /// How often a node purges its log.
-const COMPACT: Duration = Duration::from_millis(700);
+const COMPACT_INTERVAL: Duration = Duration::from_millis(700);
 /// How often a read checks whether its entry is applied. The client eventually times out.
-const APPLIED: Duration = Duration::from_millis(5);
+const APPLIED_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// How long to wait for the leader's read index.
-const INDEX: Duration = Duration::from_millis(500);
+const READ_INDEX_TIMEOUT: Duration = Duration::from_millis(500);
 /// The number of entries kept after a purge.
 const ENTRIES_KEEP: u64 = 8;
 /// A learner that lags by at most this many entries is caught up.
@@ -55,14 +55,14 @@ impl Running {
     async fn reach(&self, world: &World) -> Result<(), Refusal> {
         let index = match self.log.read_index().await {
             Err(Refusal::Elsewhere { leader: Some(leader) }) if leader != self.id => {
-                let asked = Runtime::timeout(INDEX, self.index_of(world, leader)).await;
+                let asked = Runtime::timeout(READ_INDEX_TIMEOUT, self.index_of(world, leader)).await;
                 let asked = asked.map_err(|_| Error::unavailable("the leader says nothing"))?;
                 asked.map_err(|error| Error::unavailable(error.to_string()))?
             }
             index => index?,
         };
         while self.replica.store.view().applied().index < index {
-            Runtime::sleep(APPLIED).await;
+            Runtime::sleep(APPLIED_POLL_INTERVAL).await;
         }
         Ok(())
     }
@@ -267,7 +267,7 @@ fn internal(error: impl std::fmt::Display) -> Error {
 /// While this node leads, updates the log's membership to match the state, and transfers leadership on request.
 async fn reconcile(world: Arc<World>, node: Running) {
     loop {
-        Runtime::sleep(RECONCILE).await;
+        Runtime::sleep(RECONCILE_INTERVAL).await;
         if !node.power.is_on() || !node.log.standing().leads {
             continue;
         }
@@ -283,7 +283,7 @@ async fn reconcile(world: Arc<World>, node: Running) {
 /// Proposes the ticks that end leases, while this node leads.
 async fn tick(world: Arc<World>, machine: usize, node: Running) {
     loop {
-        Runtime::sleep(TICK).await;
+        Runtime::sleep(TICK_INTERVAL).await;
         let now_us = world.clock_us(machine);
         if node.power.is_on()
             && node.log.standing().leads
@@ -329,7 +329,7 @@ fn next_members(node: &Running) -> Option<(Ids, Ids)> {
 /// Purges the entries that the state has flushed.
 async fn compact(node: Running) {
     loop {
-        Runtime::sleep(COMPACT).await;
+        Runtime::sleep(COMPACT_INTERVAL).await;
         if node.power.is_on() {
             // A log that is busy with something else is compacted the next time.
             let last = node.log.last().ok().flatten().unwrap_or(0);

@@ -2,7 +2,7 @@
 
 use crate::client::{Client, written};
 use crate::keys;
-use crate::replica::BIRTH;
+use crate::replica::INITIAL_STATE;
 use crate::runtime::Runtime;
 use crate::world::World;
 use althing_protocol::v1::MemberRole;
@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How often the operator polls.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A task for the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ pub(crate) async fn run(world: Arc<World>, mut client: Client) {
             perform(&world, &mut client, &mut invited, job).await;
             settle(&world, job).await;
         }
-        Runtime::sleep(LOOK).await;
+        Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -81,7 +81,7 @@ async fn perform(world: &World, client: &mut Client, invited: &mut u64, job: Job
         Job::Join { machine, role } => {
             *invited += 1;
             let token = JoinToken {
-                realm: BIRTH.realm,
+                realm: INITIAL_STATE.realm,
                 secret: keys::invite(*invited),
                 contacts: Vec::new(),
             };
@@ -158,7 +158,7 @@ async fn settle(world: &World, job: Job) {
                 break;
             }
         }
-        Runtime::sleep(LOOK).await;
+        Runtime::sleep(POLL_INTERVAL).await;
     }
     if let Job::Remove { node } = job
         && let Some(machine) = world.book.machine(node)

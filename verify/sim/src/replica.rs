@@ -29,13 +29,13 @@ const VIEWS_MAX: usize = 4;
 const CACHE_BYTES: usize = 64 << 10;
 
 /// The genesis of the simulated realm. All seeds share it, so the initial state is built only once.
-pub(crate) struct Birth {
+pub(crate) struct InitialState {
     pub(crate) realm: RealmId,
     /// The file of a state at entry 0.
     image: Vec<u8>,
 }
 
-pub(crate) static BIRTH: LazyLock<Birth> = LazyLock::new(|| {
+pub(crate) static INITIAL_STATE: LazyLock<InitialState> = LazyLock::new(|| {
     let founder = crate::keys::founder().public();
     let any = v1::Grant {
         subject: "any".to_owned(),
@@ -54,7 +54,7 @@ pub(crate) static BIRTH: LazyLock<Birth> = LazyLock::new(|| {
         grants: vec![any],
     }
     .encode_to_vec();
-    Birth { realm: realm_id(&genesis), image: first_state(&genesis) }
+    InitialState { realm: realm_id(&genesis), image: first_state(&genesis) }
 });
 
 #[allow(clippy::expect_used)] // A constant.
@@ -135,14 +135,14 @@ impl Replica {
         bug: Option<Bug>,
     ) -> Result<Self, Halt> {
         if disk.is_empty() {
-            disk.replace(&BIRTH.image);
+            disk.replace(&INITIAL_STATE.image);
         }
         let store = Store::open_with_backend(disk.open(&power), &options()).map_err(halt)?;
         if binary.stops_at(Stop::State, store.view().semantics().map_err(halt)?) {
             return Err(halt("the state has a newer format"));
         }
         let machine =
-            Machine::new(BIRTH.realm, Arc::new(NoImages), Vec::new()).up_to(binary.semantics());
+            Machine::new(INITIAL_STATE.realm, Arc::new(NoImages), Vec::new()).up_to(binary.semantics());
         let inner = Inner {
             tip: store.tip(),
             flusher: store.flusher(),

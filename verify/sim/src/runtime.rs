@@ -107,9 +107,9 @@ mod tests {
     }
 
     /// Sends its number when dropped.
-    struct Goes(usize, Sender<usize>);
+    struct SendOnDrop(usize, Sender<usize>);
 
-    impl Drop for Goes {
+    impl Drop for SendOnDrop {
         fn drop(&mut self) {
             let _ = self.1.send(self.0);
         }
@@ -124,7 +124,7 @@ mod tests {
                     drop(OneThread::spawn(std::future::ready(())).await);
                 }
                 for number in 0..8 {
-                    let goes = Goes(number, sender.clone());
+                    let goes = SendOnDrop(number, sender.clone());
                     drop(OneThread::spawn(async move {
                         std::future::pending::<()>().await;
                         drop(goes);

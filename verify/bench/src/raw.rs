@@ -1,4 +1,4 @@
-//! (a) What everything else is made of: the disk, the log, signatures.
+//! (a) The primitives: disk, log and signatures.
 
 use crate::{
     Bench,
@@ -30,7 +30,7 @@ const SIGNATURES: usize = 64;
 pub(crate) struct Crypto {
     sign: Duration,
     verify: Duration,
-    /// Each, in a batch of 64 from as many authors.
+    /// Per signature, in a batch of 64 from different authors.
     verify_batched: Duration,
 }
 
@@ -59,8 +59,8 @@ impl Crypto {
         Self { sign, verify, verify_batched }
     }
 
-    /// Part of all processors that went into signatures, one for each `per_signature` writes: made
-    /// by a client, and checked by every node in batches.
+    /// The fraction of all CPUs spent on signatures, with one per `per_signature` writes. A client signs, and every
+    /// node verifies in batches.
     pub(crate) fn share(&self, sample: &Sample, per_signature: u64) -> f64 {
         let signatures = sample.count as f64 / per_signature as f64;
         let each = self.sign + self.verify_batched * sample.servers as u32;
@@ -166,8 +166,8 @@ fn appends(path: &Path, bytes: usize, rounds: u64) -> Result<Histogram<u64>> {
 
 /// The same records through consensus and the log of a realm, with a state that does nothing.
 async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
-    let replica = Arc::new(Nothing::default());
-    let log: Log<Nothing> =
+    let replica = Arc::new(NoopReplica::default());
+    let log: Log<NoopReplica> =
         Log::start_in_dir(LogConfig::new(dir, 1), replica, Alone, Start::Create).await?;
     let mut all = Vec::new();
     for records in RECORDS {
@@ -185,17 +185,17 @@ async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
     Ok(all)
 }
 
-/// A state that only knows how far it is.
+/// A state that only tracks its log position.
 #[derive(Default)]
-struct Nothing(Mutex<Position>);
+struct NoopReplica(Mutex<Position>);
 
-impl Nothing {
+impl NoopReplica {
     fn position(&self) -> Position {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-impl Replica for Nothing {
+impl Replica for NoopReplica {
     type Response = ();
 
     fn applied(&self) -> Position {

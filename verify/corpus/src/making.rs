@@ -1,4 +1,4 @@
-//! From the text of a scenario to its log.
+//! Converts a scenario to a log.
 
 use crate::{
     Corpus,
@@ -15,10 +15,10 @@ use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::BTreeMap;
 
-/// The log that `scenario` stands for.
+/// Builds the log that `scenario` describes.
 pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
     let log = LogBuilder::new(name, scenario.genesis.unwrap_or(number));
-    let mut making = Making { log, ..Making::default() };
+    let mut making = ScenarioCompiler { log, ..ScenarioCompiler::default() };
     for (name, guest) in &scenario.guests {
         let (hash, component) = guest.load(corpus).with_context(|| format!("guest {name}"))?;
         making.log.image(hash, component);
@@ -30,9 +30,9 @@ pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str)
     Ok(Log { chunks: making.capsules.chunks, ..making.log.finish() })
 }
 
-/// A log while its scenario is read.
+/// A log under construction.
 #[derive(Default)]
-struct Making {
+struct ScenarioCompiler {
     log: LogBuilder,
     images: BTreeMap<String, Hash>,
     named: BTreeMap<String, v1::Envelope>,
@@ -40,7 +40,7 @@ struct Making {
     capsules: Known,
 }
 
-impl Making {
+impl ScenarioCompiler {
     fn step(&mut self, step: &Text) -> Result<()> {
         for _ in 0..step.times {
             if let Some(at_us) = step.at_us {
@@ -100,7 +100,7 @@ impl Making {
         self.log.submit_signed(v1::Signed { envelope, semantics: step.field, prepared });
     }
 
-    /// Adds what `instruction` stands for: one, or two for a deployment.
+    /// Expands `instruction` into one instruction, or two for a deployment.
     fn instructions(
         &mut self,
         instruction: &Instruction,

@@ -1,6 +1,6 @@
 //! A day of 30 series: into three nodes, and from a spoke to its hub.
 
-use super::PATIENCE;
+use super::TIMEOUT;
 use crate::{
     Bench,
     cluster::members::Cluster,
@@ -35,7 +35,7 @@ impl Day {
         SERIES * self.times_us.len() as u64
     }
 
-    /// Imports the day at `node`. The number of readings that were new there.
+    /// Imports the day at `node`. Returns the number of new readings.
     async fn import(&self, node: &Node) -> Result<u64> {
         let client = node.client(None).await?;
         let import = async |series: u64| {
@@ -83,7 +83,7 @@ pub(super) async fn from_a_spoke(bench: &Bench) -> Result<Row> {
     let spoke = launch.start().await?;
     while standing(&spoke).await?["hub"]["state"] != "delivered" {
         ensure!(
-            begun.elapsed() < PATIENCE,
+            begun.elapsed() < TIMEOUT,
             "the spoke does not deliver: {}",
             standing(&spoke).await?
         );

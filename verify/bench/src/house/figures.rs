@@ -1,4 +1,4 @@
-//! Starts the node of a house anew, and does the things that its people do.
+//! Restarts a house's node and times typical user actions.
 
 use super::contents::{folder, name, series};
 use crate::node::Node;
@@ -12,11 +12,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A short wait is the median of so many.
+/// Short latencies are the median of this many rounds.
 const ROUNDS: usize = 11;
-const PATIENCE: Duration = Duration::from_secs(900);
-/// Between two looks at work in the background. A look for the index of names makes the node read 10,000 paths.
-const LOOK: Duration = Duration::from_millis(250);
+const TIMEOUT: Duration = Duration::from_secs(900);
+/// The interval for polling background work. Each poll for the name index makes the node read 10,000 paths.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The first four times run from the start of the process.
 pub(super) struct Figures {
@@ -32,7 +32,7 @@ pub(super) struct Figures {
     pub(super) resident_bytes: u64,
     pub(super) heap_bytes: u64,
     pub(super) peak_bytes: u64,
-    /// Of the process that took the files.
+    /// Peak memory of the process that received the files.
     pub(super) upload_peak_bytes: u64,
     pub(super) trash_versions: u64,
     /// Whether the node has the program that reads the dates of pictures.
@@ -54,7 +54,7 @@ impl Figures {
         process.stop()?;
         let begun = Instant::now();
         let node = launch.start().await?;
-        let options = Options { answer_timeout: PATIENCE, ..Options::default() };
+        let options = Options { answer_timeout: TIMEOUT, ..Options::default() };
         let client = Client::connect_with(node.endpoint(), None, options).await?;
         list(&client).await?;
         let first_list = begun.elapsed();
@@ -91,7 +91,7 @@ async fn call(client: &Client, operation: &str, input: Value) -> Result<Value> {
     client.call(operation, input, Freshness::default()).await.context(operation.to_owned())
 }
 
-/// Waits until the node has looked for the chunks of all files. Gives the number of versions in the trash.
+/// Waits until the node has checked the chunks of all files. Returns the number of versions in the trash.
 async fn settle(client: &Client) -> Result<u64> {
     let begun = Instant::now();
     loop {
@@ -100,8 +100,8 @@ async fn settle(client: &Client) -> Result<u64> {
         if report["to_fill"] == 0 && report["to_measure"] == 0 {
             return report["trash_versions"].as_u64().context("the versions in the trash");
         }
-        ensure!(begun.elapsed() < PATIENCE, "the node does not come to rest: {status}");
-        tokio::time::sleep(LOOK).await;
+        ensure!(begun.elapsed() < TIMEOUT, "the node does not come to rest: {status}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -113,11 +113,11 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
         let page = call(client, "query:media.list.v1", input.clone()).await?;
         if page["pending"] != 0 {
             ensure!(
-                begun.elapsed() < PATIENCE,
+                begun.elapsed() < TIMEOUT,
                 "the node reads no dates behind {}",
                 input["after"]
             );
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         } else if page["next"].is_null() {
             return Ok(());
         } else {
@@ -132,8 +132,8 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
 async fn wait_for_index(client: &Client) -> Result<()> {
     let begun = Instant::now();
     while !first_page_of_search(client).await?["next"].is_null() {
-        ensure!(begun.elapsed() < PATIENCE, "the node builds no index of names");
-        tokio::time::sleep(LOOK).await;
+        ensure!(begun.elapsed() < TIMEOUT, "the node builds no index of names");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Reads over HTTPS beside the same reads over plain HTTP, at the same port of the same node.
+//! Reads over HTTPS compared with plain HTTP, on the same port of the same node.
 
 use crate::{
     Bench,
@@ -15,8 +15,8 @@ use serde_json::json;
 use std::time::Instant;
 
 const CLIENTS: u64 = 64;
-/// What encryption may leave of the plain rate.
-const PART_MIN: f64 = 0.8;
+/// The minimum HTTPS rate, as a fraction of the HTTP rate.
+const RATIO_MIN: f64 = 0.8;
 
 pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
     let token = Token::new(&node.token("secure")?);
@@ -34,8 +34,8 @@ pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
         })
     };
     let (http, https) = (measure("HTTP", &plain)?, measure("HTTPS", &encrypted)?);
-    let aim = PART_MIN * http.per_second();
-    let limit = format!("{PART_MIN} x HTTP, {}", rate(aim));
+    let aim = RATIO_MIN * http.per_second();
+    let limit = format!("{RATIO_MIN} x HTTP, {}", rate(aim));
     let limit = Limit::at_least(limit, https.per_second(), aim);
     let rows = [
         Row::load('m', format!("reads over HTTP, {clients} clients"), &http).goes(http.cpu()),

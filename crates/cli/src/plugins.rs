@@ -118,7 +118,9 @@ impl Folder {
 
     /// Removes the plugin `name`. Its settings and its saved state stay.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
-        FILE_EXTENSIONS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
+        FILE_EXTENSIONS
+            .iter()
+            .try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
         // If this file remained, the node would keep writing the series `running`.
         remove(&self.0.join("saved").join(name).with_extension("running"))
     }

@@ -141,7 +141,8 @@ impl Client {
     ) -> Result<Download<'_>> {
         let address = format!("{}&read={}", address(path, raw), encoded(&read.to_string()));
         let first = range.and_then(|range| range.split_once('-')?.0.parse().ok());
-        let place = DownloadCursor { endpoint: &self.endpoint, address, offset: first.unwrap_or(0) };
+        let place =
+            DownloadCursor { endpoint: &self.endpoint, address, offset: first.unwrap_or(0) };
         let open = || self.endpoint.get_range(&place.address, range, BYTES_WAIT);
         let opened = retry(self.options.retry, was_not_begun, open).await.answer;
         match opened {

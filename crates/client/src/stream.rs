@@ -3,7 +3,7 @@
 use crate::{
     Options,
     client::{check, check_envelope, counted, no_answer},
-    retry::{is_transient, is_refusal, pause},
+    retry::{is_refusal, is_transient, pause},
     session::{Fate, Numbers, Session},
     stub::Stub,
 };

@@ -37,7 +37,8 @@ const WRITES: [PresetGrant; 2] = [
 const SIGNS: PresetGrant = (SYS, "status|sessions|session_open|session_close", None);
 /// Inputs and places are left out: their grants decide which jobs a worker is trusted with.
 const WORKS: [PresetGrant; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
-const SUBMITS: PresetGrant = (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
+const SUBMITS: PresetGrant =
+    (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
 const LOCKS: PresetGrant = (SYS, "leases.hold|leases.read", None);
 
 /// The initial grants of each role.

@@ -114,7 +114,10 @@ impl Drop for Process {
 }
 
 /// Retries `request` until the newly started `server` accepts it.
-pub(crate) fn retry_until_ready<T>(server: &str, mut request: impl FnMut() -> Result<T>) -> Result<T> {
+pub(crate) fn retry_until_ready<T>(
+    server: &str,
+    mut request: impl FnMut() -> Result<T>,
+) -> Result<T> {
     let begun = Instant::now();
     loop {
         match request() {

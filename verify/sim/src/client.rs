@@ -118,8 +118,13 @@ impl Client {
     pub(crate) async fn submit(&mut self, instructions: Vec<v1::Instruction>) -> Vec<v1::Outcome> {
         let (author, sequence) = (self.key.public(), self.next);
         self.next += instructions.len() as u64;
-        let batch =
-            Batch { realm: INITIAL_STATE.realm, author, session: self.session, sequence, instructions };
+        let batch = Batch {
+            realm: INITIAL_STATE.realm,
+            author,
+            session: self.session,
+            sequence,
+            instructions,
+        };
         let request = Request { submit: Some(sign(&self.key, batch)), ..Request::default() };
         loop {
             if let Some(Answer { result: Some(result), .. }) = self.ask(&request).await {

@@ -55,7 +55,8 @@ impl Running {
     async fn reach(&self, world: &World) -> Result<(), Refusal> {
         let index = match self.log.read_index().await {
             Err(Refusal::Elsewhere { leader: Some(leader) }) if leader != self.id => {
-                let asked = Runtime::timeout(READ_INDEX_TIMEOUT, self.index_of(world, leader)).await;
+                let asked =
+                    Runtime::timeout(READ_INDEX_TIMEOUT, self.index_of(world, leader)).await;
                 let asked = asked.map_err(|_| Error::unavailable("the leader says nothing"))?;
                 asked.map_err(|error| Error::unavailable(error.to_string()))?
             }

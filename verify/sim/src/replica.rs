@@ -141,8 +141,8 @@ impl Replica {
         if binary.stops_at(Stop::State, store.view().semantics().map_err(halt)?) {
             return Err(halt("the state has a newer format"));
         }
-        let machine =
-            Machine::new(INITIAL_STATE.realm, Arc::new(NoImages), Vec::new()).up_to(binary.semantics());
+        let machine = Machine::new(INITIAL_STATE.realm, Arc::new(NoImages), Vec::new())
+            .up_to(binary.semantics());
         let inner = Inner {
             tip: store.tip(),
             flusher: store.flusher(),

@@ -3,7 +3,7 @@
 
 use super::{
     Command, Outbox, State,
-    folder::{Front, CommandFile},
+    folder::{CommandFile, Front},
     record::SessionCursor,
 };
 use crate::{Client, retry::Tried, session::Fate};

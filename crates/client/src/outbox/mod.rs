@@ -16,7 +16,7 @@ pub use record::{Command, State};
 use crate::{Keystore, client::check_envelope, kept};
 use althing_operations::{Registry, actions};
 use althing_protocol::{Batch, Error, RealmId, Result, SecretKey, sign};
-use folder::{Folder, CommandFile};
+use folder::{CommandFile, Folder};
 use record::{Head, SessionCursor};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};

@@ -83,7 +83,8 @@ impl Census {
     pub(crate) fn visit(&mut self, payload: &Payload<'_>) -> Result<(), Error> {
         match payload {
             Payload::Version { encoding: Encoding::Module, .. } => {
-                self.module = Some(ResourceCounts { core_instances: 1, ..ResourceCounts::default() });
+                self.module =
+                    Some(ResourceCounts { core_instances: 1, ..ResourceCounts::default() });
                 self.module_memories = 0;
                 self.modules += 1;
                 at_most("core modules", self.modules, limits::MODULES_MAX)?;
@@ -97,7 +98,11 @@ impl Census {
             Payload::MemorySection(memories) => {
                 for memory in memories.clone() {
                     let memory_bytes = memory.map_err(malformed)?.initial.saturating_mul(1 << 16);
-                    self.defines(ResourceCounts { memories: 1, memory_bytes, ..ResourceCounts::default() });
+                    self.defines(ResourceCounts {
+                        memories: 1,
+                        memory_bytes,
+                        ..ResourceCounts::default()
+                    });
                     self.module_memories = self.module_memories.saturating_add(1);
                 }
                 self.check_module_memories()?;

@@ -36,7 +36,8 @@ impl Extensions {
             if consumers.is_empty() {
                 return Ok(0);
             }
-            let wanted = Vec::from_iter(consumers.iter().map(|(_, interests)| Arc::clone(interests)));
+            let wanted =
+                Vec::from_iter(consumers.iter().map(|(_, interests)| Arc::clone(interests)));
             let mut page = Page { entries: first..=last, letters: Vec::new() };
             for (entry, changes) in entries.iter().zip(changes) {
                 page.letters.extend(letters(&this.capsules, view, entry, changes, &wanted)?);

@@ -110,8 +110,9 @@ impl Supervisor {
     }
 
     async fn read_labels(&mut self) -> Result<()> {
-        let is_fresh =
-            |(time, position): (Instant, u64)| position == self.position || time.elapsed() < POLL_INTERVAL;
+        let is_fresh = |(time, position): (Instant, u64)| {
+            position == self.position || time.elapsed() < POLL_INTERVAL
+        };
         if self.labelled.is_some_and(is_fresh) || self.extensions.shared_states.lock().is_empty() {
             return Ok(());
         }

@@ -96,7 +96,8 @@ impl Engine {
     fn find(&self, picture: &Picture) -> Result<Vec<Strip>> {
         let size = picture.size();
         let page = Strip { center: size.to_rect().center(), size, angle: 0.0 };
-        let wanted = (FIRST_PASS_PIXELS / size.area()).sqrt().max(FIRST_PASS_SIDE_MIN / size.min_side());
+        let wanted =
+            (FIRST_PASS_PIXELS / size.area()).sqrt().max(FIRST_PASS_SIDE_MIN / size.min_side());
         let mut scale = affordable(size, wanted);
         let mut strips = self.detector.find(picture, page, scale)?;
         if strips.len() < SAMPLES && scale < 0.5 {

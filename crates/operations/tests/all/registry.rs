@@ -171,7 +171,11 @@ fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
         (Some(Freshness::Linearizable), Freshness::Local, false),
         (None, Freshness::Linearizable, false),
     ] {
-        let door = Arc::new(FakeAuthority { refusal: refusal.clone(), granted, ..FakeAuthority::default() });
+        let door = Arc::new(FakeAuthority {
+            refusal: refusal.clone(),
+            granted,
+            ..FakeAuthority::default()
+        });
         let answer = read(&door, get(name, &door), name, json!({"key": "/a"}), asked_for);
         assert_eq!(answer.is_ok(), is_let_in, "{granted:?} {asked_for:?}");
         assert_eq!(*door.ran.lock().unwrap(), u32::from(is_let_in));
@@ -194,7 +198,8 @@ fn a_local_action_asks_for_its_grant_too() {
 
 #[test]
 fn an_alias_resolves_to_its_operation() {
-    let door = Arc::new(FakeAuthority { outcomes: vec![outcome(None)], ..FakeAuthority::default() });
+    let door =
+        Arc::new(FakeAuthority { outcomes: vec![outcome(None)], ..FakeAuthority::default() });
     let answer = run(&door, set("action:kv.set.v1"), "action:kv.set.input.v1", json!({"key": "a"}));
     assert_eq!(answer, Ok(json!({"length": 1})));
     let registry = Registry::new(vec![set("action:kv.set.v1")]).unwrap();

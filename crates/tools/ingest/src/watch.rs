@@ -152,7 +152,8 @@ impl Watch {
     /// `exhausted` if the system's watch limit is reached; `unavailable` if watching fails otherwise.
     pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
-        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), RootIdentity::of(root));
+        let (noted, ignored, watched) =
+            (Arc::clone(&shared), without.clone(), RootIdentity::of(root));
         let note = move |event: notify::Result<Event>| {
             match event {
                 Ok(event) => noted.touched.lock().note(&event, ignored.as_deref()),
@@ -305,7 +306,8 @@ mod tests {
         for (swapped, away) in [("disk/in", "first"), ("disk", "second")] {
             fs::rename(home.join(swapped), home.join(away)).unwrap();
             fs::create_dir_all(&root).unwrap();
-            let mut next = async || timeout(10 * POLL_INTERVAL, watch.next()).await.unwrap().unwrap();
+            let mut next =
+                async || timeout(10 * POLL_INTERVAL, watch.next()).await.unwrap().unwrap();
             assert_eq!(next().await, Touched::Everything, "{swapped}");
             fs::write(root.join("new"), "x").unwrap();
             let Touched::Paths(paths) = next().await else { panic!("everything") };

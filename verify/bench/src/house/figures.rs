@@ -112,11 +112,7 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
     loop {
         let page = call(client, "query:media.list.v1", input.clone()).await?;
         if page["pending"] != 0 {
-            ensure!(
-                begun.elapsed() < TIMEOUT,
-                "the node reads no dates behind {}",
-                input["after"]
-            );
+            ensure!(begun.elapsed() < TIMEOUT, "the node reads no dates behind {}", input["after"]);
             tokio::time::sleep(POLL_INTERVAL).await;
         } else if page["next"].is_null() {
             return Ok(());

@@ -17,7 +17,8 @@ use std::{
 };
 use walkdir::WalkDir;
 
-const FILE_EXTENSIONS: [&str; 9] = ["pdf", "jpg", "jpeg", "png", "webp", "heic", "heif", "tif", "tiff"];
+const FILE_EXTENSIONS: [&str; 9] =
+    ["pdf", "jpg", "jpeg", "png", "webp", "heic", "heif", "tif", "tiff"];
 /// OCR has the lowest priority, so it is slow on a busy machine.
 const FILE_TIMEOUT: Duration = Duration::from_secs(600);
 const PAUSE: Duration = Duration::from_millis(50);

@@ -1,6 +1,6 @@
 //! Shows progress while the other members take over the files of a departing member.
 
-use super::health::{POLL_INTERVAL, Meter};
+use super::health::{Meter, POLL_INTERVAL};
 use crate::prelude::*;
 use althing_capsules::api::{CAPSULE_DRAIN, CAPSULE_HEALTH, DrainInput};
 use althing_protocol::Cause;

@@ -2,7 +2,7 @@
 
 use super::Sent;
 use crate::{
-    host::{CallContext, Host, Level, EMPTY_CONTEXT},
+    host::{CallContext, EMPTY_CONTEXT, Host, Level},
     state::State,
 };
 use althing_protocol::{

@@ -133,7 +133,13 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     });
     repeat(tasks, &care.repair, "looking for chunks", POLL_INTERVAL, Repair::check_backlog);
     repeat(tasks, &care.repair, "fetching chunks", POLL_INTERVAL, Repair::obtain_backlog);
-    repeat(tasks, &care.repair, "looking for lost chunks", SLOW_POLL_INTERVAL, Repair::look_for_lost);
+    repeat(
+        tasks,
+        &care.repair,
+        "looking for lost chunks",
+        SLOW_POLL_INTERVAL,
+        Repair::look_for_lost,
+    );
     repeat(tasks, &care.surplus, "deleting the surplus", POLL_INTERVAL, Surplus::shed_backlog);
     repeat(tasks, care, "watching the disk", POLL_INTERVAL, |care| {
         Arc::clone(&care.disk).watch(care.reviewer.has_programs())
@@ -150,24 +156,51 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         if this.realm.leads() { this.trash.fill(Freshness::Local).await } else { Ok(()) }
     });
     // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
-    repeat(tasks, capsules, "filling the trash for the leader", SLOW_POLL_INTERVAL, |this| async move {
-        this.trash.fill(Freshness::Local).await
-    });
-    repeat(tasks, &care.collector, "clearing refused puts", SLOW_POLL_INTERVAL, Collector::clear_leftovers);
+    repeat(
+        tasks,
+        capsules,
+        "filling the trash for the leader",
+        SLOW_POLL_INTERVAL,
+        |this| async move { this.trash.fill(Freshness::Local).await },
+    );
+    repeat(
+        tasks,
+        &care.collector,
+        "clearing refused puts",
+        SLOW_POLL_INTERVAL,
+        Collector::clear_leftovers,
+    );
     // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
     repeat(tasks, capsules, "recording when roles began", POLL_INTERVAL, |this| async move {
         althing_realm::access::record_joins(&this.realm, &this.tasks.0.key).await
     });
-    repeat(tasks, trash, "taking snapshots of folders", SLOW_POLL_INTERVAL, Trash::take_due_snapshots);
+    repeat(
+        tasks,
+        trash,
+        "taking snapshots of folders",
+        SLOW_POLL_INTERVAL,
+        Trash::take_due_snapshots,
+    );
     repeat(tasks, capsules, "expiring the trash", SCHEDULE_POLL_INTERVAL, |this| async move {
         if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
     repeat(tasks, results, "measuring results", POLL_INTERVAL, Results::measure_backlog);
-    repeat(tasks, capsules, "collecting unused chunks", SCHEDULE_POLL_INTERVAL, |this| async move {
-        let Options { dir, collect_every, .. } = &this.options;
-        if_due(&this.records, dir.join("collected"), *collect_every, this.care.collector.collect())
+    repeat(
+        tasks,
+        capsules,
+        "collecting unused chunks",
+        SCHEDULE_POLL_INTERVAL,
+        |this| async move {
+            let Options { dir, collect_every, .. } = &this.options;
+            if_due(
+                &this.records,
+                dir.join("collected"),
+                *collect_every,
+                this.care.collector.collect(),
+            )
             .await
-    });
+        },
+    );
     repeat(tasks, capsules, "scrubbing", SCHEDULE_POLL_INTERVAL, |this| async move {
         let scrub = this.care.repair.verify("/", this.options.background_bytes_per_second);
         if_due(&this.records, this.options.dir.join("scrubbed"), this.options.scrub_every, scrub)

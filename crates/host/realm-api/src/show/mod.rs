@@ -14,7 +14,7 @@ pub use explain::{
     BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
     ShownExplanation, explanation_json, show_explanation,
 };
-pub(crate) use upkeep::{is_upkeep_instruction, is_upkeep};
+pub(crate) use upkeep::{is_upkeep, is_upkeep_instruction};
 
 use crate::errors::internal;
 use althing_operations::text;

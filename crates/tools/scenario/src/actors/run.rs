@@ -3,7 +3,7 @@
 use super::{
     Scenario,
     file::{Expected, Letter, Step},
-    stage::{Delivery, DELIVERIES_MAX, Stage, halted},
+    stage::{DELIVERIES_MAX, Delivery, Stage, halted},
 };
 use crate::{
     Done, Report,

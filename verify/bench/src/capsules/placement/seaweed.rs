@@ -39,7 +39,9 @@ impl Filer {
         // Like Althing, the servers flush before they acknowledge.
         let address = format!("{}{FILE}?fsync=true", filer.endpoint.url);
         // The first put also makes the volumes, so it does not count.
-        retry_until_ready("SeaweedFS", || curl(&["--request", "PUT", "--data-raw", "first", &address]))?;
+        retry_until_ready("SeaweedFS", || {
+            curl(&["--request", "PUT", "--data-raw", "first", &address])
+        })?;
         let put =
             data.speed_of(|| curl(&["--upload-file", &data.file.to_string_lossy(), &address]))?;
         bench.table.add(Row::new('r', "SeaweedFS, 3 copies: put", speed(put)));

@@ -31,8 +31,8 @@ export function SafeStateQuestion({ title, command, value, set }: Props) {
         ))}
       </div>
       <small>
-        Choose off for a heater or a water valve, none for a lamp. Open and locked count as on. The
-        device takes this state whenever one rule demands it, or a rule's sensor fails.
+        Choose off for a heater or a water valve, none for a lamp or a lock. Open and locked count
+        as on. The device takes this state whenever one rule demands it, or a rule's sensor fails.
       </small>
     </fieldset>
   );

@@ -37,7 +37,6 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for Answer<T> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_node::outputs::{log, programs::Image, tokens::Listed};
     use althing_operations::{Op, actor::ShownSender, sys::CallOutput};

@@ -205,7 +205,6 @@ fn find(stream: &mut impl BufRead, wanted: &str, out: &mut impl Write) -> io::Re
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     const PROGRAM: &[u8] = b"the bytes of a program without a bundle";

@@ -89,7 +89,6 @@ pub(crate) fn text(error: &Error) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
     use std::collections::BTreeSet;

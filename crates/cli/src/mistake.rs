@@ -57,7 +57,6 @@ fn one_level_down(command: &Command, given: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use clap::Arg;
 

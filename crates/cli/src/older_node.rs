@@ -47,7 +47,6 @@ fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_operations::unknown_operation;
 

@@ -1,5 +1,4 @@
 //! Commands, flags and arguments of released versions are still there.
-#![allow(clippy::unwrap_used)]
 
 use crate::cli::Cli;
 use clap::{Arg, Command, CommandFactory};

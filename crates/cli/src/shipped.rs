@@ -81,7 +81,6 @@ pub(crate) fn build(folder: &str, name: &str, tools: &Tools) -> Result<PathBuf> 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::fs;
 

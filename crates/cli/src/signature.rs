@@ -109,7 +109,6 @@ pub(crate) fn write(path: &Path, key: &SecretKey, claim: ImageClaim<'_>) -> Resu
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{Hash, Kind};
 

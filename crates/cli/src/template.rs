@@ -211,7 +211,6 @@ fn inherit(table: Option<&mut Value>, workspace: Option<&Value>) {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn files(kind: Kind, language: Language) -> Vec<File> {

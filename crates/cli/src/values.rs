@@ -154,7 +154,6 @@ pub(crate) async fn from_now_us(remote: &Remote, lifetime: Duration) -> Result<O
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use proptest::prelude::*;
 

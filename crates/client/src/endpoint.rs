@@ -271,7 +271,6 @@ fn read(data_dir: &Path, path: PathBuf) -> Result<Zeroizing<String>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -279,7 +279,6 @@ impl ServerCertVerifier for AnyCertificate {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{Kind, SecretKey};
     use serde_json::json;

@@ -136,7 +136,6 @@ pub(crate) fn check_subjects(subjects: &BTreeMap<String, u32>) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
 

@@ -258,7 +258,6 @@ pub(crate) fn new_token() -> Zeroizing<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
     use std::os::unix::fs::PermissionsExt;

@@ -400,7 +400,6 @@ fn guarded_batch(envelope: &v1::Envelope) -> Option<Batch> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{RealmId, SecretKey, sign, sys};
 

@@ -97,7 +97,6 @@ pub(crate) fn host_name() -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

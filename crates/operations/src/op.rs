@@ -112,7 +112,6 @@ fn drop_defaults(value: &mut Value, schema: &Value) {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde::Deserialize;
     use serde_json::json;

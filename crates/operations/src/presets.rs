@@ -158,7 +158,6 @@ fn below(path: &str, grant: Grant) -> Option<Grant> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::limits;
 

@@ -97,7 +97,6 @@ impl StateStore for Authors {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
     use governor::clock::FakeRelativeClock;

@@ -114,7 +114,6 @@ impl FromStr for Version {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -183,7 +183,6 @@ fn check_label(label: &v1::Label) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

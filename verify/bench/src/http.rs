@@ -53,7 +53,6 @@ async fn read_answer(stream: impl AsyncBufRead + Unpin, body: &mut Vec<u8>) -> R
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     const ANSWER: &str = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n42";

@@ -171,7 +171,6 @@ async fn one<C: Client>(
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     struct Fake(Duration);

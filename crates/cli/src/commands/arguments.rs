@@ -88,7 +88,6 @@ pub(super) fn compare_args(schema: &Value, input: &Value) -> Result<(), String> 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
 

@@ -192,7 +192,6 @@ fn shown(diagnosis: &Diagnosis) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

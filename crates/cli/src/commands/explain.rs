@@ -202,7 +202,6 @@ fn comparison(lines: &mut Vec<String>, shown: &ShownExplanation) {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
 

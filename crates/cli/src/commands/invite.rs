@@ -175,7 +175,6 @@ fn find(invites: &[InviteShown], prefix: &str) -> Result<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_node::outputs::members::MemberShown;
     use althing_protocol::{Kind, limits};

@@ -273,7 +273,6 @@ async fn remove_all(remote: &Remote, program: &str, shown: &Shown) -> Result<(u6
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
 

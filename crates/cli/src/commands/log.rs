@@ -248,7 +248,6 @@ fn verified(verdict: &Verified) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn entry() -> ShownEntry {

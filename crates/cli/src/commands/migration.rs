@@ -94,7 +94,6 @@ fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Re
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::{Value, json};
 

@@ -109,7 +109,6 @@ fn keystore() -> Vec<Named> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn names(all: &[(u8, &str, &str)]) -> Names {

@@ -95,7 +95,6 @@ pub(crate) fn address(endpoint: &Endpoint) -> Result<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_client::Token;
 

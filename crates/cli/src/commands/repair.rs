@@ -79,7 +79,6 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

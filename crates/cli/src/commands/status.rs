@@ -185,7 +185,6 @@ fn member(status: &Status, reads: Option<&Reads>) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
 

@@ -1,5 +1,4 @@
 //! The examples in the help texts.
-#![allow(clippy::unwrap_used)]
 
 use clap::Command;
 

@@ -97,7 +97,6 @@ pub(super) fn in_text(titles: &Titles, text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -85,7 +85,6 @@ fn remove_outdated(dir: &Path, current: &[File]) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

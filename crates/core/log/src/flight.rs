@@ -133,8 +133,6 @@ impl<S, V> Drop for FlightGuard<S, V> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
     use futures::FutureExt;
     use futures::stream;

@@ -88,8 +88,6 @@ fn invalid(error: String) -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
     use crate::types::LeaderId;
 

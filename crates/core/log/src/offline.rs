@@ -117,7 +117,6 @@ pub(crate) fn failed(dir: &Path, error: &io::Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::store::{Body, Record};
     use std::fs;

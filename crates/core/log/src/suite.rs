@@ -1,5 +1,4 @@
 //! Runs openraft's storage test suite on both storages, and compares the two.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::LogConfig;
 use crate::fault::FirstFault;

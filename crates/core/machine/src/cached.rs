@@ -68,7 +68,6 @@ pub(crate) fn touch(scope: &mut Scope, key: Key, change: &[u8]) -> Result<Versio
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_state::{Page, Range, StateError};
     use std::cell::Cell;

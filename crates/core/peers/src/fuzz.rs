@@ -1,5 +1,4 @@
 //! `cargo xtask fuzz peers`. The input is a greeting and then the frames of one stream, without TLS and yamux.
-#![allow(clippy::unwrap_used)]
 
 use crate::{
     Kind,

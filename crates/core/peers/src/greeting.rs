@@ -109,8 +109,6 @@ pub(crate) async fn read(io: &mut (impl AsyncRead + Unpin)) -> Result<Greeting, 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::expect_used)]
-
     use super::*;
     use proptest::prelude::*;
 

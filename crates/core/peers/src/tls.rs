@@ -231,8 +231,6 @@ impl ClientCertVerifier for Verifier {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::expect_used)]
-
     use super::*;
 
     #[test]

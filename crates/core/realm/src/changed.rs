@@ -123,7 +123,6 @@ fn writes_of_txn(txn: v1::Txn, ran: v1::TxnResult) -> Vec<Write> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{key, realm};
     use althing_protocol::sys;

@@ -71,7 +71,6 @@ fn decode(bytes: &[u8]) -> Option<Range<u64>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -165,7 +165,6 @@ fn check_voter(index: u64, node: &PublicKey, voters: &BTreeSet<PublicKey>) -> Re
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::expect_used)]
     use super::*;
     use althing_protocol::{Hash, Kind};
 

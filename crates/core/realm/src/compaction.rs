@@ -107,7 +107,6 @@ fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{flush, put, realm};
 

@@ -64,7 +64,6 @@ where
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Hash;
     use futures::executor::block_on;

@@ -182,7 +182,6 @@ fn record(core: &Core, flushed: &Flushed) -> Result<(), althing_state::StateErro
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_state::Writes;
     use std::thread;

@@ -147,7 +147,6 @@ impl LogClock {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{Realm, testing};
     use std::time::Duration;

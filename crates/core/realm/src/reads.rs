@@ -168,7 +168,6 @@ impl Realm {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use crate::testing::{put, realm};
     use std::sync::Arc;
 

@@ -1,5 +1,4 @@
 //! Helpers for this crate's unit tests: realms in temporary directories, and a follower without a log.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 pub(crate) mod three;
 

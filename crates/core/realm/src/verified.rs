@@ -62,7 +62,6 @@ fn name(envelope: &v1::Envelope) -> Hash {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{Follower, key, put, realm};
     use althing_log::{Committed, Replica};

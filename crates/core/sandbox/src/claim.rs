@@ -30,7 +30,6 @@ impl Drop for Claim {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

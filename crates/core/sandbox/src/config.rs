@@ -246,7 +246,6 @@ fn memory_keep_bytes() -> usize {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

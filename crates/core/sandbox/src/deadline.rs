@@ -154,7 +154,6 @@ impl Drop for Queries {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
     use wasmtime::{Config, Engine, Instance, Module, Store, Trap};

@@ -33,7 +33,6 @@ pub fn description(bytes: &[u8]) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn component(name: &str, json: &str) -> Vec<u8> {

@@ -189,7 +189,6 @@ impl Size {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn module(functions: u32) -> Vec<u8> {

@@ -123,7 +123,6 @@ fn lock(shelf: &Mutex<Shelf>) -> MutexGuard<'_, Shelf> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{Call, Engine, EngineOptions, Export, Finished};
     use std::time::Duration;

@@ -30,7 +30,6 @@ fn is_clean(file: &File) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{Store, Writes};
 

@@ -139,7 +139,6 @@ impl Directory {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn house(ports: &[u16]) -> Directory {

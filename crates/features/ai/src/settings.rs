@@ -115,7 +115,6 @@ fn base(path: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn with(endpoint: &str) -> Settings {

@@ -83,7 +83,6 @@ fn unknown() -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_test_host::{OWNER, TestHost, context};
 

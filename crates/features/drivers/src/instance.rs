@@ -223,7 +223,6 @@ fn last_words(said: &[Line]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{Options, drivers::Shared, folder::File, plan::Plan, reach::Reach};
     use althing_board::simulated::Simulated;

@@ -134,7 +134,6 @@ fn read_settings(name: &str, path: &Path) -> Result<Settings, String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::fs;
 

@@ -104,7 +104,6 @@ impl Feature for Installer {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
     use std::cell::RefCell;

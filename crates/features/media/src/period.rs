@@ -48,7 +48,6 @@ impl FromStr for Period {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

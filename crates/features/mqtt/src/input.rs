@@ -293,7 +293,6 @@ pub(crate) fn check_room(inputs: &Inputs, name: &str) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -23,7 +23,6 @@ pub(crate) fn check_topic(topic: &str) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

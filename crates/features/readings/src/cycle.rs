@@ -59,7 +59,6 @@ pub(crate) fn decode(
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::run::Head;
 

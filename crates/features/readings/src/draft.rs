@@ -118,7 +118,6 @@ fn fitting<T: Item>(key: &str, mut runs: Vec<Run<T>>) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::cell::RefCell;
     use std::rc::Rc;

@@ -120,7 +120,6 @@ impl Measurement {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     pub(crate) const NOW_US: u64 = 1_790_000_000_000_000;

@@ -85,7 +85,6 @@ impl Sensors {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::measurement::tests::{NOW_US, measured};
 

@@ -71,7 +71,6 @@ pub fn convert(value: f64, from: &str, to: &str) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

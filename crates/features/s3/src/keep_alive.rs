@@ -51,7 +51,6 @@ fn padded(pending: Pending, silence: Duration) -> HttpResponse {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Error;
 

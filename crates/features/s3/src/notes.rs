@@ -75,7 +75,6 @@ pub(crate) fn checksum_type(is_composite: bool) -> ChecksumType {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

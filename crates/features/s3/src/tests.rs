@@ -1,5 +1,4 @@
 //! Versions and lifecycles, with a realm in this process.
-#![allow(clippy::unwrap_used)]
 
 use crate::{
     Gate, S3, Work, buckets,

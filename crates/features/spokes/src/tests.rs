@@ -1,7 +1,5 @@
 //! Real realms for hub and spoke, and a real HTTP server between them that can lose or repeat answers.
 
-#![allow(clippy::unwrap_used)]
-
 mod commands;
 mod delivery;
 mod pushes;

@@ -141,7 +141,6 @@ pub(crate) fn unpack_list(stored: &[u8]) -> Option<Vec<Link>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::keys::Secret;
 

@@ -90,7 +90,6 @@ impl Record {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::keys::Secret;
     use althing_protocol::Hash;

@@ -56,7 +56,6 @@ impl Follower {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{SecretKey, sys};
     use althing_realm::{Founding, Options};

@@ -38,7 +38,6 @@ fn parse(text: &str) -> Option<Receiver> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use rand::{RngExt, SeedableRng, rngs::StdRng};
 

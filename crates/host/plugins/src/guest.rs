@@ -199,7 +199,6 @@ fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::Engine;
 

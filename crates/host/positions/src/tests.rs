@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::{Obstacle, Source, blanks::BLANKS_MAX, find, scan::BLOCK_BYTES, signs::contains};
 use std::ops::Range;
 

@@ -1,5 +1,4 @@
 //! A realm of one node, for this crate's unit tests.
-#![allow(clippy::unwrap_used)]
 
 use althing_protocol::{SecretKey, sys, v1};
 use althing_realm::{Founding, Options, Realm};

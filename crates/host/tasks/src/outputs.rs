@@ -102,7 +102,6 @@ impl Outputs {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn outputs() -> Outputs {

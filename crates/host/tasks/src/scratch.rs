@@ -74,7 +74,6 @@ fn field(bytes: &mut &[u8]) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 

@@ -70,7 +70,6 @@ fn encode(pixels: &RgbImage, profile: Option<Vec<u8>>) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::fs;
 

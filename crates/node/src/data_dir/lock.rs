@@ -86,7 +86,6 @@ fn lock_file(dir: &Path) -> Result<File> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Kind;
     use std::{fs, os::unix::fs::MetadataExt, thread};

@@ -189,7 +189,6 @@ fn address(
 
 #[cfg(test)]
 pub(crate) mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     /// A node called `pi`.

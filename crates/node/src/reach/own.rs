@@ -178,7 +178,6 @@ fn subject(name: &str) -> Result<SanType> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn names(names: &[&str]) -> Vec<String> {

@@ -54,7 +54,6 @@ pub(super) async fn events(
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

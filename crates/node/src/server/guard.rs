@@ -212,7 +212,6 @@ fn only(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::reach::tests::{reach, way};
 

@@ -163,7 +163,6 @@ pub(super) fn bytes(pieces: impl Stream<Item = Result<Bytes>> + Send + 'static) 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use axum::http::HeaderValue;
 

@@ -89,7 +89,6 @@ pub(super) fn refused(name: &str, error: &Error) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use axum::http::HeaderValue;
 

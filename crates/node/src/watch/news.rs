@@ -153,7 +153,6 @@ impl VisibleNews {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn event(topic: &str) -> v1::Event {

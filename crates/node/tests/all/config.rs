@@ -1,7 +1,5 @@
 //! The settings of a running node.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::TestNode;
 use serde_json::{Value, json};
 use std::{fs, time::Duration};

@@ -1,7 +1,5 @@
 //! The data directory: created atomically, locked by one process, and unchanged by a restart.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{TestNode, config, data_dir, founder, make};
 use althing_node::{InitOptions, Node, init};
 use althing_protocol::Kind;

@@ -1,7 +1,5 @@
 //! The background tasks that the doctor lists.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::TestNode;
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -1,7 +1,5 @@
 //! Authentication and admission: tokens, Host, Origin, and limits.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{self, HttpRequest, TestNode};
 use althing_rpc::{from_status, v1::CallRequest};
 use serde_json::json;

@@ -1,5 +1,4 @@
 //! Addresses that open a file without a token.
-#![allow(clippy::unwrap_used)]
 
 use crate::common::{HttpRequest, TestNode, line_with};
 use serde_json::json;

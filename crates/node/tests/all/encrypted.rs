@@ -1,7 +1,5 @@
 //! Remote connections, and the tokens that every node accepts.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::TestNode;
 use althing_client::{Client, Endpoint, Token};
 use althing_operations::Freshness;

@@ -1,7 +1,5 @@
 //! Events over SSE and gRPC: live, filtered, and resumed after a disconnect.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{self, TestNode, json_line, line_with};
 use althing_protocol::{Hash, sys, v1};
 use althing_rpc::v1::EventsRequest;

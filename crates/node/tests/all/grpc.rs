@@ -1,7 +1,5 @@
 //! gRPC: calls, envelopes good and bad, streams.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{Grpc, TestNode};
 use althing_protocol::{Batch, Error, Kind, RealmId, SecretKey, sign, sys, v1};
 use althing_rpc::from_status;

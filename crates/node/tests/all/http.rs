@@ -1,7 +1,5 @@
 //! HTTP: calls, the log, events, metrics.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{HttpRequest, TestNode, json_line, line_with};
 use data_encoding::BASE64;
 use prost::Message;

@@ -1,7 +1,5 @@
 //! The page's live stream, and the house that it reports.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{HttpRequest, TestNode, line_with};
 use althing_testing::{PATIENCE, promise, until};
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 //!
 //! All files are modules of one program: each program of its own would compile the consensus engine
 //! anew.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod common;
 mod config;

@@ -1,5 +1,4 @@
 //! The document of `GET /v1/openapi.json`, and the calls that it describes.
-#![allow(clippy::unwrap_used)]
 
 use crate::common::{HttpRequest, Reply, TestNode, schema::facts};
 use serde_json::{Value, json};

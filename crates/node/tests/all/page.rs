@@ -1,7 +1,5 @@
 //! The page: access control and response headers.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{HttpRequest, TestNode};
 
 /// The files that the page loads from this node.

@@ -1,7 +1,5 @@
 //! Watching keys: from now, from an entry, and after the last change received.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{TestNode, line_with};
 use althing_protocol::{sys, v1};
 use althing_rpc::v1::WatchRequest;

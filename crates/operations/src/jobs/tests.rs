@@ -1,4 +1,3 @@
-#![allow(clippy::unwrap_used)]
 use super::*;
 use crate::Registry;
 use althing_protocol::{Kind, Result, jobs, v1};

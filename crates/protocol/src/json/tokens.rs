@@ -1,8 +1,6 @@
 //! Generates JSON from tokens that parsers disagree on, with the expected results. This oracle shares no code with the
 //! implementation.
 
-#![allow(clippy::unwrap_used)]
-
 use super::{canonical, canonical_value, check_canonical, read};
 use crate::Kind;
 use proptest::prelude::*;

@@ -180,7 +180,6 @@ fn covers(unreadable: &str, key: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::super::walk::{File, FileKind};
     use super::*;
     use futures::{executor::block_on, stream};

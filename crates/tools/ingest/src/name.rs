@@ -95,7 +95,6 @@ impl fmt::Display for Prefix {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use proptest::prelude::*;
 

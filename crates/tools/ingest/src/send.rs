@@ -213,7 +213,6 @@ fn instruction(v1::Instruction { program_id, method, args, .. }: &v1::Instructio
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{SYS, limits};
     use serde_json::{Value, json};

@@ -225,7 +225,6 @@ fn refused(root: &Path, error: &notify::Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use notify::event::{CreateKind, DataChange, Flag, RemoveKind, RenameMode};
 

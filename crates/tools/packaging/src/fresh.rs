@@ -84,7 +84,6 @@ fn is_written(entry: &DirEntry) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::cell::Cell;
 

@@ -191,7 +191,6 @@ pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBu
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::sync::atomic::{AtomicU32, Ordering};
 

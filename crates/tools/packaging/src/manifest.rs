@@ -153,7 +153,6 @@ fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

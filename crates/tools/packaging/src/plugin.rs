@@ -229,7 +229,6 @@ impl Names {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     /// A component that imports and exports these instances, all empty.

@@ -126,7 +126,6 @@ impl InstanceState for Guest {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn module(prepare: &str, items: &str) -> Vec<u8> {

@@ -166,7 +166,6 @@ fn joined(paths: &[PathBuf]) -> Result<OsString> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::cell::Cell;
 

@@ -297,7 +297,6 @@ fn has_target(target: Target) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

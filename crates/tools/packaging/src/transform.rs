@@ -89,7 +89,6 @@ fn own(exports: ExportSectionReader<'_>) -> Result<ExportSection, BinaryReaderEr
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn module(items: &str) -> Vec<u8> {

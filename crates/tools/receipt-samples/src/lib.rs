@@ -106,7 +106,6 @@ fn pick(choices: &'static str, chance: &mut Chance) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

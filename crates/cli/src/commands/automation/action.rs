@@ -117,7 +117,6 @@ fn parse_call(verb: &str, rest: &str) -> Result<Action, String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

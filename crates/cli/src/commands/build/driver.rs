@@ -70,7 +70,6 @@ pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -121,7 +121,6 @@ pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

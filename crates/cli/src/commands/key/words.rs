@@ -127,7 +127,6 @@ fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn public(text: &str) -> Result<String, String> {

@@ -225,8 +225,6 @@ impl Fields<'_> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
     use proptest::{option, prelude::*, test_runner::RngSeed};
 

@@ -1,6 +1,5 @@
 //! The released binary stores its log with the crate raft-log, and a node can downgrade to that binary. So raft-log and
 //! [`Segments`] take turns on one directory here, and both must agree with an in-memory model.
-#![allow(clippy::unwrap_used)]
 
 use super::codec::Change;
 use super::{Body, Dir, Id, Record, Segments, State, Storage, Vote};

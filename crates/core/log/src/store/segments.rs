@@ -178,7 +178,6 @@ impl Storage for Segments {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::store::Body;
     use std::sync::mpsc;

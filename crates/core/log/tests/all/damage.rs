@@ -1,5 +1,4 @@
 //! Power loss and damaged bytes: acknowledged entries survive, or an error names the loss.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config, copy_dir, segments};
 use althing_log::LogConfig;

@@ -1,5 +1,4 @@
 //! The log's directory: its owner, its lock and its format version.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config};
 use althing_log::LogConfig;

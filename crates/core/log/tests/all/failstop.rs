@@ -1,5 +1,4 @@
 //! After a disk failure, all waiting callers get the reason, writes stop, and the node no longer leads.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{Toy, command, config};
 use althing_log::{Alone, Begin, Done, FlushStats, Id, Log, Record, State, Storage, Vote};

@@ -1,5 +1,4 @@
 //! Tests proposing, applying, restarting and compacting.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config};
 use althing_log::{Log, LogConfig, Position, Replica};

@@ -1,7 +1,7 @@
 //! The log over real files and over a network of threads.
 //!
 //! All files are modules of one test binary, because each separate binary would recompile the consensus engine.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod cluster;
 mod damage;

@@ -1,5 +1,4 @@
 //! Membership changes and leadership transfers.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, propose};
 use crate::toy::command;

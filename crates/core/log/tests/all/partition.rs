@@ -1,5 +1,4 @@
 //! Cut or silent links: an isolated node serves no stale read, and blocks no other node.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, propose};
 use crate::toy::command;

@@ -1,5 +1,4 @@
 //! Appends are pipelined and bounded. Malformed messages are refused.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, eventually, frames, propose};
 use crate::toy::command;

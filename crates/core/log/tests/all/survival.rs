@@ -1,5 +1,4 @@
 //! Three nodes: they elect, replicate, and lose nothing when some of them die.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, eventually, propose, propose_until_refused};
 use crate::toy::{self, Toy, command, config};

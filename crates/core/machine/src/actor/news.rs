@@ -103,7 +103,6 @@ fn put_bytes(object: &mut Map<String, serde_json::Value>, name: &str, bytes: &[u
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -170,7 +170,6 @@ fn ends(key: &[u8]) -> impl Iterator<Item = usize> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::is_prefix;
     use proptest::prelude::*;

@@ -182,7 +182,6 @@ fn reply(handled: Handled) -> v1::ActorReply {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     /// Counts the descendants of a message if each turn sends `count`. Also returns the hops of the last ones.

@@ -1,5 +1,4 @@
 //! Grants, roles and exclusive prefixes.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_protocol::{Kind, sys, v1};

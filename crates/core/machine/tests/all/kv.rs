@@ -1,5 +1,4 @@
 //! `sys`: keys, values, revisions, conditions, transactions.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, output};
 use althing_protocol::{Kind, limits, sys, v1};

@@ -1,5 +1,4 @@
 //! Membership: inviting, joining, changing, leaving.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, first_node, founder, grant, key, output};
 use althing_protocol::{

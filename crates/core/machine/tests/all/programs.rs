@@ -1,5 +1,4 @@
 //! The managers, the versions and the removal of a program.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_protocol::{Error, Hash, ImageClaim, Kind, SecretKey, limits, sys, v1};

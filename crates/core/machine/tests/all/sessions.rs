@@ -1,5 +1,4 @@
 //! Exactly once: sequence numbers, retries, windows.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, output};
 use althing_machine::IntakeDecision;

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use super::*;
 use crate::{Kind, Pipe, handler::RejectAll, pulse::Pulse};
 use althing_protocol::RealmId;

@@ -1,5 +1,4 @@
 //! Simultaneous dials, and backoff.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, SOON, check_error, eventually};
 use std::{

@@ -1,5 +1,4 @@
 //! Authentication, and the rights of members, strangers and removed keys.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, JOIN, Node, REALM, SOON, check_error, eventually, raw};
 use althing_peers::limits;

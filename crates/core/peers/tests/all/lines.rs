@@ -1,5 +1,4 @@
 //! The log lines that connections cause.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{Node, eventually, raw::Raw};
 use althing_protocol::SecretKey;

@@ -1,7 +1,7 @@
 //! Connections between nodes, as the realm uses them.
 //!
 //! All files are modules of one test binary, which is linked once.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod dialling;
 mod keys;

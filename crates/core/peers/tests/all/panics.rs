@@ -1,5 +1,4 @@
 //! A handler panic affects only the stream that it was serving.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, PANIC, REALM, SOON, check_error};
 

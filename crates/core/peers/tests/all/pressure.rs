@@ -1,5 +1,4 @@
 //! Backpressure when a peer sends more than the other side takes.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, Node, REALM, SOON, URGENT, eventually};
 use althing_peers::limits;

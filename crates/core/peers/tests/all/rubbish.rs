@@ -1,5 +1,4 @@
 //! A node refuses connections that do not speak its protocol, and keeps running.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, SOON, check_error, raw};
 use althing_peers::limits;

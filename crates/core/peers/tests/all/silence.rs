@@ -1,5 +1,4 @@
 //! Peers that are slow, silent, or unreachable without any error.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, Node, REALM, SOON, check_error, eventually, proxy::Proxy, raw};
 use althing_peers::limits;

@@ -1,5 +1,4 @@
 //! Malformed frames and too many streams on an authenticated connection.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{
     ECHO, GATED, JOIN, Node, eventually,

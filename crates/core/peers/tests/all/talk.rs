@@ -1,5 +1,4 @@
 //! Two nodes talk.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, FAIL, GATED, JOIN, Node, REALM, SOON, check_error, eventually};
 use althing_peers::{call_once, limits};

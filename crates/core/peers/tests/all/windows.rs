@@ -1,5 +1,4 @@
 //! The growth of a stream's receive window.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{Node, SOON, raw};
 use althing_protocol::SecretKey;

@@ -111,7 +111,6 @@ fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<MergedCalls> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::Error;
     use std::sync::Arc;

@@ -154,7 +154,6 @@ async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{key, realm};
 

@@ -143,7 +143,6 @@ fn past([mut entry_chain, mut result_chain]: [Hash; 2], page: &[Stored]) -> Vec<
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{realm, run};
     use althing_protocol::sys;

@@ -126,7 +126,6 @@ pub(super) fn damaged(reason: &dyn std::fmt::Display) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

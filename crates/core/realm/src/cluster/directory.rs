@@ -126,7 +126,6 @@ pub(crate) fn peer(member: &v1::Member) -> Option<Peer> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn member(id: u64, address: &str, removed: u64) -> v1::Member {

@@ -195,7 +195,6 @@ impl Cluster {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn chains(n: u8, is_wrong: bool) -> Result<Chains> {

@@ -357,7 +357,6 @@ pub(super) fn no_leader() -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{
         key, run,

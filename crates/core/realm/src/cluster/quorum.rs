@@ -59,7 +59,6 @@ fn check(voters: &BTreeSet<u64>, gone: &BTreeSet<u64>, live: &Live) -> Result<()
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::{super::live::LiveMember, *};
 
     fn set<const N: usize>(ids: [u64; N]) -> BTreeSet<u64> {

@@ -89,7 +89,6 @@ fn with_changing(core: &Core, mut labels: Vec<v1::Label>, stored: &[v1::Label]) 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, clippy::expect_used)]
     use super::*;
     use crate::{
         Founding, Identity, Options,

@@ -119,7 +119,6 @@ pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<(
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{Follower, key, put, realm};
     use althing_protocol::v1;

@@ -197,7 +197,6 @@ fn old_leader(leader: u64) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn member(id: u64, votes: bool, runs: Option<u32>) -> MemberSemantics {

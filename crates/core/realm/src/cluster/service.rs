@@ -153,7 +153,6 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{Follower, invite, key, realm, run};
     use althing_protocol::{Kind as ErrorKind, sys, v1};

@@ -145,7 +145,6 @@ impl Patience {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use std::future::{pending, ready};
 

@@ -1,5 +1,4 @@
 //! Members that know less than the others: they were away, or nobody can dial them.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{found, join, join_as, options, run, until, value};
 use althing_protocol::{sys, v1};

@@ -1,5 +1,4 @@
 //! Three nodes in one process, over real connections.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{found, join, options, run, three, until, value};
 use althing_protocol::{sys, v1};

@@ -1,5 +1,4 @@
 //! The log is cut after a checkpoint, and can still be verified from there.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, options, output};
 use althing_protocol::{limits::CHECKPOINT_INTERVAL, sys};

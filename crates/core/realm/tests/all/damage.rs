@@ -1,5 +1,4 @@
 //! A damaged data directory is detected, reported, and not served.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{self, World, options, output};
 use althing_protocol::sys;

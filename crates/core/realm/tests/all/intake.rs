@@ -1,5 +1,4 @@
 //! The intake's refusals, and their cost.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, options, output};
 use althing_protocol::{Kind, RealmId, limits, sys, v1};

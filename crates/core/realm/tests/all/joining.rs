@@ -1,5 +1,4 @@
 //! Attempts to join without a valid invitation.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, output};
 use althing_protocol::{Contact, JoinToken, Kind, SecretKey, sys, v1};

@@ -1,5 +1,4 @@
 //! Machines that have moved, and machines that are away.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{key, options, run, three, until, value};
 use althing_protocol::{Kind, sys};

@@ -1,5 +1,4 @@
 //! Restoring a snapshot as a realm with a single voter.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{found, join, options, run, until, value};
 use althing_protocol::sys;

@@ -1,5 +1,4 @@
 //! Fair shares, judged by the order of the log and not by any clock.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, contract, key, output};
 use althing_protocol::{SecretKey, sys, v1};

@@ -1,5 +1,4 @@
 //! Snapshots: saved from a running realm, restored into an empty directory.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, output};
 use althing_protocol::{Kind, sys};

@@ -1,7 +1,5 @@
 //! A linked component returns the same results as the original, for the same fuel.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use super::{merge::Merger, outline::Outline, *};
 use wasm_encoder::reencode::Error;
 use wasmparser::Payload;

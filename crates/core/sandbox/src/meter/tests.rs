@@ -1,7 +1,5 @@
 //! Metered code computes the same results, and restores the budget when it returns.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use super::*;
 use crate::config;
 use wasmparser::Payload;

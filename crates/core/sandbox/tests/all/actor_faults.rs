@@ -1,7 +1,5 @@
 //! Actors that refuse or misbehave. The only result of their turn is an error, with the same text on every node.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{
     FUEL,
     actor::{Guest, ID, LIMITS, fails, run, turn},

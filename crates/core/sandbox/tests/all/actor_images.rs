@@ -1,7 +1,5 @@
 //! Inspection of actors: which components are accepted, and which are refused.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::actor::Guest;
 use althing_sandbox::{Kind, inspect, report};
 

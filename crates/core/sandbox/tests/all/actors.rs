@@ -1,7 +1,5 @@
 //! The steps of a turn, and the arguments and results of an actor's functions.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{
     Memory,
     actor::{Guest, ID, LIMITS, fails, next, run, turn},

@@ -1,7 +1,5 @@
 //! Boards with little address space: another way of reserving memory, the same outcomes.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{MEMORY, apply, component, load, module, run};
 use althing_protocol::Kind;
 use althing_sandbox::{Allocation, Backend, Engine, EngineOptions, Reservation};

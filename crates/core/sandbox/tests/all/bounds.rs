@@ -1,7 +1,5 @@
 //! An oversized component is refused before compilation, and the error names the limit. One at the limit loads.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{component, engine, module, on_stack};
 use althing_protocol::Hash;
 use althing_sandbox::{LoadError, inspect, limits};

@@ -1,7 +1,5 @@
 //! The disk cache of compiled images: lookup, verification and replacement.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{apply, component, load, module, run};
 use althing_protocol::Hash;
 use althing_sandbox::{Engine, EngineOptions, Progress};

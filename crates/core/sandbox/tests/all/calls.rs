@@ -1,7 +1,5 @@
 //! Calls of contracts: arguments, results and host functions.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{FUEL, apply, fails, halts, image, query, run};
 use althing_protocol::{Error, Kind, limits};
 use althing_sandbox::{Call, Halt, HostError, Level};

@@ -1,7 +1,5 @@
 //! The interface `capsules`: the calls that reach the host, and their prices.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{Memory, apply, component_of, engine, load, on_stack, query, world};
 use althing_protocol::{Error, Kind, limits::FUEL_MAX};
 use althing_sandbox::{

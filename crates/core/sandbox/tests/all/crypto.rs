@@ -1,7 +1,5 @@
 //! Hashes and signatures.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{FUEL, apply, fails, image, query, run};
 use althing_protocol::Hash;
 use althing_sandbox::Image;

@@ -1,7 +1,5 @@
 //! Deadlines stop queries, and nothing else.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{Memory, apply, component, fails, image, load, module, query, run};
 use althing_protocol::Kind;
 use althing_sandbox::{

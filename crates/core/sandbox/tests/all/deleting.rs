@@ -1,7 +1,5 @@
 //! Deleting by prefix, and what it costs.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{FUEL, Memory, apply, fails, image};
 use althing_protocol::{Kind, limits};
 use althing_sandbox::{Call, Image};

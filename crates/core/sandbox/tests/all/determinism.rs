@@ -1,8 +1,6 @@
 //! One test for each way in which two machines could diverge. The same input runs on every kind of engine: compiled and
 //! interpreted, with and without a pool, with copy-on-write and with eagerly copied memory.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{
     FUEL, Memory,
     actor::{self, Guest},

@@ -1,7 +1,5 @@
 //! Guests that misbehave: a fault fails only its own call, with the same error text on every node.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{
     FUEL, MEMORY, Memory, apply, component, engine, fails, image, load, module, query, run,
 };

@@ -1,8 +1,6 @@
 //! Fuzzing with random components and mutated real ones. Each is refused with a message, or runs. The node never
 //! panics, halts or hangs. The seeds are fixed, and failures name them.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{Memory, apply, module, on_stack, query, wrapped};
 use althing_protocol::Hash;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, LoadError, inspect};

@@ -1,7 +1,5 @@
 //! The shipped guests: their fuel costs, which must not depend on the engine's options.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{Memory, apply, load, query};
 use althing_sandbox::{Call, Engine, EngineOptions, Finished, Image, Kind, inspect};
 use serde_json::{Value, json};

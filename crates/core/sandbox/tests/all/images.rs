@@ -1,7 +1,5 @@
 //! Images that are refused before they run.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{component, engine, module};
 use althing_protocol::Hash;
 use althing_sandbox::{Kind, LoadError, inspect, limits};

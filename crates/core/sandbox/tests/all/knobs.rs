@@ -1,8 +1,6 @@
 //! Every option of the engine is decided. An upgrade that adds or removes one fails here, and the table records each
 //! decision and its reason.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf, process::Command};
 

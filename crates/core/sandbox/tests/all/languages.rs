@@ -1,8 +1,6 @@
 //! The counter in Rust, Python and JavaScript: the same contract three times, each the same on every
 //! backend.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{Memory, apply, load};
 use althing_protocol::{Error, Kind};
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, Export, Image, Level, Observed};

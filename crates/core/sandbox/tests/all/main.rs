@@ -1,7 +1,7 @@
 //! The sandbox, as the crates above it use it.
 //!
 //! All files are modules of one test binary, which is linked once.
-#![allow(missing_docs)]
+#![allow(clippy::expect_used, clippy::unwrap_used, missing_docs)]
 
 mod actor_faults;
 mod actor_images;

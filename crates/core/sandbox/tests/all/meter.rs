@@ -1,7 +1,5 @@
 //! How deep a guest may recurse: the same everywhere, and shared by all its modules.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{apply, component, load, module, run};
 use althing_protocol::Kind;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, Image, limits};

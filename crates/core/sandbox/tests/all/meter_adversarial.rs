@@ -1,8 +1,6 @@
 //! Functions designed to use more native stack than they are charged for. The meter must stop them on every backend: if
 //! the native stack overflowed first, the call would halt.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{apply, component, load, module, run};
 use althing_protocol::Kind;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions};

@@ -1,7 +1,5 @@
 //! The optional export `migrate`.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{
     FUEL, Memory, component, component_of, engine, fails, load, migrate, migrating, module, run,
 };

@@ -1,7 +1,5 @@
 //! The sandbox's part in calls to other programs: limits and fuel.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{FUEL, Memory, apply, fails, halts, image, query, run};
 use althing_protocol::{Error, Kind, limits};
 use althing_sandbox::{Call, Halt, HostError, Image};

@@ -1,7 +1,5 @@
 //! Nested components. Toolchains produce them, so they must run, and their resources count towards the limits.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{Memory, apply, engine, load};
 use althing_protocol::Kind;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, Finished, inspect, limits};

@@ -1,7 +1,5 @@
 //! Observing a call records the guest's host calls, and does not change the outcome.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{Memory, apply, image, on_stack};
 
 #[test]

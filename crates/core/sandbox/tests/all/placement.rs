@@ -1,7 +1,5 @@
 //! Placement programs: their world, their decisions, and their faults.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{component_of, engine, load, on_stack};
 use althing_protocol::Error;
 use althing_sandbox::{

@@ -1,7 +1,5 @@
 //! Reports on accepted and refused images.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{component, module};
 use althing_sandbox::{Kind, inspect, report};
 

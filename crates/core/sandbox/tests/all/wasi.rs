@@ -1,7 +1,5 @@
 //! WASI for replicated guests: time, randomness, streams, and stubs for everything else.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
 use crate::common::{
     Memory, apply, engine, load, query,
     wasi::{guest, guest_of},

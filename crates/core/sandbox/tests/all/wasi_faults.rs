@@ -1,7 +1,5 @@
 //! Guests that misuse WASI: a fault fails only its own call, with the same error text on every node.
 
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{FUEL, apply, engine, fails, load, query, wasi::guest};
 use althing_protocol::{Hash, Kind};
 use althing_sandbox::{Call, LoadError};

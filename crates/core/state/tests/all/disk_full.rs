@@ -1,5 +1,4 @@
 //! A full disk makes a flush or a snapshot's installation fail, and the earlier durable state survives.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::disk::Disk;
 use althing_state::{

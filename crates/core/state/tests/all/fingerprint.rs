@@ -1,5 +1,4 @@
 //! The chains after each entry are stored with its result, in memory or on disk.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{Applied, Fingerprint, Store, Writes};
 

@@ -1,5 +1,4 @@
 //! After a byte in the file flips, reads never return a wrong value, and a check detects it.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
 use althing_protocol::Hash;

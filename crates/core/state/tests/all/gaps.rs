@@ -1,5 +1,4 @@
 //! The ranges of deleted keys that a scope remembers never change the result of a scan.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{InMemoryBackend, Key, Options, Order, Range, Savepoint, Scope, Store};
 use proptest::{collection::vec, prelude::*};

@@ -1,5 +1,4 @@
 //! Readers see whole batches, the writer sees its own writes, and views live until they expire.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{FlushPolicy, InMemoryBackend, Options, Scope, StateError, Store};
 use std::{

@@ -1,5 +1,4 @@
 //! The local tables: results until they are pruned, checkpoints, blobs.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::disk::Disk;
 use althing_protocol::Hash;

@@ -1,7 +1,7 @@
 //! The store, as the crates above it use it, and on files that are damaged.
 //!
 //! All files are modules of one test binary, which is linked once.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod common;
 mod disk_full;

@@ -1,5 +1,4 @@
 //! The store behaves like a plain map under any sequence of entries, publishes, freezes, flushes and restarts.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, disk::Disk};
 use althing_state::{Flusher, Key, Options, Order, Range, Scope, Store, Tip, Value, View};

@@ -1,5 +1,4 @@
 //! A file with a newer format is rejected whatever else it contains, and the error names its version.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{StateError, Store};
 use redb::{Database, TableDefinition};

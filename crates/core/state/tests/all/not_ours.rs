@@ -1,5 +1,4 @@
 //! The file is missing, exists already, is in use, or is not an Althing store.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_state::{Options, StateError, Store, check_file};
 use std::fs;

@@ -1,6 +1,5 @@
 //! After power loss at any moment, the store is at the last flush, the interrupted flush, or the snapshot that was
 //! being installed.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers, disk::Disk};
 use althing_state::{

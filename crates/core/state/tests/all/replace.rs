@@ -1,5 +1,4 @@
 //! Replacing the state of a running store with a snapshot.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
 use althing_protocol::Hash;

@@ -1,5 +1,4 @@
 //! Scope limits and savepoints.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::Numbers;
 use althing_protocol::{Kind, limits};

@@ -1,5 +1,4 @@
 //! The format version of the state file and of snapshots equals the semantics version in force.
-#![allow(clippy::unwrap_used)]
 
 use crate::common::{GENESIS, entry, key, memory};
 use althing_state::{Key, Store, View, Writes, encode_semantics, snapshot};

@@ -1,5 +1,4 @@
 //! A snapshot of any view gives the same state elsewhere.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
 use althing_protocol::limits;

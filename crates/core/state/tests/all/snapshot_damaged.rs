@@ -1,5 +1,4 @@
 //! A truncated, changed, too new or forged snapshot is refused with the reason, and leaves no file.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_protocol::{Hash, limits};
 use althing_state::{

@@ -1,5 +1,4 @@
 //! The state hash depends only on the pairs, not on their history.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Model, Numbers};
 use althing_protocol::Hash;

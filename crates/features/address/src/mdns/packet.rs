@@ -140,7 +140,6 @@ fn unwritable(error: SimpleDnsError) -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 

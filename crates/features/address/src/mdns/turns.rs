@@ -81,7 +81,6 @@ impl Turns {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::mdns::packet::{Heard, Subject};
 

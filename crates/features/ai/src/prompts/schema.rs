@@ -43,7 +43,6 @@ fn is_small(root: &Value, part: &Value, depth: usize, parts_left: &mut usize) ->
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::{Map, json};
 

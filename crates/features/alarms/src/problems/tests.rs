@@ -1,5 +1,4 @@
 //! Reports, and the events that they cause.
-#![allow(clippy::unwrap_used)]
 
 use super::record::{Absences, EVENTS_MAX, PROBLEMS_MAX, ProblemAlarm};
 use crate::{data::Rule, series::Now, tests::rule};

@@ -1,5 +1,4 @@
 //! Alarms with the real actor, in a realm of one node. Webhooks and broker are a list in memory.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod life;
 mod records;

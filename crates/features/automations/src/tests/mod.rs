@@ -1,5 +1,4 @@
 //! The decisions alone, and automations in a realm of one node.
-#![allow(clippy::unwrap_used)]
 
 mod automations;
 mod deciding;

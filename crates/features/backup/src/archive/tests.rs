@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 mod bucket;
 mod fuzz;
 mod restore;

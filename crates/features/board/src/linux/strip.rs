@@ -46,8 +46,6 @@ fn apa102(colours: &[Colour]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
     use crate::{Board, Simulated};
 

@@ -72,8 +72,6 @@ fn message(air: &Air) -> [u8; 5] {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
 
     fn air(temperature: f64, humidity: f64) -> Air {

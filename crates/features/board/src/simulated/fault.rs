@@ -72,8 +72,6 @@ pub(super) fn list(faults: &[DeviceFault]) -> String {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
-
     use super::*;
 
     #[test]

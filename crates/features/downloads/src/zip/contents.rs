@@ -98,7 +98,6 @@ fn take(room: &Arc<Semaphore>, weight: usize) -> Result<OwnedSemaphorePermit> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::limits::ZIP_FILES_AT_ONCE_MAX;
     use althing_protocol::Kind;

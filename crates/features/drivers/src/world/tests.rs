@@ -1,4 +1,3 @@
-#![allow(clippy::unwrap_used)]
 use crate::instance_host::WORLDS;
 use std::collections::BTreeSet;
 

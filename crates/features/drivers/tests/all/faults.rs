@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{INTERVAL, Machine, counter, reading, value};
 use althing_readings::Quality;
 use std::{cell::RefCell, collections::BTreeSet, time::Duration};

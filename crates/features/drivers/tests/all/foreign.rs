@@ -1,5 +1,4 @@
 //! Plugins that were written for another host of sensors.
-#![allow(clippy::unwrap_used)]
 
 use crate::common::{INTERVAL, Machine, checkout, reading, value};
 use althing_readings::Quality;

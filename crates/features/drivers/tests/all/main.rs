@@ -1,7 +1,7 @@
 //! Shipped and misbehaving plugins on a simulated board.
 //!
 //! All tests share the compiled interpreter for Python, in `target/compiled`.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, missing_docs)]
 
 mod common;
 mod faults;

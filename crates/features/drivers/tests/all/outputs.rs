@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{INTERVAL, Machine, counter, says};
 use althing_protocol::Kind;
 

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{INTERVAL, Machine, counter, says, value};
 use serde_json::{Value, json};
 

@@ -1,5 +1,4 @@
 //! The interpreter for Python is a snapshot without files. A plugin must not notice that.
-#![allow(clippy::unwrap_used)]
 
 use crate::common::{INTERVAL, Machine, value};
 

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{INTERVAL, Machine, counter, says, value};
 use althing_board::Board;
 use std::{fs, time::Duration};

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{INTERVAL, Machine, counter, reading, value};
 use althing_board::Board;
 use std::time::Duration;

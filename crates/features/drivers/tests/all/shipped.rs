@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use crate::common::{Machine, checkout, reading, value};
 use althing_readings::{Measurement, Quality};
 use std::{fs, time::Duration};

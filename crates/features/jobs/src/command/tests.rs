@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::{cgroup::delegated, *};
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde_json::{Value, json};

@@ -93,7 +93,6 @@ fn fill(mut rest: &str, inputs: &[String]) -> Result<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn line(arguments: Value, inputs: &[&str]) -> Result<Line> {

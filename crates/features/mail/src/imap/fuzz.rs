@@ -1,5 +1,4 @@
 //! `cargo xtask fuzz imap`. The input is everything that a server sends during one session.
-#![allow(clippy::unwrap_used)]
 
 use super::{Listed, Session, open::offers, wire::Wire};
 use althing_fuzz::{Target, Trickle, piece_bytes};

@@ -302,7 +302,6 @@ pub(super) fn foreign() -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use proptest::{prelude::*, test_runner::RngSeed};
 

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::{
     Piece,
     head::{HEAD_BYTES_MAX, MAIL_MARKS_MAX, PART_MARKS_MAX},

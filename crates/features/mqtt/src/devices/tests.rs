@@ -1,5 +1,4 @@
 //! Announcements in the layouts of Zigbee2MQTT, Tasmota and ESPHome. The values are made up.
-#![allow(clippy::unwrap_used)]
 
 use super::*;
 use serde_json::json;

@@ -1,6 +1,5 @@
 //! Recorders in a single-node realm, with simulated times.
 
-#![allow(clippy::unwrap_used)]
 use super::*;
 use crate::measurement::Quality;
 use crate::run::Point;

@@ -1,7 +1,6 @@
 //! Measures memory card wear from recording, and the cost of a chart. Runs only on request: `cargo test -p
 //! althing-readings --lib -- --ignored --nocapture wear`.
 
-#![allow(clippy::unwrap_used)]
 use super::tests::{World, key, measured};
 use super::*;
 use crate::run::{self, Head, Row, Run};

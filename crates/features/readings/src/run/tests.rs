@@ -1,6 +1,5 @@
 //! Seeded property tests of the history encoding.
 
-#![allow(clippy::unwrap_used)]
 use super::*;
 
 /// A deterministic pseudo-random generator.

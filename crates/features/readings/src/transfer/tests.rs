@@ -1,6 +1,5 @@
 //! Transfers between two realms of one node each.
 
-#![allow(clippy::unwrap_used)]
 use super::inbox::HISTORIES_MAX;
 use super::parcel::{ITEMS_MAX, Kind, VERSION, put};
 use super::*;

@@ -159,7 +159,6 @@ fn full(what: &str, limit: usize) -> Refusal {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn name(owner: usize, id: usize) -> Name {

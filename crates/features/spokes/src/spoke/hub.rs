@@ -133,7 +133,6 @@ pub(super) fn silent(wait: Duration) -> Error {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -84,7 +84,6 @@ fn same_origin(old: Option<&Placed>, new: Option<&Placed>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::Stripe;
 

@@ -143,7 +143,6 @@ fn named_by_hashes(dir: &Path) -> io::Result<impl Iterator<Item = (Hash, fs::Dir
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

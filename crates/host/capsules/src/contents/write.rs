@@ -115,7 +115,6 @@ impl Packer {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{chunk::unpack, keys::Secret};
 

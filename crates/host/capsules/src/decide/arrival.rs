@@ -142,7 +142,6 @@ async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::collect;
 

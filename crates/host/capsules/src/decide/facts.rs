@@ -93,7 +93,6 @@ impl Recorded {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn facts(labels: Labels) -> Facts {

@@ -93,7 +93,6 @@ fn fit(old: &Layout, new: Layout) -> Layout {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{
         Stripe,

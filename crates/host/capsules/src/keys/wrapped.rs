@@ -129,7 +129,6 @@ fn wrapper(shared: MontgomeryPoint, public: &MontgomeryPoint, node: &PublicKey) 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

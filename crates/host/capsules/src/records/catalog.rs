@@ -277,7 +277,6 @@ impl Records {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::{chunk::Link, keys::Secret, record::Details};
 

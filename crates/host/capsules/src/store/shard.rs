@@ -117,7 +117,6 @@ fn decode(stripe: Stripe, shards: &Shards) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     const TWO_ONE: Stripe = Stripe { data: 2, parity: 1 };

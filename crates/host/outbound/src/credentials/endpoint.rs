@@ -186,7 +186,6 @@ fn refusal(answer: &Response, json: &Value) -> Refusal {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
 

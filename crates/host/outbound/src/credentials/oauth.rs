@@ -130,7 +130,6 @@ fn endpoint(option: &str, text: &str) -> Result<Url> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn client() -> OauthClient {

@@ -121,7 +121,6 @@ pub(super) async fn open(capsules: &Arc<Capsules>, name: &str, command: String) 
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

@@ -151,7 +151,6 @@ impl Allowed {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::is_prefix;
 

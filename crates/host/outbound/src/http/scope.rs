@@ -63,7 +63,6 @@ fn of_v6(address: Ipv6Addr) -> Scope {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::{Scope::*, *};
 
     /// Each range has its first and last address here, and its neighbours.

@@ -1,5 +1,4 @@
 //! The audit of a running realm.
-#![allow(clippy::unwrap_used)]
 
 use super::*;
 use crate::testing::{key, options, put, realm, run};

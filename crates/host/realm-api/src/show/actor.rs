@@ -71,7 +71,6 @@ fn reply(reply: v1::ActorReply) -> Value {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_operations::{Registry, actor};
     use prost::Message as _;

@@ -131,7 +131,6 @@ fn schedule(args: v1::JobSchedule) -> Value {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use crate::{
         show_entry,
         testing::{key, realm},

@@ -296,7 +296,6 @@ pub(crate) fn failure(outcome: &v1::Outcome) -> Option<&v1::Failure> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::{RealmId, SecretKey, sign};
     use serde_json::json;

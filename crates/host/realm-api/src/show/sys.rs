@@ -242,7 +242,6 @@ fn hex_keys(publishers: v1::Publishers) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::sys;
 

@@ -1,5 +1,4 @@
 //! Images are compiled once, in the background, and before they are needed.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, contract, options};
 use althing_protocol::{Hash, Kind};

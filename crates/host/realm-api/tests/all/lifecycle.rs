@@ -1,5 +1,4 @@
 //! Creating, writing to, shutting down and reopening a realm.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, founding, key, options, output};
 use althing_protocol::{Kind, sys};

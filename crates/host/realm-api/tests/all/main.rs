@@ -1,7 +1,7 @@
 //! The operations of a realm, on one node and on several.
 //!
 //! All files are modules of one program, so that it is linked only once.
-#![allow(missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod common;
 mod explain;

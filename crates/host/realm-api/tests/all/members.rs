@@ -1,5 +1,4 @@
 //! The list of a realm's members and invitations.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, output};
 use althing_protocol::{JoinToken, Kind, SEMANTICS, sys, v1};

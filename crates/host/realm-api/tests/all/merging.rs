@@ -1,7 +1,6 @@
 //! Calls of one key that wait together share a signature and an entry, and no call suffers from that.
 //!
 //! These tests have one thread. So all calls of `at_once` are in the queue before the first one is sent.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, contract, failure, key, output};
 use crate::nodes::{self, founder, three, until, value};

@@ -1,5 +1,4 @@
 //! Images that need semantics 2, at the intake of a realm that runs semantics 1.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
     common::{call, output},

@@ -1,5 +1,4 @@
 //! Programs over the life of a realm: after a restore, and in the outputs of operations.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, call, contract, key, output};
 use althing_protocol::{DESCRIPTION_SECTION, Hash, ImageClaim, Result, SecretKey, sys, v1};

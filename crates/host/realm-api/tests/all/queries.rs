@@ -1,5 +1,4 @@
 //! Guest queries must not starve apply of instances or time.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, FOREVER, World, contract, options, output};
 use althing_protocol::{Kind, sys};

@@ -1,5 +1,4 @@
 //! A realm that was founded at semantics 1 switches to 2.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
     common::{call, output},

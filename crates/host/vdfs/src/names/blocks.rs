@@ -145,7 +145,6 @@ fn take_lines<'a>(lines: &mut &'a [u8], offset: usize) -> &'a [u8] {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use rand::{RngExt, SeedableRng, rngs::StdRng};
     use std::collections::BTreeSet;

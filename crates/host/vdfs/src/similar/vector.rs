@@ -74,7 +74,6 @@ impl TryFrom<String> for Vector {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     fn wave(step: f32) -> Vec<f32> {

@@ -1,5 +1,4 @@
 //! The text that is generated for various houses.
-#![allow(clippy::unwrap_used)]
 
 mod failures;
 

@@ -1,5 +1,4 @@
 //! The public surface of a release stays. `verify/corpus/README.md` describes the lists.
-#![allow(clippy::unwrap_used)]
 
 pub mod names;
 mod operations;

@@ -1,5 +1,4 @@
 //! Tests of the conversion from a contract's enums to its description.
-#![allow(clippy::unwrap_used)]
 
 use super::*;
 use serde_json::{Value, json};

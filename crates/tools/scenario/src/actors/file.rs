@@ -281,7 +281,6 @@ fn check_digits(what: &str, value: &Value) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use serde_json::json;
 

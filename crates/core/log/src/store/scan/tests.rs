@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::*;
 use crate::store::{Body, Id, Record};
 use althing_protocol::Hash;

@@ -58,7 +58,6 @@ pub(crate) async fn accept_introduction(
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::testing::{
         key,

@@ -126,7 +126,6 @@ fn decode(bytes: &[u8]) -> Option<Memory> {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

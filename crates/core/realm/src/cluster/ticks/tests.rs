@@ -1,5 +1,4 @@
 //! Ticks come exactly when work is due: also after a restart, under load, and after a change of leader.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
     Options, Realm,

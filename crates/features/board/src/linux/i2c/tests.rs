@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::*;
 
 /// Notes each transaction as text, like `w1 r2`, and answers with bytes that count up.

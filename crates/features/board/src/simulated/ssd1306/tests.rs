@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::super::model::tests::at_ms;
 use super::*;
 

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 mod dates;
 mod exports;
 mod fuzz;

@@ -1,5 +1,4 @@
 //! Requests as they come from the wire, against a real node.
-#![allow(clippy::unwrap_used)]
 
 mod cors;
 mod forms;

@@ -1,5 +1,3 @@
-#![allow(clippy::unwrap_used)]
-
 use super::*;
 use althing_protocol::{Hash, Kind};
 use futures::future::join_all;

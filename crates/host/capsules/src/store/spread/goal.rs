@@ -126,7 +126,6 @@ fn outlives_any_one(assignments: &[Assignment]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used)]
     use super::*;
     use crate::Stripe;
 

@@ -1,5 +1,4 @@
 //! The answers that depend on the time that has passed.
-#![allow(clippy::unwrap_used)]
 
 use super::*;
 use crate::testing;

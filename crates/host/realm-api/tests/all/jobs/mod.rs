@@ -1,5 +1,4 @@
 //! The operations of jobs. The tests sign the instructions of workers themselves.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod poll;
 mod reasons;

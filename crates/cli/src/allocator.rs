@@ -80,8 +80,8 @@ pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
     }
     // A page without room on the disk would kill the process.
     fallocate(&file, FallocateFlags::empty(), 0, bytes).or_else(|_| file.set_len(bytes))?;
-    let (size, access) =
-        (usize::try_from(bytes).map_err(io::Error::other)?, ProtFlags::READ | ProtFlags::WRITE);
+    let size = usize::try_from(bytes).map_err(io::Error::other)?;
+    let access = ProtFlags::READ | ProtFlags::WRITE;
     // SAFETY: the mapping is new and full of zeros, no other process has its file, and it is never unmapped.
     let heap = unsafe {
         let start = mmap(ptr::null_mut(), size, access, MapFlags::SHARED, &file, 0)?;
@@ -119,7 +119,8 @@ fn unmap_own_code() -> Option<()> {
         {
             let address = |hex| usize::from_str_radix(hex, 16).ok();
             let (start, end) = range.split_once('-')?;
-            let (start, end) = (address(start)?, address(end)?);
+            let start = address(start)?;
+            let end = address(end)?;
             // SAFETY: nothing has written to these pages, so the file holds the same bytes.
             unsafe {
                 madvise(ptr::without_provenance_mut(start), end - start, Advice::LinuxDontNeed)

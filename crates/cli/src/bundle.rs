@@ -42,7 +42,7 @@ pub(crate) fn names() -> Result<Vec<String>> {
     let extensions = shipped::EXTENSIONS.map(|name| ("extensions", name));
     let tasks = shipped::TASKS.map(|name| ("tasks", name));
     let files = |(folder, name)| ["wasm", "toml"].map(|ending| format!("{folder}/{name}.{ending}"));
-    let mut names = Vec::from_iter(programs.chain(extensions).chain(tasks).flat_map(files));
+    let mut names: Vec<_> = programs.chain(extensions).chain(tasks).flat_map(files).collect();
     names.extend(shipped::transforms()?.iter().map(|it| format!("transforms/{}.wasm", it.name)));
     names.extend(plugins::projects().iter().map(|name| format!("plugins/{name}.wasm")));
     Ok(names)
@@ -169,7 +169,8 @@ fn copy(binary: &Path, name: &str, out: &mut impl Write) -> Result<bool> {
 /// The start and the size of the stream in `file`, if the file has a bundle.
 fn locate(file: &File) -> io::Result<Option<(u64, u64)>> {
     let Some(end) = file.metadata()?.len().checked_sub(FOOTER_BYTES) else { return Ok(None) };
-    let (mut size, mut mark) = ([0; 8], [0; MARK.len()]);
+    let mut size = [0; 8];
+    let mut mark = [0; MARK.len()];
     file.read_exact_at(&mut size, end)?;
     file.read_exact_at(&mut mark, end + 8)?;
     if mark != *MARK {
@@ -193,7 +194,8 @@ fn find(stream: &mut impl BufRead, wanted: &str, out: &mut impl Write) -> io::Re
             io::copy(&mut file, &mut io::sink())?;
             continue;
         }
-        let (mut hasher, mut piece) = (blake3::Hasher::new(), vec![0; 64 << 10]);
+        let mut hasher = blake3::Hasher::new();
+        let mut piece = vec![0; 64 << 10];
         while let len @ 1.. = file.read(&mut piece)? {
             hasher.update(&piece[..len]);
             out.write_all(&piece[..len])?;

@@ -51,7 +51,7 @@ mod tests {
         let althing = crate::cli::command();
         let shown = althing.get_subcommands().filter(|command| !command.is_hide_set());
         let mut shown = Vec::from_iter(shown.map(Command::get_name));
-        let mut listed = Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
+        let mut listed: Vec<_> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
         shown.sort_unstable();
         listed.sort_unstable();
         assert_eq!(shown, listed);

@@ -15,7 +15,8 @@ const BY_HAND: &str =
 
 /// The path of the program. If the program is missing or outdated, builds it first.
 pub(crate) async fn provide() -> Result<PathBuf> {
-    let (program, folder) = (Program::default(), own_folder());
+    let program = Program::default();
+    let folder = own_folder();
     let found = program.find().await;
     // In the folder of cargo, the sources may have changed since the last build.
     if let (Ok(path), false) = (&found, is_of_cargo(&folder)) {

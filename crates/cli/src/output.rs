@@ -148,7 +148,7 @@ fn trimmed(text: &str) -> String {
 
 /// Like [`printable`], but keeps newlines.
 pub(crate) fn printable_lines(text: &str) -> String {
-    Vec::from_iter(text.lines().map(printable)).join("\n")
+    text.lines().map(printable).collect::<Vec<_>>().join("\n")
 }
 
 /// The beginning of a long hexadecimal name: enough to tell keys and hashes apart in a table.
@@ -173,7 +173,7 @@ pub(crate) fn duration(seconds: u64) -> String {
 
 /// Labels on one line, like `arch=arm64 gpu=yes`.
 pub(crate) fn labels(labels: &BTreeMap<String, String>) -> String {
-    Vec::from_iter(labels.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
+    labels.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
 /// A progress bar style from an indicatif template.

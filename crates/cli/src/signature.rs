@@ -78,7 +78,8 @@ pub(crate) fn read(path: &Path, claim: ImageClaim<'_>) -> Result<Signature> {
             .decode(text.as_bytes())
             .map_err(|e| refused(&format!("is not hexadecimal: {e}")))
     };
-    let (publisher, signature) = (hex(&written.publisher)?, hex(&written.signature)?);
+    let publisher = hex(&written.publisher)?;
+    let signature = hex(&written.signature)?;
     claim.verify(&v1::ImageSignature { publisher, signature }).map_err(|e| Error {
         message: format!("signature {}: {}", path.display(), e.message),
         ..e
@@ -165,7 +166,8 @@ mod tests {
 
     #[test]
     fn another_key_is_refused() {
-        let (own, other) = (key(1).public().to_string(), key(2).public().to_string());
+        let own = key(1).public().to_string();
+        let other = key(2).public().to_string();
         let error = changed(|text| text.replace(&own, &other)).unwrap_err();
         assert_eq!(error.kind, Kind::Denied);
         assert!(error.message.contains("did not sign"), "{error}");

@@ -168,7 +168,8 @@ fn standalone(manifest: &[u8]) -> Result<String> {
     let mut manifest = parse(text)?;
     let workspace = parse(WORKSPACE)?;
     let section = |name: &str| workspace.get("workspace").and_then(|all| all.get(name));
-    let (package, dependencies) = (section("package"), section("dependencies"));
+    let package = section("package");
+    let dependencies = section("dependencies");
     // These sections serve only the work on the SDK itself.
     manifest.remove("lints");
     manifest.remove("dev-dependencies");

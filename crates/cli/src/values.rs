@@ -74,7 +74,8 @@ impl Source {
     pub(crate) fn read_json(&self, bytes_max: usize) -> Result<Value> {
         let text = self.read_text(bytes_max)?;
         serde_json::from_str(&text).map_err(|e| {
-            let (name, e) = (self.name(), parser_words(&text, e));
+            let name = self.name();
+            let e = parser_words(&text, e);
             Error::invalid(format!("{name}: not JSON: {e}; a text needs quotes: '\"text\"'"))
         })
     }

@@ -66,12 +66,19 @@ fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
     let (detours, direct): (Vec<_>, Vec<_>) =
         access.rights.iter().partition(|it| it.detour.is_some());
     let name = |right: &PathRight| grant::named(names, &right.subject);
-    let mut rows = Vec::from_iter(direct.into_iter().map(|right| {
-        let methods = Vec::from_iter(right.methods.iter().map(|it| it.trim_start_matches("sys/")));
-        let below =
-            right.grant.prefix.as_deref().filter(|it| !is_prefix(it.as_bytes(), path.as_bytes()));
-        vec![name(right), methods.join(", "), below.unwrap_or(path).into(), source(right)]
-    }));
+    let mut rows: Vec<_> = direct
+        .into_iter()
+        .map(|right| {
+            let methods: Vec<_> =
+                right.methods.iter().map(|it| it.trim_start_matches("sys/")).collect();
+            let below = right
+                .grant
+                .prefix
+                .as_deref()
+                .filter(|it| !is_prefix(it.as_bytes(), path.as_bytes()));
+            vec![name(right), methods.join(", "), below.unwrap_or(path).into(), source(right)]
+        })
+        .collect();
     rows.sort();
     let mut text = table(&["WHO", "MAY", "AT", "BY GRANT"], rows, "nobody has a grant here");
     for private in &access.private {
@@ -83,7 +90,8 @@ fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
     // The first detour of a grant is its widest one.
     let by_grant = detours.chunk_by(|a, b| (&a.subject, a.grant.id) == (&b.subject, b.grant.id));
     let mut rows = Vec::from_iter(by_grant.map(|rights| {
-        let (right, effect) = (rights[0], rights[0].detour.as_deref().unwrap_or_default());
+        let right = rights[0];
+        let effect = rights[0].detour.as_deref().unwrap_or_default();
         vec![name(right), format!("{effect} ({})", right.methods.join(", ")), source(right)]
     }));
     rows.sort();

@@ -74,7 +74,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 /// What a new name means for the people who use the old one.
 fn consequence(before: &AddressShown, after: &AddressShown) -> Option<String> {
     if after.name != before.name {
-        let (new, old) = (&after.name, &before.name);
+        let new = &after.name;
+        let old = &before.name;
         return Some(format!(
             "The realm is now called {new}. Links and bookmarks with {old} no longer work."
         ));
@@ -87,7 +88,7 @@ async fn show(remote: &Remote, note: impl Fn(&AddressShown) -> Option<String>) -
     let Answer { output: shown, json } = remote.answer(ADDRESS_SHOW, &Nothing {}).await?;
     remote.out.show(&json, || {
         let paragraphs = [Some(in_words(&shown)), note(&shown)];
-        Vec::from_iter(paragraphs.into_iter().flatten()).join("\n\n")
+        paragraphs.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
     })
 }
 

@@ -70,7 +70,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let read = |text: &Source| text.read_text(FILE_FACTOR * TEXT_BYTES_MAX);
     match command {
         Command::Classify { text, labels } => {
-            let (text, labels) = (read(&text)?, Some(labels));
+            let text = read(&text)?;
+            let labels = Some(labels);
             let input = ClassifyInput { text, labels, ..ClassifyInput::default() };
             show_labels(context, &remote.send(AI_CLASSIFY_TEXT, &input).await?)
         }

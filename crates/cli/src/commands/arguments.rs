@@ -38,7 +38,8 @@ pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<(
 }
 
 fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
-    let (program, method) = (inline(&input["program"]), inline(&input["method"]));
+    let program = inline(&input["program"]);
+    let method = inline(&input["method"]);
     let ((_, list, one), (command, other, it_is)) =
         if by == By::Call { (CALL, QUERY) } else { (QUERY, CALL) };
     if description.get(list).is_none() {

@@ -116,7 +116,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
     (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
     // `unknown` counts the records whose grants the node does not know.
-    let (mut printed, mut unknown) = (0, 0);
+    let mut printed = 0;
+    let mut unknown = 0;
     let mut print = |records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>| -> Outcome {
         for record in records {
             if printed == 0 {
@@ -265,7 +266,8 @@ pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> 
         upkeep: Some(true),
         ..Default::default()
     };
-    let (mut pages, mut records) = (Pages::new(remote, input, false), Vec::new());
+    let mut pages = Pages::new(remote, input, false);
+    let mut records = Vec::new();
     let is_change = |record: &AuditRecord| {
         let is_session = record.program == SYS && record.method.starts_with("session_");
         record.failure.is_none() && !is_session
@@ -313,7 +315,8 @@ fn line(record: &AuditRecord, names: &Names) -> String {
         Some(ids) => ids.iter().map(u64::to_string).collect::<Vec<_>>().join(","),
     };
     let did = did(record, names);
-    let (index, time) = (record.index.to_string(), output::time(record.timestamp_us));
+    let index = record.index.to_string();
+    let time = output::time(record.timestamp_us);
     row([&index, &time, &names.or_short(&record.key), &grants, &did])
 }
 

@@ -76,7 +76,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     if !matches!(command, Command::List | Command::Show(_) | Command::Try { .. }) {
         context.refuse_key("changes of automations")?;
     }
-    let (remote, paused) = (context.remote().await?, matches!(command, Command::Pause(_)));
+    let remote = context.remote().await?;
+    let paused = matches!(command, Command::Pause(_));
     let one = match command {
         Command::Set(rule) => set(&remote, rule).await?,
         Command::Show(Named { name }) => find(&remote, name).await?,

@@ -118,7 +118,9 @@ async fn list(context: &Context, place: Place) -> Outcome {
 
 /// The backups, and a message for each one with known damage. The list matters most when a backup is damaged.
 fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
-    let (archive, mut backups, mut damaged) = (Archive::open(place)?, Vec::new(), Vec::new());
+    let archive = Archive::open(place)?;
+    let mut backups = Vec::new();
+    let mut damaged = Vec::new();
     for id in archive.list()? {
         match archive.find(Some(&id)).and_then(|it| Ok((it, archive.is_damaged(&id)?))) {
             Ok((backup, is_damaged)) => {
@@ -136,7 +138,8 @@ fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
 }
 
 async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
-    let (name, at) = (place.to_string(), place.clone());
+    let name = place.to_string();
+    let at = place.clone();
     let checked = blocking(move || {
         let archive = Archive::open(&at)?;
         let backup = archive.find(id.as_deref())?;
@@ -163,14 +166,16 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
         let remote = context.remote().await?;
         let status = remote.send(BACKUP_STATUS, &Nothing {}).await?;
         let Some(last) = status.last else { return Ok(()) };
-        let (archive, id) = (Archive::open(place)?, last.id.clone());
+        let archive = Archive::open(place)?;
+        let id = last.id.clone();
         // A single file has no damage markers, and holds only one backup.
         let is_file = matches!(place, Place::File(_)) && last.to == place.to_string();
         let is_hit = blocking(move || archive.is_damaged(&id)).await;
         if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
             let reason = "a check has found damage in it; inspect its disk".into();
             let flaw = Flaw { id: last.id, to: last.to, capsules: last.capsules, reason };
-            let (key, value) = (Some(FLAW.into()), Some(json!(flaw).to_string()));
+            let key = Some(FLAW.into());
+            let value = Some(json!(flaw).to_string());
             let input = PutInput { key, value, ..PutInput::default() };
             remote.send(KV_PUT, &input).await?;
         }

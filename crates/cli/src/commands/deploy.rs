@@ -80,7 +80,8 @@ struct How {
 
 impl Files {
     fn package(&self) -> Result<Package> {
-        let (manifest, signature) = (self.manifest.as_deref(), self.signature.as_deref());
+        let manifest = self.manifest.as_deref();
+        let signature = self.signature.as_deref();
         Package::read(&self.file, manifest, self.program.as_deref(), signature)
     }
 }
@@ -110,7 +111,8 @@ pub(crate) enum State {
 impl Deployed {
     /// Describes the result: the `change` that was made, the `plan` of a dry run, or the active `version`.
     fn text(&self, package: &Package, version: &str, change: &str, plan: &str) -> String {
-        let (program, size) = (&self.program, size(package.image.len() as u64));
+        let program = &self.program;
+        let size = size(package.image.len() as u64);
         let line = match self.activation {
             Some(activation) => activation.line(program, change),
             None if self.state == State::Unchanged => {
@@ -159,7 +161,8 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
     context.out.show(&document, || {
         let to = named(&package.manifest.version, &package.hash.to_string());
         let from = running(&own);
-        let (change, plan) = (format!("{from} -> {to},"), format!("go from {from} to {to}"));
+        let change = format!("{from} -> {to},");
+        let plan = format!("go from {from} to {to}");
         upgraded.text(&package, &to, &change, &plan)
     })
 }
@@ -211,7 +214,8 @@ async fn bring(
     own: Option<&Program>,
     how: How,
 ) -> Result<Deployed> {
-    let (program, hash) = (package.program.as_str(), package.hash.to_string());
+    let program = package.program.as_str();
+    let hash = package.hash.to_string();
     let version = &package.manifest.version;
     let deployed = |state| Deployed {
         program: program.to_owned(),

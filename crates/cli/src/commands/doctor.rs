@@ -111,7 +111,9 @@ fn unanswered(error: Error) -> Result<Diagnosis> {
         ),
         _ => return Err(error),
     };
-    let (check, id, remedy) = ("node".to_owned(), id.to_owned(), remedy.to_owned());
+    let check = "node".to_owned();
+    let id = id.to_owned();
+    let remedy = remedy.to_owned();
     Ok(Diagnosis {
         is_running: false,
         checks: vec![Checked { check: check.clone(), seen: "No check has run.".into() }],
@@ -173,7 +175,7 @@ fn shown(diagnosis: &Diagnosis) -> String {
             ids => format!("{check:width$}  PROBLEM  See {ids} below. {seen}"),
         }
     };
-    let mut lines = Vec::from_iter(checks.iter().map(line));
+    let mut lines: Vec<_> = checks.iter().map(line).collect();
     if !tasks.is_empty() {
         lines.extend([String::new(), "Background tasks".to_owned()]);
         lines.extend(tasks.iter().map(task_line));
@@ -187,7 +189,7 @@ fn shown(diagnosis: &Diagnosis) -> String {
         count => format!("{}.", counted(count, "finding")),
     };
     lines.extend([String::new(), sum]);
-    Vec::from_iter(lines.iter().map(|line| printable(line))).join("\n")
+    lines.iter().map(|line| printable(line)).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]

@@ -58,7 +58,7 @@ pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) ->
     }
     let all = remote.send(OPERATION_LIST, &Nothing {}).await.ok()?;
     let grants = all.operations.iter().map(|it| &it.grant).filter(|it| it.program == program);
-    let known = Vec::from_iter(grants.flat_map(|grant| grant.methods()));
+    let known: Vec<_> = grants.flat_map(|grant| grant.methods()).collect();
     let mut unknown = methods.split('|').filter(|it| !is_usual(it) && !known.contains(it));
     unknown.find_map(|method| {
         let is_near =

@@ -71,8 +71,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
     let mut input = SubscribeInput { topic: args.topic.clone(), ..SubscribeInput::default() };
     let start = remote.send(EVENTS_SUBSCRIBE, &input).await?;
-    let (mut after, wait_ms) =
-        (args.after.unwrap_or(start.next), if args.no_wait { 0 } else { WAIT_MS });
+    let mut after = args.after.unwrap_or(start.next);
+    let wait_ms = if args.no_wait { 0 } else { WAIT_MS };
     if args.after.is_none() {
         print(remote.out, &start)?;
     }

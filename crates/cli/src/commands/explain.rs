@@ -145,7 +145,9 @@ fn call(shown: &CallShown, depth: usize) -> String {
     };
     let granted =
         shown.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
-    let (indent, args, fuel) = ("  ".repeat(depth), printable(&args), number(shown.fuel));
+    let indent = "  ".repeat(depth);
+    let args = printable(&args);
+    let fuel = number(shown.fuel);
     let line = format!("{indent}{}({args}){result}  fuel {fuel}{granted}", shown.function);
     shown.calls.iter().fold(line, |lines, inner| lines + "\n" + &call(inner, depth + 1))
 }
@@ -153,7 +155,9 @@ fn call(shown: &CallShown, depth: usize) -> String {
 fn change(shown: &ChangeShown) -> String {
     let side =
         |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
-    let (key, old, new) = (bytes(&shown.key), side(&shown.old), side(&shown.new));
+    let key = bytes(&shown.key);
+    let old = side(&shown.old);
+    let new = side(&shown.new);
     format!("    {} {key}: {old} -> {new}", shown.keyspace)
 }
 
@@ -180,7 +184,8 @@ fn outcome(lines: &mut Vec<String>, shown: &ShownOutcome) {
 
 fn event(event: &ShownEvent) -> String {
     let other = event.data_text.as_ref().or(event.data_base64.as_ref());
-    let (topic, data) = (printable(&event.topic), payload(event.data.as_ref(), other));
+    let topic = printable(&event.topic);
+    let data = payload(event.data.as_ref(), other);
     format!("  event    {}  {topic}  {data}", event.program)
 }
 

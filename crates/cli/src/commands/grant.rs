@@ -78,7 +78,8 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
             notes.push(format!("it ends with the token: {}", output::time(*ends_us)));
         }),
     };
-    let (exclusive, draft) = (args.exclusive, draft(&subject, program, method));
+    let exclusive = args.exclusive;
+    let draft = draft(&subject, program, method);
     let wanted = admin::Grant { prefix: Some(prefix.clone()), exclusive, expires_us, ..draft };
     let output = add(&remote, &wanted).await?;
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
@@ -92,7 +93,9 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         notes.extend(lifetime::extend(&remote, &subject, expires_us).await?);
     }
     if args.exclusive {
-        let (program, method, prefix) = (program.into(), method.into(), prefix.into());
+        let program = program.into();
+        let method = method.into();
+        let prefix = prefix.into();
         let grant = v1::Grant { subject, program, method, prefix, exclusive: true, expires_us: 0 };
         notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
     }
@@ -120,7 +123,9 @@ pub(super) async fn new_prefix(remote: &Remote, typed: Option<&str>) -> Result<S
 
 /// A new, unsaved grant with no path or expiry.
 pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant {
-    let (subject, program, method) = (subject.into(), program.into(), method.into());
+    let subject = subject.into();
+    let program = program.into();
+    let method = method.into();
     admin::Grant { subject, program, method, ..admin::Grant::default() }
 }
 
@@ -244,7 +249,7 @@ pub(super) async fn left(
     };
     let ids = listed("", ", ");
     let automations =
-        authors::dependants(remote, &Vec::from_iter(keys.iter().map(String::as_str))).await;
+        authors::dependants(remote, &keys.iter().map(String::as_str).collect::<Vec<_>>()).await;
     let lines = if revokes {
         let notes = revoke_all(remote, &rights, &left).await?;
         [vec![format!("revoked its grants: {ids}")], automations, notes]

@@ -51,7 +51,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
         Some(name) => context.public_key(name)?,
         None => founder()?,
     };
-    let (name, settings) = (args.name.clone(), args.settings.pairs());
+    let name = args.name.clone();
+    let settings = args.settings.pairs();
     let options = InitOptions { dir: data, name, founder, settings };
     let paper = args.recovery.key(context)?;
     let recovery = paper.as_ref().map(Paper::public);
@@ -76,7 +77,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
 
 /// Makes the realm for the first `up`. On a terminal, the realm gets a recovery key.
 pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Settings) -> Outcome {
-    let (dir, name, settings) = (data.to_owned(), name.to_owned(), settings.pairs());
+    let dir = data.to_owned();
+    let name = name.to_owned();
+    let settings = settings.pairs();
     let options = InitOptions { dir, name, founder: founder()?, settings };
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;

@@ -37,7 +37,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
 /// Reads and inspects `file`.
 pub(super) fn read(file: &Path) -> Result<Inspected> {
     let image = image(file)?;
-    let (mut report, plugin) = (althing_sandbox::report(&image), Plugin::read(&image));
+    let mut report = althing_sandbox::report(&image);
+    let plugin = Plugin::read(&image);
     if let Some(plugin) = &plugin {
         // A plugin runs on one machine, so the realm's checks do not apply.
         report.refusals.clone_from(&plugin.refusals);
@@ -180,7 +181,8 @@ impl Inspected {
         }
         if let Some(largest) = &report.largest_function {
             let name = largest.name.clone().unwrap_or_else(|| format!("number {}", largest.index));
-            let (module, size) = (largest.module, size(largest.bytes));
+            let module = largest.module;
+            let size = size(largest.bytes);
             pairs.push(("largest function", format!("{name} of core module {module}, {size}")));
         }
         pairs.push(("imports", imports(&report.imports)));
@@ -209,7 +211,7 @@ fn imports(imports: &[Import]) -> String {
     let is_wasi = |import: &&Import| import.offered && import.name.starts_with("wasi:");
     let (wasi, own): (Vec<_>, Vec<_>) = imports.iter().partition(is_wasi);
     let refused = |import: &Import| if import.offered { "" } else { " (refused)" };
-    let mut names = Vec::from_iter(own.iter().map(|it| format!("{}{}", it.name, refused(it))));
+    let mut names: Vec<_> = own.iter().map(|it| format!("{}{}", it.name, refused(it))).collect();
     names.extend((!wasi.is_empty()).then(|| format!("{} interfaces of wasi", wasi.len())));
     listed(names)
 }

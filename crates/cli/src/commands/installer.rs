@@ -15,7 +15,7 @@ use std::convert::Infallible;
 const PHOTO_WORKER: &str = "photo-worker";
 
 pub(super) fn catalog() -> Result<Catalog> {
-    let mut names = Vec::from_iter(shipped::all()?.into_iter().map(|program| program.name));
+    let mut names: Vec<_> = shipped::all()?.into_iter().map(|program| program.name).collect();
     names.extend(shipped::EXTENSIONS);
     names.extend(shipped::TASKS);
     names.push(PHOTO_WORKER);

@@ -105,11 +105,14 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let output = remote.send(MEMBER_INVITE, &input).await?;
     if args.owner {
         // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
-        let (subject, program, method) = (format!("key:{invite}"), "*".into(), "*".into());
+        let subject = format!("key:{invite}");
+        let program = "*".into();
+        let method = "*".into();
         let lent = v1::Grant { subject, program, method, expires_us, ..v1::Grant::default() };
         rights::submit(&remote, &[grant(&lent)]).await.map_err(|error| error.at("--owner"))?;
     }
-    let (token, owner) = (token.text(), if args.owner { " and an owner" } else { "" });
+    let token = token.text();
+    let owner = if args.owner { " and an owner" } else { "" };
     let document = json!({
         "token": *token, "invite": invite, "role": role, "expires_us": expires_us,
         "index": output.index, "owner": args.owner,

@@ -55,7 +55,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = up::Signals::new()?;
     let token = token(&args.token)?;
     let data = context.data()?;
-    let (mut settings, overrides) = (args.settings.pairs(), up::overrides(context));
+    let mut settings = args.settings.pairs();
+    let overrides = up::overrides(context);
     let is_open = |key| is_vacant(&data) && !is_given(key, &settings, &overrides);
     let follows_members = is_open(CLIENTS_KEY);
     if is_open(PEERS_KEY) {
@@ -134,7 +135,8 @@ fn usual_listen(token: &JoinToken) -> &'static str {
 
 /// If the key of the invitation has grants, it makes `local` an owner, and gives its own grants up.
 async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Result<()> {
-    let (realm, subject) = (node.realm(), format!("key:{}", token.invite()));
+    let realm = node.realm();
+    let subject = format!("key:{}", token.invite());
     let present = realm.grant_list(&realm.view(Freshness::Linearizable).await?)?;
     let lent = present.iter().filter(|(_, grant)| grant.subject == subject);
     let revokes = Vec::from_iter(lent.map(|(id, _)| sys::revoke(*id)));
@@ -203,7 +205,8 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
 /// Prints the machine's new identity, its node's location, and its callers' rights.
 fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: bool) -> Outcome {
     let status = node.realm().status()?;
-    let (address, peers) = (format!("http://{}", node.address()), node.realm().peer_address());
+    let address = format!("http://{}", node.address());
+    let peers = node.realm().peer_address();
     let grant = format!("althing grant key:{} '*/*'", joined.local);
     let is_owner = node.realm().allow(&joined.local, &RequiredGrant::new(SYS, "grant")).is_ok();
     let document = json!({

@@ -49,7 +49,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (remote.transact(KEYS_IMPORT, &input).await?, "imported and rotated")
         }
     };
-    let (mut document, failure) = (json!({ "index": index }), rekey(&remote).await);
+    let mut document = json!({ "index": index });
+    let failure = rekey(&remote).await;
     if let Some(failure) = &failure {
         document["note"] = failure.as_str().into();
     }

@@ -199,7 +199,8 @@ async fn get(context: &Context, typed: &str, is_base64: bool) -> Outcome {
     }
     // Redirected to a file, the record could be mistaken for a copy of the capsule.
     if let Some(bytes) = output.capsule_bytes {
-        let (key, size) = (shell_word(typed), output::size(bytes));
+        let key = shell_word(typed);
+        let size = output::size(bytes);
         return Err(Error::invalid(format!(
             "key {key}: holds a file of {size}; read it with `althing file get {key}`, or its \
              record with --json"
@@ -298,7 +299,8 @@ async fn list(context: &Context, args: List) -> Outcome {
     pages.input.after = args.after;
     let is_attached = |key: &[u8]| attached::split(&String::from_utf8_lossy(key)).is_some();
     let shows_all = args.all || is_attached(args.prefix.as_bytes());
-    let (mut items, mut hidden) = (Vec::new(), 0);
+    let mut items = Vec::new();
+    let mut hidden = 0;
     while let Some(page) = pages.next(args.limit.saturating_sub(items.len() as u64)).await? {
         for pair in page {
             if !shows_all && is_attached(&pair.key_bytes()?) {

@@ -56,7 +56,8 @@ pub(crate) struct TransferLeader {
 pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     let remote = context.remote().await?;
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
-    let (id, role) = (status.member, &status.role);
+    let id = status.member;
+    let role = &status.role;
     let voters = status.voters - u64::from(role == "voter");
     let then = consequence(usize::try_from(voters).unwrap_or(usize::MAX));
     let effects = lasting_effects(&remote, id).await?.unwrap_or_default();

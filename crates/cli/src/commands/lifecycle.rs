@@ -136,7 +136,8 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
         activation,
     };
     context.out.show(&json!(document), || {
-        let (from, to) = (running(&program), named(&target.manifest.version, &target.image));
+        let from = running(&program);
+        let to = named(&target.manifest.version, &target.image);
         match activation {
             None => format!("{name}: would go back from {from} to {to}"),
             Some(activation) => activation.line(name, &format!("{from} -> {to},")),
@@ -146,7 +147,8 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
 
 /// Finds the kept version that matches `to` by version or image prefix. Defaults to the last one.
 fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
-    let (name, kept) = (&program.program, &program.versions);
+    let name = &program.program;
+    let kept = &program.versions;
     let Some(to) = to else {
         return kept.first().ok_or_else(|| {
             Error::conflict(format!(
@@ -258,7 +260,8 @@ async fn remove_all(remote: &Remote, program: &str, shown: &Shown) -> Result<(u6
     let bar = remote.out.bar("{msg} {bar:30} {human_pos} keys");
     bar.set_length(shown.keys.unwrap_or(0));
     bar.set_message(format!("removing {program}"));
-    let (mut keys, mut grants) = (0, 0);
+    let mut keys = 0;
+    let mut grants = 0;
     loop {
         let removed =
             remote.send(PROGRAM_REMOVE, &ProgramInput { program: program.into() }).await?;

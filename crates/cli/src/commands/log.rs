@@ -52,7 +52,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn tail(context: &Context, lines: u64, from: Option<u64>, follow: bool) -> Outcome {
     let remote = context.remote().await?;
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
-    let (last, first) = (status.index, status.first_kept);
+    let last = status.index;
+    let first = status.first_kept;
     let from = from.unwrap_or_else(|| (last + 1).saturating_sub(lines)).max(first);
     let names = Names::of(&remote).await;
     let mut next = print(&remote, &names, from, last).await?;
@@ -237,13 +238,14 @@ fn verified(verdict: &Verified) -> String {
         ("state on disk", format!("entry {}", verdict.state_index)),
         ("its hash", verdict.state_hash.clone()),
     ];
-    let list = |ids: &[u64]| Vec::from_iter(ids.iter().map(|id| format!("member {id}"))).join(", ");
+    let list =
+        |ids: &[u64]| ids.iter().map(|id| format!("member {id}")).collect::<Vec<_>>().join(", ");
     let same = (!verdict.same_as.is_empty()).then(|| ("same as", list(&verdict.same_as)));
     let conclusion = match verdict.not_compared.as_slice() {
         [] => "everything matches".to_owned(),
         others => format!("everything matches on this node; not compared with {}", list(others)),
     };
-    format!("{}\n\n{conclusion}", fields(&Vec::from_iter(pairs.into_iter().chain(same))))
+    format!("{}\n\n{conclusion}", fields(&pairs.into_iter().chain(same).collect::<Vec<_>>()))
 }
 
 #[cfg(test)]

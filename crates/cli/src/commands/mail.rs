@@ -126,8 +126,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             context.out.show(&list, || in_words(&list.accounts))
         }
         Command::Connect { mailbox, every, lease } => {
-            let (source, account) = (mailbox.source()?, mailbox.account);
-            let (poll_s, lease_s) = (every.map(seconds), lease.map(seconds));
+            let source = mailbox.source()?;
+            let account = mailbox.account;
+            let poll_s = every.map(seconds);
+            let lease_s = lease.map(seconds);
             let input = ConnectInput { account, source, poll_s, lease_s, sign: false };
             connect(&remote, &input).await
         }
@@ -145,7 +147,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
-    let (name, before) = (&input.account, find(remote, &input.account).await?);
+    let name = &input.account;
+    let before = find(remote, &input.account).await?;
     let index = set(remote, input).await?;
     close_folder(remote, before).await?;
     let is_settled = |found: &Option<Account>| found.iter().all(|it| it.state != State::Connecting);
@@ -162,8 +165,9 @@ async fn connect(remote: &Remote, input: &ConnectInput) -> Outcome {
 }
 
 async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Outcome {
-    let (account, source, wait_s) =
-        (mailbox.account.clone(), mailbox.source()?, wait.map_or(0, seconds));
+    let account = mailbox.account.clone();
+    let source = mailbox.source()?;
+    let wait_s = wait.map_or(0, seconds);
     let mut input = FetchInput { account, source, limit: None, wait_s };
     let mut all = Fetched::default();
     loop {

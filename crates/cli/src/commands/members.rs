@@ -151,10 +151,13 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
         .column("VERSION", |it| or_blank(it.live.as_ref().and_then(version)))
         .column("HISTORY", |it| or_blank(it.live.as_ref().map(history)))
         .or("no members");
-    let unfit = Vec::from_iter(members.iter().filter_map(|member| {
-        let why = member.live.as_ref()?.unfit.as_ref()?;
-        Some(format!("member {} cannot lead: {why}", member.id))
-    }));
+    let unfit: Vec<_> = members
+        .iter()
+        .filter_map(|member| {
+            let why = member.live.as_ref()?.unfit.as_ref()?;
+            Some(format!("member {} cannot lead: {why}", member.id))
+        })
+        .collect();
     if unfit.is_empty() { text } else { format!("{text}\n\n{}", unfit.join("\n")) }
 }
 
@@ -232,7 +235,8 @@ async fn change(remote: &Remote, id: u64, role: Role, priority: Option<u32>) -> 
     let mut document = MEMBER_SET.encode(&input)?;
     document["index"] = output.index.into();
     remote.out.show(&document, || {
-        let (role, index) = (v1::MemberRole::from(role), output.index);
+        let role = v1::MemberRole::from(role);
+        let index = output.index;
         let with = or_blank(priority.map(|priority| format!(" with priority {priority}")));
         format!(
             "member {id}: will become a {role}{with} (entry {index}); the leader applies the \

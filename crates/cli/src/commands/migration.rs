@@ -30,7 +30,8 @@ impl Activation {
     pub(super) fn line(self, program: &str, change: &str) -> String {
         let (index, migrated) = match self {
             Self::Migrating { migrated, actors, .. } => {
-                let (migrated, actors) = (number(migrated), number(actors));
+                let migrated = number(migrated);
+                let actors = number(actors);
                 return format!(
                     "{program}: migrated {migrated} of {actors} actors; `althing programs \
                      {program}` shows the progress"
@@ -72,7 +73,8 @@ pub(super) async fn follow(
 /// An error if the version was discarded.
 fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
     if let Some(upgrade) = status.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
-        let (migrated, actors) = (upgrade.migrated, status.actors);
+        let migrated = upgrade.migrated;
+        let actors = status.actors;
         return Ok(Activation::Migrating { index: begun, migrated, actors });
     }
     // The last recorded upgrade may be an older one, because a program without actors switches immediately.

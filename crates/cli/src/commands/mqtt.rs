@@ -169,7 +169,7 @@ pub(super) fn position(inputs: &Inputs, reading: &Reading) -> Option<&'static st
 fn entity_row((name, entity): (&String, &Entity)) -> Vec<String> {
     let Entity { input, reason, command_topic, title, device_title } = entity;
     let Input { unit, topic, .. } = input.clone().unwrap_or_default();
-    let title = Vec::from_iter(device_title.iter().chain(title).cloned()).join(": ");
+    let title = device_title.iter().chain(title).cloned().collect::<Vec<_>>().join(": ");
     vec![
         name.clone(),
         title,
@@ -210,7 +210,8 @@ fn in_words(status: &Status, holder: Option<String>, readings: Option<&Readings>
         return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned();
     }
     let since = status.since_us.map(|us| format!(" since {}", time(us))).unwrap_or_default();
-    let (broker, trouble) = (status.broker.as_ref(), status.trouble.as_ref());
+    let broker = status.broker.as_ref();
+    let trouble = status.trouble.as_ref();
     let lines = [
         ("broker", broker.map(|broker| broker.address.clone())),
         ("user", broker.and_then(|broker| broker.user.clone())),
@@ -223,7 +224,7 @@ fn in_words(status: &Status, holder: Option<String>, readings: Option<&Readings>
         ("remedy", trouble.map(|trouble| trouble.remedy.clone())),
         ("command", trouble.and_then(|trouble| trouble.command.clone())),
     ];
-    let lines = Vec::from_iter(lines.into_iter().filter_map(|(name, text)| Some((name, text?))));
+    let lines: Vec<_> = lines.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
     format!("{}\n\n{}", fields(&lines), input_table(status, readings))
 }
 
@@ -246,8 +247,11 @@ fn input_table(status: &Status, readings: Option<&Readings>) -> String {
             interval(interval_s),
             or_blank(heard(name)),
             if status.reliable.contains(name) { "yes" } else { "no" }.to_owned(),
-            Vec::from_iter(availability.into_iter().map(|one| one.topic)).join(", "),
-            Vec::from_iter(map.iter().map(|(word, number)| format!("{word}={number}"))).join(" "),
+            availability.into_iter().map(|one| one.topic).collect::<Vec<_>>().join(", "),
+            map.iter()
+                .map(|(word, number)| format!("{word}={number}"))
+                .collect::<Vec<_>>()
+                .join(" "),
         ]
     };
     let titles = [

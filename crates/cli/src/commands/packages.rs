@@ -109,12 +109,15 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 async fn list(remote: &Remote) -> Outcome {
     let active = active(remote).await?;
     let packages = shipped::all()?;
-    let document = Vec::from_iter(packages.iter().map(|package| {
-        json!({
-            "package": package.name, "version": package.manifest.version,
-            "description": package.manifest.description, "active": active.get(package.name),
+    let document: Vec<_> = packages
+        .iter()
+        .map(|package| {
+            json!({
+                "package": package.name, "version": package.manifest.version,
+                "description": package.manifest.description, "active": active.get(package.name),
+            })
         })
-    }));
+        .collect();
     let transforms = names(&shipped::transforms()?);
     let document =
         json!({ "packages": document, "transforms": transforms, "tasks": shipped::TASKS });
@@ -137,7 +140,8 @@ async fn list(remote: &Remote) -> Outcome {
 
 async fn install(remote: &Remote, args: Install) -> Outcome {
     let active = active(remote).await?;
-    let (mut installed, mut left) = (Vec::new(), Vec::new());
+    let mut installed = Vec::new();
+    let mut left = Vec::new();
     for package in chosen(shipped::all()?, &args.names, args.all)? {
         let name = package.name;
         if let Some(version) = active.get(name).filter(|_| !args.replace) {
@@ -196,7 +200,8 @@ fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shi
     if all {
         return Ok(offered);
     }
-    let (programs, transforms) = (names(&shipped::all()?), names(&shipped::transforms()?));
+    let programs = names(&shipped::all()?);
+    let transforms = names(&shipped::transforms()?);
     let find = |name: &String| {
         let found = offered.iter().find(|package| package.name == name);
         found.cloned().ok_or_else(|| unknown_package(name, &programs, &transforms))

@@ -64,7 +64,8 @@ pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outc
         return Err(Error::invalid(fault).at(file.display()).into());
     }
     // Nothing is staged, so the file needs no manifest.
-    let (program, hash) = (ProgramId::new("trial")?, Hash::of(&image));
+    let program = ProgramId::new("trial")?;
+    let hash = Hash::of(&image);
     let package = Package { program, manifest: Manifest::default(), image, hash, signature: None };
     let remote = context.patient_remote().await?;
     upload(&remote, &package).await?;

@@ -22,7 +22,8 @@ const STALL_MINUTES_MAX: u64 = 10;
 pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
     let input = ImageInput { image: image.into() };
     let bar = remote.out.bar("compiling, {elapsed}: {msg}");
-    let (mut progress, mut noted) = (Progress::default(), Instant::now());
+    let mut progress = Progress::default();
+    let mut noted = Instant::now();
     loop {
         let mut status = remote.send(IMAGE_PREPARE, &input).await?;
         if status.members.is_empty() {
@@ -30,7 +31,8 @@ pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
                 return Ok(());
             }
             // An older node reports only its own count.
-            let (done, total) = (status.functions_done, status.functions_total);
+            let done = status.functions_done;
+            let total = status.functions_total;
             status.members.push(format!("this node has compiled {done} of {total} functions"));
         }
         let words = progress.note(image, status.members, Instant::now())?;
@@ -56,7 +58,8 @@ struct Progress {
 impl Progress {
     /// Records the members' reports, and returns them as one line. Fails if progress has stalled for too long.
     fn note(&mut self, image: &str, reports: Vec<String>, now: Instant) -> Result<String> {
-        let (words, known) = (reports.join(", "), self.reports.len());
+        let words = reports.join(", ");
+        let known = self.reports.len();
         self.reports.extend(reports);
         self.moved.take_if(|_| self.reports.len() > known);
         if (now - *self.moved.get_or_insert(now)).as_secs() / 60 < STALL_MINUTES_MAX {

@@ -215,7 +215,9 @@ impl Tail {
     pub(super) async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
         /// As many as a node keeps.
         const LINES_MAX: u64 = 1_000;
-        let (id, after, limit) = (self.of.clone(), self.after, Some(LINES_MAX));
+        let id = self.of.clone();
+        let after = self.after;
+        let limit = Some(LINES_MAX);
         let output = match self.is_actor {
             true => remote.send(ACTOR_LOGS, &ActorLogsInput { actor: id, after, limit }).await?,
             false => {

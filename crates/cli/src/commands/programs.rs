@@ -171,7 +171,8 @@ fn actors(status: &ShownUpgrade) -> Vec<(&'static str, String)> {
         pairs.push(("upgrade", format!("to {to}: migrated {migrated} of {all}")));
     }
     if let Some(last) = &status.last {
-        let (image, entry) = (short(&last.image), last.index);
+        let image = short(&last.image);
+        let entry = last.index;
         let ended = match &last.failure {
             Some(failure) => format!(
                 "to {image}: discarded in entry {entry}, {}: {}",

@@ -108,7 +108,8 @@ pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer
 
 async fn list(remote: &Remote, prefix: Option<&str>) -> Outcome {
     let output = read(remote, prefix).await?;
-    let (titles, inputs) = (titles::all(remote).await?, mqtt::inputs(remote).await?);
+    let titles = titles::all(remote).await?;
+    let inputs = mqtt::inputs(remote).await?;
     remote.out.show(&output, || {
         let title = |reading: &Reading| titles::of_series(&titles, &reading.series);
         let has_titles = output.readings.iter().any(|reading| title(reading).is_some());

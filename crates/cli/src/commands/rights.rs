@@ -67,7 +67,8 @@ impl Rights {
         let roles = remote.send(ROLE_LIST, &Nothing {}).await?;
         let mut rights = Self::default();
         for listed in grants.grants {
-            let (prefix, expires_us) = (grant::prefix(&listed)?, listed.expires_us.unwrap_or(0));
+            let prefix = grant::prefix(&listed)?;
+            let expires_us = listed.expires_us.unwrap_or(0);
             let admin::Grant { id, subject, program, method, exclusive, .. } = listed;
             let grant = v1::Grant { subject, program, method, prefix, exclusive, expires_us };
             rights.grants.push((id, grant));
@@ -136,7 +137,7 @@ impl Rights {
             let ranks = self.granted_to(format!("role:{role}")).map(|(_, grant)| rank(grant));
             (ranks.max().unwrap_or_default(), sys::role_remove(&member(role, key)))
         });
-        let mut all = Vec::from_iter(grants.chain(roles));
+        let mut all: Vec<_> = grants.chain(roles).collect();
         all.sort_by_key(|(rank, _)| *rank);
         all.into_iter().map(|(_, instruction)| instruction).collect()
     }
@@ -149,8 +150,8 @@ pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<S
     let grants = presets::lacking(&rights.grants, role);
     let required =
         |it: &v1::Grant| RequiredGrant::new(&it.program, &it.method).at(it.prefix.clone());
-    let may = Vec::from_iter(grants.iter().map(|it| required(it).to_string()));
-    let index = submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await?;
+    let may: Vec<_> = grants.iter().map(|it| required(it).to_string()).collect();
+    let index = submit(remote, &grants.iter().map(sys::grant).collect::<Vec<_>>()).await?;
     Ok(index.map(|_| format!("role {role} is new, and may use {}", may.join(", "))))
 }
 

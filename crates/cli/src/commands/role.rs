@@ -55,7 +55,8 @@ async fn change(context: &Context, member: &Member, adds: bool) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(&remote).await;
     let public = names.key(&member.key)?;
-    let (key, mut notes) = (public.to_string(), Vec::new());
+    let key = public.to_string();
+    let mut notes = Vec::new();
     if adds {
         if let Some(ends_us) = lifetime::of_new_right(&remote, &format!("key:{key}")).await? {
             lifetime::fix(&remote, &public, ends_us).await?;

@@ -202,7 +202,8 @@ impl Copier<'_> {
                 "was private; add --private, with a token that may write there",
             ));
         }
-        let (content, mut path) = (stranded.content?, stranded.path.clone());
+        let content = stranded.content?;
+        let mut path = stranded.path.clone();
         let revision = loop {
             match self.present(&path, &content).await? {
                 Present::Nothing => break 0,
@@ -253,7 +254,8 @@ impl Copier<'_> {
     }
 
     async fn put_file(&self, path: &str, file: &StrandedFile, revision: u64) -> Result<()> {
-        let (client, upload) = (&self.remote.client, Upload::new(path, file.is_transformed));
+        let client = &self.remote.client;
+        let upload = Upload::new(path, file.is_transformed);
         let mut chunks = file.read();
         // Even an empty file needs one request.
         let mut size =
@@ -262,7 +264,9 @@ impl Copier<'_> {
             size = send_part(client, &upload, size, chunk?).await?;
         }
         let Attributes { content_type, metadata, .. } = file.attributes.clone();
-        let (path, upload, if_revision) = (upload.path, upload.name, Some(revision));
+        let path = upload.path;
+        let upload = upload.name;
+        let if_revision = Some(revision);
         let input =
             PutInput { path, upload, size, content_type, metadata, if_revision, sign: false };
         self.remote.transact(CAPSULE_PUT, &input).await.map(drop)

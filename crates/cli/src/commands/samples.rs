@@ -29,7 +29,8 @@ pub(super) async fn add_files(remote: &Remote) -> Result<()> {
             }
             for file in folder.files() {
                 let name = file.path().file_name().unwrap_or_default().display();
-                let (path, bytes) = (format!("/{part}/samples/{name}"), file.contents().to_vec());
+                let path = format!("/{part}/samples/{name}");
+                let bytes = file.contents().to_vec();
                 let Upload { name: upload, size } = upload(&remote.client, &path, bytes).await?;
                 let metadata = [("sample".into(), "true".into())].into();
                 let input = PutInput { path, upload, size, metadata, ..PutInput::default() };

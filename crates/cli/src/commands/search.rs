@@ -46,7 +46,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         context.out.say(media::timeline(&items))?;
         has_pictures = true;
     }
-    let (path, limit) = (folder.clone(), Some(limit));
+    let path = folder.clone();
+    let limit = Some(limit);
     let input = SearchInput { path, text: text.clone(), embedding: None, like, limit };
     let similar = match remote.send(VDFS_SEARCH_SIMILAR, &input).await {
         // Dates need neither the model nor its grant.

@@ -91,7 +91,7 @@ async fn find(remote: &Remote, named: &Named, writer: Option<String>) -> Result<
     let mut found = all(remote, path).await?;
     found.retain(|each| each.name == *name && writer.iter().all(|writer| each.writer == *writer));
     if found.len() > 1 {
-        let writers = Vec::from_iter(found.into_iter().map(|each| each.writer)).join(" or ");
+        let writers = found.into_iter().map(|each| each.writer).collect::<Vec<_>>().join(" or ");
         return Err(Error::invalid(format!(
             "sidecar {name:?} of {path:?}: has several writers; add --writer {writers}"
         )));
@@ -108,9 +108,11 @@ async fn find(remote: &Remote, named: &Named, writer: Option<String>) -> Result<
 /// With `--json`, each piece is a line.
 async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome {
     let Sidecar { name, writer, .. } = find(remote, named, writer).await?;
-    let (mut next, mut hash) = (Some(0), None);
+    let mut next = Some(0);
+    let mut hash = None;
     while let Some(offset) = next {
-        let (entry, writer) = (named.path.clone(), Some(writer.clone()));
+        let entry = named.path.clone();
+        let writer = Some(writer.clone());
         let input = SidecarReadInput { entry, name: name.clone(), writer, offset, length: None };
         let piece = remote.send(VDFS_READ_SIDECAR, &input).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
@@ -140,7 +142,8 @@ fn for_terminal(bytes: &[u8], is_whole: bool) -> Result<String> {
 async fn put(context: &Context, remote: &Remote, named: &Named, value: Source) -> Outcome {
     context.refuse_key("sidecars")?;
     let path = entry::find(remote, &named.path).await?.path;
-    let (client, mut upload) = (&remote.client, Upload::new(&format!("{path}/{PART}"), false));
+    let client = &remote.client;
+    let mut upload = Upload::new(&format!("{path}/{PART}"), false);
     let bytes = match value {
         Source::Text(text) => send_part(client, &upload, 0, text.into()).await?,
         Source::File(file) => send_file(client, &mut upload, file.as_ref()).await?,

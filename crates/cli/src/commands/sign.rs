@@ -68,7 +68,8 @@ fn key(context: &Context) -> Result<SecretKey> {
 fn sign_transform(context: &Context, image: &[u8], out: Option<&Path>) -> Outcome {
     let key = key(context)?;
     let Verification { sha256, signature } = Verification::signed(image, &key);
-    let (sha256, signature) = (sha256.unwrap_or_default(), signature.unwrap_or_default());
+    let sha256 = sha256.unwrap_or_default();
+    let signature = signature.unwrap_or_default();
     // Indented as a field of a transform, so that the lines can be appended to a policy.
     let lines =
         format!("    verification:\n      sha256: {sha256:?}\n      signature: {signature:?}");
@@ -81,7 +82,9 @@ fn sign_transform(context: &Context, image: &[u8], out: Option<&Path>) -> Outcom
 }
 
 fn sign_package(context: &Context, args: &Sign, image: &[u8]) -> Outcome {
-    let (file, manifest, name) = (&args.file, args.manifest.as_deref(), args.program.as_deref());
+    let file = &args.file;
+    let manifest = args.manifest.as_deref();
+    let name = args.program.as_deref();
     if is_extension(image) {
         sign_claim(context, args, extension::Package::unsigned(file, manifest, name)?.claim())
     } else {
@@ -93,7 +96,9 @@ fn sign_claim(context: &Context, args: &Sign, claim: ImageClaim<'_>) -> Outcome 
     let key = key(context)?;
     let out = args.out.clone().unwrap_or_else(|| beside(&args.file));
     let signature = signature::write(&out, &key, claim)?;
-    let (program, version, image) = (claim.program, claim.version, claim.image.to_string());
+    let program = claim.program;
+    let version = claim.version;
+    let image = claim.image.to_string();
     let document = json!({
         "file": out, "program": program, "version": version, "image": image,
         "publisher": signature.publisher, "signature": signature.signature,

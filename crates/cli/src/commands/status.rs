@@ -76,7 +76,8 @@ fn house(house: &House) -> String {
     for problem in &house.needs {
         let command =
             problem.command.as_ref().map_or_else(String::new, |command| format!(" Try: {command}"));
-        let (title, reason) = (&problem.title, &problem.reason);
+        let title = &problem.title;
+        let reason = &problem.reason;
         let text = format!("{title}. {reason} {}{command}", problem.remedy);
         lines.push(format!("- {}", output::printable(&text)));
     }
@@ -105,7 +106,8 @@ fn machines(house: &House) -> String {
 
 fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> String {
     let disk = status.disk_free_bytes.map_or("unknown".into(), |it| format!("{} free", size(it)));
-    let (instructions, failures) = (number(status.instructions), number(status.failures));
+    let instructions = number(status.instructions);
+    let failures = number(status.failures);
     let too_little = if status.is_disk_low { ": too little, writes are refused" } else { "" };
     let mut pairs = vec![
         ("realm", status.name.clone()),
@@ -133,7 +135,7 @@ fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> S
     pairs.extend(status.went_light.clone().map(|reason| ("LIGHT", reason)));
     let alerts = [("STOPPED", &status.stopped), ("WAITS FOR", &status.waits_for)].into_iter();
     let alerts = alerts.filter_map(|(title, reason)| Some((title, reason.clone()?)));
-    fields(&Vec::from_iter(alerts.chain(pairs)))
+    fields(&alerts.chain(pairs).collect::<Vec<_>>())
 }
 
 fn hashes(status: &Status) -> String {
@@ -179,7 +181,8 @@ fn member(status: &Status, reads: Option<&Reads>) -> String {
         Some(id) => format!("member {id} leads"),
         None => "nobody leads".to_owned(),
     };
-    let (voters, learners) = (counted(status.voters, "voter"), counted(status.learners, "learner"));
+    let voters = counted(status.voters, "voter");
+    let learners = counted(status.learners, "learner");
     format!("{}, {role}; {leader}, term {}; of {voters} and {learners}", status.member, status.term)
 }
 

@@ -73,7 +73,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
                     let deploy = async |node: &Endpoint, wanted: Deployment<'_>| {
                         deploy(context.out, node, &package, wanted).await
                     };
-                    let (id, out) = (&package.program, out(&project));
+                    let id = &package.program;
+                    let out = out(&project);
                     reports.push(althing_scenario::run(scenario, id, &out, deploy).await?);
                 }
                 reports.extend(play(package, of_actors).await?);

@@ -5,7 +5,9 @@ use clap::Command;
 /// The words of each command in a line of a shell. Two spaces begin an explanation.
 fn commands(line: &str) -> Vec<Vec<String>> {
     let line = line.trim().split("  ").next().unwrap_or_default();
-    let (mut commands, mut word, mut is_quoted) = (vec![Vec::new()], String::new(), false);
+    let mut commands = vec![Vec::new()];
+    let mut word = String::new();
+    let mut is_quoted = false;
     for c in line.chars().chain([' ']) {
         match c {
             '\'' => is_quoted = !is_quoted,
@@ -22,11 +24,11 @@ fn commands(line: &str) -> Vec<Vec<String>> {
 
 fn examples(command: &Command) -> Vec<Vec<String>> {
     let texts = [command.get_after_help(), command.get_after_long_help()];
-    let mut all = Vec::from_iter(command.get_subcommands().flat_map(examples));
+    let mut all: Vec<_> = command.get_subcommands().flat_map(examples).collect();
     for text in texts.into_iter().flatten() {
         // The help shortens a public key, and continues a long command on the next line.
         let text = text.to_string().replace("5be0...c1a9", &"ab".repeat(32));
-        let text = Vec::from_iter(text.split("\\\n").map(str::trim_start)).concat();
+        let text = text.split("\\\n").map(str::trim_start).collect::<Vec<_>>().concat();
         let indented = text.lines().filter(|line| line.starts_with("  "));
         let is_ours = |words: &Vec<String>| words.first().is_some_and(|it| it == "althing");
         all.extend(indented.flat_map(commands).filter(is_ours));

@@ -54,7 +54,7 @@ pub(super) fn is_title(typed: &str) -> bool {
 pub(super) fn find(title: &str, known: &[Known]) -> Result<Option<String>> {
     let wanted = title.trim().to_lowercase();
     let is_called = |one: &&Known| one.title.as_ref().unwrap_or(&one.id).to_lowercase() == wanted;
-    match Vec::from_iter(known.iter().filter(is_called).map(|one| one.id.as_str()))[..] {
+    match known.iter().filter(is_called).map(|one| one.id.as_str()).collect::<Vec<_>>()[..] {
         [] => Ok(None),
         [id] => Ok(Some(id.to_owned())),
         ref ids => Err(Error::conflict(format!(
@@ -79,7 +79,8 @@ pub(super) fn new_id(title: &str, noun: &str, known: &[Known]) -> Result<String>
 /// Like `Küche: Temperatur`. None if neither the series nor its device has a title.
 pub(super) fn of_series(titles: &Titles, series: &str) -> Option<String> {
     let (device_id, name) = series.rsplit_once('/')?;
-    let (device, own) = (titles.series.get(device_id), titles.series.get(series));
+    let device = titles.series.get(device_id);
+    let own = titles.series.get(series);
     device.or(own)?;
     let device = device.map_or(device_id.rsplit('/').next()?, String::as_str);
     // "Switch the heater: switch on" would say it twice.
@@ -92,7 +93,7 @@ pub(super) fn of_series(titles: &Titles, series: &str) -> Option<String> {
 /// `text`, with a title in place of each series that has one.
 pub(super) fn in_text(titles: &Titles, text: &str) -> String {
     let word = |word: &str| of_series(titles, word).unwrap_or_else(|| word.to_owned());
-    Vec::from_iter(text.split(' ').map(word)).join(" ")
+    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -259,7 +259,8 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
             deployed.extend(unless_too_new(&name, done)?.map(|_| name));
         }
     }
-    let (status, peers) = (node.realm().status()?, node.realm().peer_address());
+    let status = node.realm().status()?;
+    let peers = node.realm().peer_address();
     let page = page::for_welcome(node, &endpoint)?;
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member, "address": url,

@@ -45,12 +45,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = Signals::new()?;
     let settings = settings(context, &args)?;
     let (endpoints, secret) = access(context)?;
-    let (name, key) = (settings.name.clone(), secret.public());
+    let name = settings.name.clone();
+    let key = secret.public();
     let dir = args.dir.map_or_else(|| usual_dir(&key, &name), Ok)?;
     althing_node::allow_many_files();
     let worker = Worker::new(settings, &dir, endpoints, secret)?;
     worker.describe().iter().for_each(|line| context.out.note(line));
-    let (standing, stop) = (worker.standing(), CancellationToken::new());
+    let standing = worker.standing();
+    let stop = CancellationToken::new();
     let work = spawn(worker.run(watch::channel(machine_labels()).1, stop.clone()));
     let outcome = tokio::select! {
         outcome = report_states(context, &name, &key, standing) => outcome,

@@ -117,8 +117,8 @@ fn hold(dir: &Path) -> Result<Option<File>> {
 
 /// Moves `source` to another file system. The old files get another name, and stay.
 fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
-    let (coming, left) =
-        (target.with_added_extension("coming"), source.with_added_extension("moved"));
+    let coming = target.with_added_extension("coming");
+    let left = source.with_added_extension("moved");
     if left.exists() {
         let text = format!(
             "{}: is in the way of renaming the old directory; move it away",
@@ -165,7 +165,8 @@ mod tests {
     #[test]
     fn only_a_stopped_node_moves_and_only_into_a_vacant_place() {
         let dir = tempfile::tempdir().unwrap();
-        let (source, target) = (node_in(&dir.path().join("own")), dir.path().join("machine"));
+        let source = node_in(&dir.path().join("own"));
+        let target = dir.path().join("machine");
         let refusal = |source: &Path| transfer(source, &target).unwrap_err().message;
         assert!(refusal(dir.path()).contains("holds no node"));
         let running = hold(&source).unwrap().unwrap();
@@ -181,7 +182,8 @@ mod tests {
     #[test]
     fn a_copy_replaces_an_interrupted_copy_and_leaves_no_second_node() {
         let dir = tempfile::tempdir().unwrap();
-        let (source, target) = (node_in(&dir.path().join("own")), dir.path().join("machine"));
+        let source = node_in(&dir.path().join("own"));
+        let target = dir.path().join("machine");
         let failed = copy(&source, &dir.path().join("missing/machine")).unwrap_err();
         assert!(failed.message.contains("stays as it is") && source.exists(), "{failed}");
 

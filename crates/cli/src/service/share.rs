@@ -43,11 +43,13 @@ impl Share {
         fs::set_permissions(&callers, Permissions::from_mode(FOLDER_MODE)).map_err(failed)?;
         let lock = lock(dir).await?;
         copy(data, dir).map_err(failed)?;
-        let (data, dir) = (data.to_owned(), dir.to_owned());
+        let data = data.to_owned();
+        let dir = dir.to_owned();
         let refresher = spawn(async move {
             loop {
                 tokio::time::sleep(REFRESH).await;
-                let (data, dir) = (data.clone(), dir.clone());
+                let data = data.clone();
+                let dir = dir.clone();
                 if let Ok(Err(error)) = spawn_blocking(move || copy(&data, &dir)).await {
                     tracing::debug!(%error, "cannot refresh the shared token");
                 }

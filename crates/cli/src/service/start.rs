@@ -79,7 +79,8 @@ fn become_node() -> Error {
 
 fn show(context: &Context) -> Outcome {
     let endpoint = Endpoint::discover(machine::data())?;
-    let (url, page) = (&endpoint.url, page::address(&endpoint)?);
+    let url = &endpoint.url;
+    let page = page::address(&endpoint)?;
     let document = json!({ "address": url, "page": page, "data": machine::data() });
     context.out.item(&document, || {
         let pairs = [("address", url.clone()), ("data", machine::data().display().to_string())];

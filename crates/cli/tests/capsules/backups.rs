@@ -59,7 +59,8 @@ fn a_backup_with_gaps_is_a_problem_and_never_the_last_good_one() {
     house.random("video", 20 * MIB);
     house.says("capsule put video /videos/");
     let complete = house.json("backup usb/");
-    let (chunks, disk) = (house.user.path("data/capsules/chunks"), house.user.path("disk"));
+    let chunks = house.user.path("data/capsules/chunks");
+    let disk = house.user.path("disk");
     fs::rename(&chunks, &disk).unwrap();
 
     house.ends("backup usb/", 0, "/videos/video; if their disk is missing, mount it");
@@ -67,8 +68,8 @@ fn a_backup_with_gaps_is_a_problem_and_never_the_last_good_one() {
     assert_eq!(house.json("backup usb/ --list")["backups"][1]["gaps"], 1);
     let status = house.json("ops call query:backup.status.v1 {}");
     assert_eq!(status["last"]["id"], complete["backup"]["id"]);
-    let (refused, id) =
-        (restore(&house, &User::new(), &[]), complete["backup"]["id"].as_str().unwrap());
+    let refused = restore(&house, &User::new(), &[]);
+    let id = complete["backup"]["id"].as_str().unwrap();
     assert!(refused.code == 5 && refused.err.contains(&format!("--id {id}")), "{refused:?}");
     house.says("backup other/ --no-capsules");
     has_findings(&house, &["backup-none", "backup-incomplete"]);
@@ -170,7 +171,8 @@ fn only_a_good_backup_calls_the_heartbeat() {
     let (sender, calls) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         for (stream, status) in listener.incoming().zip([503, 204, 204]) {
-            let (mut stream, mut call) = (stream.unwrap(), Vec::new());
+            let mut stream = stream.unwrap();
+            let mut call = Vec::new();
             BufReader::new(&stream).read_until(b'}', &mut call).unwrap();
             sender.send(String::from_utf8(call).unwrap()).unwrap();
             write!(stream, "HTTP/1.1 {status} X\r\nconnection: close\r\n\r\n").unwrap();

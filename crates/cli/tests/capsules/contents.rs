@@ -51,7 +51,8 @@ fn capsules_of_other_writers_stay() {
 
 #[test]
 fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
-    let (house, delete) = (House::new(), format!("{INGEST} --delete"));
+    let house = House::new();
+    let delete = format!("{INGEST} --delete");
     house.user.write("in/sub/a", "one");
     house.says(INGEST);
     fs::rename(house.user.path("in"), house.user.path("disk")).unwrap();
@@ -66,12 +67,14 @@ fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
 
 #[test]
 fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
-    let (house, delete) = (House::new(), format!("{INGEST} --delete"));
+    let house = House::new();
+    let delete = format!("{INGEST} --delete");
     let names = ["a", "b", "c", "usb/.DS_Store", "usb/2026/photo"];
     names.iter().for_each(|name| house.user.write(&format!("in/{name}"), "real"));
     house.says(INGEST);
     for mounted in ["in", "in/usb"] {
-        let (place, disk) = (house.user.path(mounted), house.user.path("disk"));
+        let place = house.user.path(mounted);
+        let disk = house.user.path("disk");
         fs::rename(&place, &disk).unwrap();
         house.user.write("in/usb/.DS_Store", "stray");
         for command in [&delete, INGEST] {

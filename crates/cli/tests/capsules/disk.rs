@@ -7,7 +7,8 @@ use std::{fs, os::unix::fs::symlink};
 fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
     let user = User::new();
     user.says(&["init"]);
-    let (disk, away) = (user.path("disk"), user.path("away"));
+    let disk = user.path("disk");
+    let away = user.path("away");
     fs::create_dir(&disk).unwrap();
     symlink(&disk, user.path("data/capsules")).unwrap();
     let house = House::of(user, &[]);

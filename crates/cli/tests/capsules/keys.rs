@@ -34,12 +34,13 @@ fn an_export_opens_the_capsules_on_another_machine() {
 fn the_only_keeper_stays_and_a_removal_rotates_the_keys() {
     let house = House::of(User::new(), &["--peers", "127.0.0.1:0"]);
     house.put("/a", "abc");
-    let (invitation, other) = (house.json("invite"), User::new());
+    let invitation = house.json("invite");
+    let other = User::new();
     let join = format!(
         "join {} --listen 127.0.0.1:0 --peers 127.0.0.1:0 --set capsules.keep=false",
         invitation["token"].as_str().unwrap()
     );
-    let mut node = other.start(&Vec::from_iter(join.split(' ')));
+    let mut node = other.start(&join.split(' ').collect::<Vec<_>>());
     node.line();
     until("its report", || house.says("capsule status").contains("keeps none").then_some(()));
     house.ends("leave --yes", 5, "complete copy");

@@ -50,7 +50,8 @@ impl Relay {
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let node = TcpStream::connect(&node).unwrap();
-                let (passed, stall) = (Arc::clone(&passed), stall.clone());
+                let passed = Arc::clone(&passed);
+                let stall = stall.clone();
                 thread::spawn(move || pass(client, node, &passed).map(|it| stall.send(it)));
             }
         });
@@ -84,9 +85,11 @@ impl Relay {
 
 /// Relays one connection, and returns it if it is the one that stalls.
 fn pass(mut client: TcpStream, mut node: TcpStream, passed: &AtomicUsize) -> Option<Stalled> {
-    let (mut from, mut to) = (node.try_clone().unwrap(), client.try_clone().unwrap());
+    let mut from = node.try_clone().unwrap();
+    let mut to = client.try_clone().unwrap();
     thread::spawn(move || io::copy(&mut from, &mut to));
-    let (mut buffer, mut upload) = (vec![0; 64 << 10], None);
+    let mut buffer = vec![0; 64 << 10];
+    let mut upload = None;
     loop {
         let length = client.read(&mut buffer).ok().filter(|length| *length > 0)?;
         node.write_all(&buffer[..length]).ok()?;
@@ -108,7 +111,8 @@ fn upload_in(request: &[u8]) -> Option<String> {
 fn a_put_resumes_after_a_broken_connection() {
     let house = house();
     for source in ["a", "-"] {
-        let (bytes, relay) = (house.random("a", FILE_BYTES), Relay::before(&house));
+        let bytes = house.random("a", FILE_BYTES);
+        let relay = Relay::before(&house);
         let ran = relay.put(&house, source, |_| ());
         assert_eq!(ran.code, 0, "{ran:?}");
         relay.check_resumed(&house, &bytes);
@@ -118,7 +122,8 @@ fn a_put_resumes_after_a_broken_connection() {
 #[test]
 fn the_same_command_continues_a_killed_put() {
     let house = house();
-    let (bytes, relay) = (house.random("a", FILE_BYTES), Relay::before(&house));
+    let bytes = house.random("a", FILE_BYTES);
+    let relay = Relay::before(&house);
     relay.put(&house, "a", |put| put.kill().unwrap());
     house.ends("capsule get /a", 3, "does not exist");
     house.says(&format!("--url {} capsule put a /a", relay.url));

@@ -76,7 +76,8 @@ fn advice_for_a_missing_file_does_not_mislead() {
     house.put("/photo", "bytes");
     let user = house.stop();
     for name in ["realm/state.redb", "realm", "realm/id", "node.key"] {
-        let (path, away) = (user.path("data").join(name), user.path("away"));
+        let path = user.path("data").join(name);
+        let away = user.path("away");
         std::fs::rename(&path, &away).unwrap();
         let said = user.fails(&["up", "--listen", "127.0.0.1:0"]).2;
         assert!(said.contains(&format!("{name}: is missing")), "{said}");

@@ -176,8 +176,8 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
 
 /// A contract that returns `answer` to each query, or loops if there is none.
 fn hostile(answer: Option<&str>) -> Vec<u8> {
-    let (text, length) =
-        (answer.unwrap_or_default().replace('"', "\\22"), answer.map_or(0, str::len));
+    let text = answer.unwrap_or_default().replace('"', "\\22");
+    let length = answer.map_or(0, str::len);
     let work = if answer.is_some() { "" } else { "(loop br 0)" };
     let export = |name| {
         format!(

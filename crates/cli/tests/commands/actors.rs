@@ -287,8 +287,8 @@ fn a_program_with_actors_is_not_removed() {
     let user = User::new();
     let _node = bank(&user);
     let dry = user.says(&["remove", "bank", "--dry-run"]);
-    let (first, then) =
-        ("once it is disabled: althing disable bank", "once its 2 actors are removed");
+    let first = "once it is disabled: althing disable bank";
+    let then = "once its 2 actors are removed";
     assert!(dry.contains(first) && dry.contains(then), "{dry}");
     user.says(&["disable", "bank"]);
     let dry = user.says(&["remove", "bank", "--dry-run"]);

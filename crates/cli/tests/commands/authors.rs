@@ -49,7 +49,8 @@ fn check(user: &User, language: &str, source: &str) -> PathBuf {
         let args = json!({ "text": text }).to_string();
         user.run(&["call", "my-book", "sign", &args])
     };
-    let (first, second) = ("a long one", "another long one");
+    let first = "a long one";
+    let second = "another long one";
     assert_eq!(sign(first).out, "1\n");
 
     replace(&dir.join(source), "= 280", "= 5");
@@ -224,7 +225,8 @@ fn an_invalid_project_or_component_is_reported() {
 
 #[test]
 fn the_program_in_readme_runs() {
-    let (user, readme) = (User::new(), althing_harness::page::read("README.md"));
+    let user = User::new();
+    let readme = althing_harness::page::read("README.md");
     let program = readme.split("```python\n").nth(1).unwrap().split("```").next().unwrap();
     let dir = project(&user, "python");
     fs::write(dir.join("app.py"), program).unwrap();

@@ -165,7 +165,8 @@ fn ingest_watches_a_tree() {
     fs::remove_file(user.path("tree/a")).unwrap();
     let key = |name: &str| format!("/files{}/{name}", tree.display());
     // Concurrent writes may be reported in any number of batches.
-    let (mut added, mut deleted) = (0, 0);
+    let mut added = 0;
+    let mut deleted = 0;
     while (added, deleted) != (2, 1) {
         let step = watch.line();
         added += step["added"].as_u64().unwrap();
@@ -392,7 +393,8 @@ fn an_independent_client_follows_the_formats() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let read = |name: &str| fs::read_to_string(user.path("data/callers").join(name)).unwrap();
-    let (token, key) = (read("local.token"), read("local.key"));
+    let token = read("local.token");
+    let key = read("local.key");
     let client = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/client.py");
     let arguments = [said["address"].as_str().unwrap(), token.trim(), key.lines().nth(1).unwrap()];
     let ran = std::process::Command::new("python3").arg(client).args(arguments).output().unwrap();

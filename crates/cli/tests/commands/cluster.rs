@@ -111,7 +111,8 @@ fn three_machines_are_one_realm() {
     let (three, node_three) = join(&one, 3);
     until_they_vote(&one, 3);
     for (n, writer) in [&one, &two, &three].into_iter().enumerate() {
-        let (key, value) = (format!("/from/{n}"), n.to_string());
+        let key = format!("/from/{n}");
+        let value = n.to_string();
         writer.says(&["kv", "put", &key, &value]);
         for reader in [&one, &two, &three] {
             assert_eq!(get(reader, &key), value);

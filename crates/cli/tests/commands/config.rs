@@ -39,7 +39,8 @@ fn a_stopped_node_gets_only_values_that_it_starts_with() {
 fn a_named_file_keeps_its_link_and_its_mode() {
     let user = User::new();
     user.write("real.toml", "# Mine.\n");
-    let (real, link) = (user.path("real.toml"), user.path("link.toml"));
+    let real = user.path("real.toml");
+    let link = user.path("link.toml");
     fs::set_permissions(&real, fs::Permissions::from_mode(0o644)).unwrap();
     symlink(&real, &link).unwrap();
     user.says(&["--config", link.to_str().unwrap(), "config", "set", "board.kind", "machine"]);

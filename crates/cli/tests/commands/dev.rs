@@ -24,7 +24,8 @@ impl Session {
 
     /// Saves `file` as an editor does, in one step.
     fn save(&self, file: &str, edit: impl FnOnce(&str) -> String) {
-        let (path, draft) = (self.dir.join(file), self.dir.join(".draft"));
+        let path = self.dir.join(file);
+        let draft = self.dir.join(".draft");
         let old = fs::read_to_string(&path).unwrap();
         let new = edit(&old);
         assert_ne!(new, old, "{file}");

@@ -40,7 +40,8 @@ fn from_the_invitation_to_the_end_of_a_membership() {
     assert_eq!(token.realm.to_string(), user.json(&["status"])["realm"].as_str().unwrap());
     assert_eq!(token.invite().to_string(), invited["invite"].as_str().unwrap());
     let first = &user.json(&["members"])["members"][0];
-    let (contact, key) = (&token.contacts[0], first["key"].as_str().unwrap());
+    let contact = &token.contacts[0];
+    let key = first["key"].as_str().unwrap();
     assert_eq!((contact.address.as_str(), &*contact.key.to_string()), ("desktop.lan:4100", key));
 
     let taken_back = user.says(&["invite"]);

@@ -170,7 +170,8 @@ fn an_observer_stops_when_the_log_forks() {
     let address = one.json(&["page"])["address"].as_str().unwrap().to_owned();
     let port = address.split(['/', '#', ':']).find_map(|part| part.parse::<u16>().ok()).unwrap();
     node.interrupt();
-    let (data, copy) = (one.path("data"), one.path("copy"));
+    let data = one.path("data");
+    let copy = one.path("copy");
     let copied = std::process::Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap();
     assert!(copied.success());
     let listen = format!("0.0.0.0:{port}");

@@ -57,8 +57,8 @@ fn check_values(user: &User) {
         for field in ["date", "total", "tax", "currency"] {
             assert_eq!(receipt[field]["value"], truth[field], "{field} of {name}");
         }
-        let (text, source) =
-            (user.says(&["receipts", "show", name, "--text"]), &receipt["total"]["source"]);
+        let text = user.says(&["receipts", "show", name, "--text"]);
+        let source = &receipt["total"]["source"];
         let line = text.lines().nth(source["line"].as_u64().unwrap() as usize - 1).unwrap();
         assert!(line.split_whitespace().eq(source["text"].as_str().unwrap().split_whitespace()));
     }

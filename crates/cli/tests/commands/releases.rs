@@ -33,7 +33,8 @@ fn verify(user: &User) -> u64 {
 fn runs_a_job(user: &User) {
     user.write("worker.toml", "[worker.commands.greet]\nrun = ['echo', 'hello from job {job}']");
     let [token, config] = ["worker.token", "worker.toml"].map(|name| user.path(name));
-    let (token, config) = (token.to_str().unwrap(), config.to_str().unwrap());
+    let token = token.to_str().unwrap();
+    let config = config.to_str().unwrap();
     user.says(&["token", "new", "greeter", "--role", "worker", "--out", token]);
     let _worker = user.start_for_people(&["--token-file", token, "worker", config]);
     let said = user.says(&["job", "submit", "greet", "--deadline", "1m", "--wait"]);
@@ -52,7 +53,8 @@ fn released_data_opens_intact() {
         ("tags.txt", &["query", "tagger", "tags"]),
         ("counter.txt", &["query", "counter", "value"]),
     ] {
-        let (now, then) = (user.json(args), expected(&user, name));
+        let now = user.json(args);
+        let then = expected(&user, name);
         let now = now.get("output").filter(|_| args[0] == "query").unwrap_or(&now);
         assert_eq!(*now, then, "{name}");
     }
@@ -103,7 +105,7 @@ fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_print
     let refused = put();
     assert!(refused.code != 0 && refused.err.contains("althing grant"), "{refused:?}");
     for command in [node.text(), node.text()] {
-        user.says(&Vec::from_iter(command.replace('\'', "").split_whitespace().skip(1)));
+        user.says(&command.replace('\'', "").split_whitespace().skip(1).collect::<Vec<_>>());
     }
     assert_eq!(put().err, "");
     assert_eq!(user.says(&["capsule", "get", "/letter"]), "abc");
@@ -173,8 +175,8 @@ fn released_operations_keep_their_inputs_and_outputs() {
     let released = released["operations"].as_array().unwrap();
     assert!(released.len() > 50, "{}", released.len());
     let later = fs::read_to_string(file("../5919ea28/operations.jsonl")).unwrap();
-    let later =
-        Vec::from_iter(later.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()));
+    let later: Vec<_> =
+        later.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect();
     for operation in released.iter().chain(&later) {
         let name = operation["name"].as_str().unwrap();
         let same = |other: &&Value| other["name"] == name;
@@ -182,7 +184,8 @@ fn released_operations_keep_their_inputs_and_outputs() {
         let found = found.unwrap_or_else(|| panic!("{name}: is gone"));
         assert_eq!(found["kind"].as_str(), name.split(':').next(), "{name}");
         for part in ["input", "output"] {
-            let (mut then, mut now) = (BTreeSet::new(), BTreeSet::new());
+            let mut then = BTreeSet::new();
+            let mut now = BTreeSet::new();
             properties(&operation[part], "", &mut then);
             properties(&found[part], "", &mut now);
             assert_eq!(then.difference(&now).next(), None, "{name}: {part} lost it");

@@ -13,7 +13,8 @@ fn user() -> User {
 
 fn play(user: &User, scenario: &str, flags: &[&str]) -> Ran {
     user.write("scenario.yaml", scenario);
-    let (scenario, component) = (user.path("scenario.yaml"), user.path("bank.wasm"));
+    let scenario = user.path("scenario.yaml");
+    let component = user.path("bank.wasm");
     let paths = [scenario.to_str().unwrap(), component.to_str().unwrap()];
     user.run(&[&["actor", "test"], &paths[..], flags].concat())
 }

@@ -42,7 +42,8 @@ fn a_node_goes_back_to_a_snapshot() {
 
 #[test]
 fn a_snapshot_of_another_realm_is_refused() {
-    let (user, other) = (User::new(), User::new());
+    let user = User::new();
+    let other = User::new();
     let node = other.up();
     let saved = other.json(&["snapshot", "save"]);
     node.interrupt();
@@ -81,7 +82,8 @@ fn a_realm_comes_back_on_another_machine() {
         let (_, kind, message) = user.fails(&["enable", "counter"]);
         assert!(kind == "not-found" && message.contains("althing deploy"), "{message}");
         let (component, manifest) = althing_harness::package("counter");
-        let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
+        let component = component.to_str().unwrap();
+        let manifest = manifest.to_str().unwrap();
         let deployed = user.says(&["deploy", component, "--manifest", manifest]);
         assert!(deployed.contains("althing enable counter"), "{deployed}");
         user.says(&["enable", "counter"]);
@@ -113,7 +115,8 @@ fn a_node_that_lost_a_program_starts_when_it_is_deployed_again() {
     fs::write(&image, "").unwrap();
 
     let mut node = user.start(&["up", "--listen", "127.0.0.1:0"]);
-    let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
+    let component = component.to_str().unwrap();
+    let manifest = manifest.to_str().unwrap();
     let deploy = || user.run(&["deploy", component, "--manifest", manifest]);
     // It takes a while until the node knows that nobody has the program.
     let is_deployed = (0..600).any(|_| {

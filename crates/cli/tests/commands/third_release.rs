@@ -43,7 +43,10 @@ fn check_access(user: &User) {
         ran.code == 0
     };
     let readers = |path| {
-        Vec::from_iter(["ann", "ben", "gran", "ended"].into_iter().filter(|it| may_read(it, path)))
+        ["ann", "ben", "gran", "ended"]
+            .into_iter()
+            .filter(|it| may_read(it, path))
+            .collect::<Vec<_>>()
     };
     assert_eq!(readers("/home/ann/diary"), ["ann"]);
     assert_eq!(readers("/letters/ann.txt"), ["ann", "ben"]);
@@ -69,7 +72,7 @@ fn check_automations(user: &User) {
 
 fn check_bucket(user: &User, address: &str) {
     let credentials = fs::read_to_string(user.path("tokens/laptop.s3")).unwrap();
-    let keys = Vec::from_iter(credentials.lines().filter_map(|line| line.split(" = ").nth(1)));
+    let keys: Vec<_> = credentials.lines().filter_map(|line| line.split(" = ").nth(1)).collect();
     let get = |path: &str| {
         let mut curl = Command::new("curl");
         curl.args(["--silent", "--fail-with-body", "--noproxy", "*"]);

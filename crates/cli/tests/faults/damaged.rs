@@ -43,7 +43,8 @@ async fn a_log_that_restarts_after_the_state_can_be_verified() {
     let mut cluster = Cluster::of(3).await;
     let place = cluster.follower().await;
     let machine = &mut cluster.machines[place];
-    let (log, shorter) = (machine.data().join("realm/log"), machine.user.path("shorter"));
+    let log = machine.data().join("realm/log");
+    let shorter = machine.user.path("shorter");
     machine.terminate();
     assert!(Command::new("cp").arg("-a").args([&log, &shorter]).status().unwrap().success());
     machine.start().await;

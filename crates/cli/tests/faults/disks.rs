@@ -78,7 +78,8 @@ impl Drop for SmallDisk {
 
 #[test]
 fn the_data_directory_may_be_a_folder_on_a_disk_but_not_its_root() {
-    let (owner, other) = (Machine::new(&[]), Machine::new(&[]));
+    let owner = Machine::new(&[]);
+    let other = Machine::new(&[]);
     let disk = SmallDisk::of(&other, 32 * MIB);
     let [top, folder] = [disk.0.clone(), disk.0.join("althing")].map(|it| it.display().to_string());
     let (.., message) = owner.user.fails(&["--data", &top, "init"]);
@@ -222,7 +223,8 @@ async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
         Machine::new(&["data.disk_low_water_bytes=8388608", "capsules.reserve_bytes=25165824"]);
     let disk = SmallDisk::of(&node, 96 * MIB);
     node.start().await;
-    let (http, bytes) = (node.http(), noise(1, 16 << 20));
+    let http = node.http();
+    let bytes = noise(1, 16 << 20);
     http.put("/fits", &bytes).ok();
     http.put("/large", &noise(2, 80 << 20)).refused(429, "is too full for");
     node.user.says(&["kv", "put", "/still", "written"]);

@@ -19,8 +19,8 @@ impl Http {
     }
 
     fn sidecar(&self, entry: &str, name: &str) -> Vec<u8> {
-        let (mut input, mut bytes) =
-            (json!({"entry": entry, "name": name, "offset": 0}), Vec::new());
+        let mut input = json!({"entry": entry, "name": name, "offset": 0});
+        let mut bytes = Vec::new();
         while !input["offset"].is_null() {
             let piece = self.call(READ, input.clone());
             bytes.extend(decode_base64("data", piece["data_base64"].as_str().unwrap()).unwrap());
@@ -90,8 +90,8 @@ async fn id_metadata_and_sidecars_move_and_are_deleted_with_their_entry() {
 #[tokio::test]
 async fn writers_are_kept_apart_and_within_their_grants() {
     let machine = alone(&[]).await;
-    let (http, guest) =
-        (machine.http(), machine.guest(&["--grant", "sys/get|put|list", "--prefix", "/open"]));
+    let http = machine.http();
+    let guest = machine.guest(&["--grant", "sys/get|put|list", "--prefix", "/open"]);
     http.call(CREATE, json!({"path": "/open/a"}));
     http.call(WRITE, json!({"entry": "/open/a", "name": "s", "data": "owner"}));
     let listed = guest.call("query:vdfs.list_sidecars.v1", json!({"entry": "/open/a"}));
@@ -114,7 +114,8 @@ async fn writers_are_kept_apart_and_within_their_grants() {
 #[tokio::test]
 async fn an_entry_at_all_its_limits_still_moves() {
     let machine = alone(&[]).await;
-    let (http, large) = (machine.http(), noise(1, (2 << 20) + 3));
+    let http = machine.http();
+    let large = noise(1, (2 << 20) + 3);
     http.call(CREATE, json!({"path": "/a"}));
     http.put("/a/.vdfs?upload=u&offset=0", &large[..2 << 20]).ok();
     let rest = json!({"path": "/a/.vdfs", "upload": "u", "offset": 2 << 20, "data_base64": encode_base64(&large[2 << 20..])});

@@ -130,7 +130,8 @@ async fn begin(cluster: &Cluster, table: &Arc<Table>, round: u32, lots: &mut Lot
     let mut clients = JoinSet::new();
     for options in [brisk(), hasty()] {
         for client in cluster.clients(options).await {
-            let (table, lots) = (Arc::clone(table), lots.part());
+            let table = Arc::clone(table);
+            let lots = lots.part();
             clients.spawn(use_registers(client, table, round * REGISTERS_A_ROUND, lots));
         }
     }

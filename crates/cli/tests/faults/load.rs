@@ -146,7 +146,8 @@ fn key(writer: usize, number: u64) -> String {
 }
 
 async fn write(client: Writer, writer: usize, think: Duration, shared: Arc<Shared>) -> Page {
-    let (acknowledged, errors) = (BTreeMap::new(), Vec::new());
+    let acknowledged = BTreeMap::new();
+    let errors = Vec::new();
     let mut page = Page { writer, acknowledged, errors, stall: Duration::ZERO };
     for number in 0.. {
         if shared.is_over.load(Ordering::SeqCst) {
@@ -236,7 +237,8 @@ async fn keys(client: &Client, writer: usize) -> BTreeMap<u64, (u64, u64)> {
 
 /// All keys below `prefix` that the node of `client` has itself, as `kv.list` shows them.
 pub(crate) async fn items(client: &Client, prefix: &str) -> Vec<Value> {
-    let (mut input, mut items) = (json!({"prefix": prefix, "limit": 1000}), Vec::new());
+    let mut input = json!({"prefix": prefix, "limit": 1000});
+    let mut items = Vec::new();
     loop {
         let page = client.call("query:kv.list.v1", input.clone(), Freshness::Local).await.unwrap();
         items.extend_from_slice(page["items"].as_array().unwrap());

@@ -8,7 +8,8 @@ use std::{
 
 /// Compiles C for `LD_PRELOAD`, with one macro like `NAME=1`.
 pub(crate) fn library(dir: &Path, code: &str, definition: &str) -> PathBuf {
-    let (source, library) = (dir.join("preload.c"), dir.join("preload.so"));
+    let source = dir.join("preload.c");
+    let library = dir.join("preload.so");
     fs::write(&source, code).unwrap();
     let mut compile = Command::new("cc");
     compile.args(["-shared", "-fPIC", "-D", definition, "-o"]).arg(&library).arg(&source);

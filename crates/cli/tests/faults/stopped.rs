@@ -17,7 +17,8 @@ async fn a_paused_leader_steps_down_and_serves_no_stale_read() {
     let mut cluster = Cluster::of(3).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     for round in 0..rounds(3) {
-        let (before, after) = (format!("before {round}"), format!("after {round}"));
+        let before = format!("before {round}");
+        let after = format!("after {round}");
         cluster.running().user.says(&["kv", "put", "/state", &before]);
         load.more(WRITES).await;
         let old = cluster.leader().await;

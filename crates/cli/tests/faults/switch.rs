@@ -34,7 +34,8 @@ async fn a_switch_needs_its_grant_and_an_envelope_of_its_own() {
     machine.user.says(&["grant", "clerk", "sys/semantics"]);
     let keys = Keystore::open(machine.user.path("config/althing/keys")).unwrap();
     let clerk = machine.client(&keys.load("clerk").unwrap(), Options::default()).await;
-    let (switch, put) = (|| sys::semantics(2, false), || sys::put("/beside", "1"));
+    let switch = || sys::semantics(2, false);
+    let put = || sys::put("/beside", "1");
     for batch in [[switch(), put()], [put(), switch()], [switch(), switch()]] {
         assert_eq!(clerk.submit(batch.into()).await.unwrap_err().kind, Kind::Invalid);
     }
@@ -77,7 +78,8 @@ async fn a_silent_voter_holds_the_switch_up() {
     let silent = cluster.follower().await;
     let id = cluster.machines[silent].number("member").await;
     cluster.machines[silent].pause();
-    let (asked, words) = (cluster.follower().await, format!("voter {id} is not responding"));
+    let asked = cluster.follower().await;
+    let words = format!("voter {id} is not responding");
     cluster.machines[asked].refuses_switch(&["2", "--anyway"], "conflict", &words);
     // The command asks before it acts. The leader must refuse without that help.
     let client = cluster.machines[asked].client(&cluster.key, Options::default()).await;

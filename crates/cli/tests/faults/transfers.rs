@@ -37,7 +37,8 @@ fn transfers(batch: usize) -> Vec<v1::Instruction> {
     let one = |number: usize| {
         let to = ACCOUNTS[number % ACCOUNTS.len()];
         let message = json!({"transfer": {"amount": 1 + number % 7, "from": "vault", "to": to}});
-        let (to, message) = (ledger(batch), message.to_string());
+        let to = ledger(batch);
+        let message = message.to_string();
         if batch.is_multiple_of(2) { actor::request(to, message) } else { actor::send(to, message) }
     };
     numbers.map(one).collect()
@@ -125,8 +126,10 @@ async fn check_ledger(client: &Client, number: usize) {
 async fn money_is_conserved_when_the_leader_dies() {
     let mut cluster = Cluster::of(3).await;
     found_banks(cluster.running());
-    let (next, done) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
-    let (released, mut workers) = (Arc::new(Semaphore::new(0)), JoinSet::new());
+    let next = Arc::new(AtomicUsize::new(0));
+    let done = Arc::new(AtomicUsize::new(0));
+    let released = Arc::new(Semaphore::new(0));
+    let mut workers = JoinSet::new();
     for client in cluster.clients(Options::default()).await {
         workers.spawn(work(client, Arc::clone(&released), Arc::clone(&next), Arc::clone(&done)));
     }

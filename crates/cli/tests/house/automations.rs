@@ -53,19 +53,18 @@ fn the_key_that_signs_for_an_automation_has_its_name() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_between() {
-    let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
-    let (plug, user) = (broker.witness().await, &cluster.running().user);
+    let broker = Mosquitto::open().await;
+    let mut cluster = Cluster::of(3).await;
+    let plug = broker.witness().await;
+    let user = &cluster.running().user;
     // A switching that waited for the dead node's lease would take an hour.
     user.says(&["mqtt", "set", &broker.address(), "--lease", "1h"]);
     measure(user, SERIES, 60.0, 3_600_000);
     let [on, off] = ["ON", "OFF"].map(|payload| format!("mqtt {PLUG} {payload}"));
     let limits = format!("automation set dry --series {SERIES} --above 65 --release 55");
-    user.says(&Vec::from_iter(limits.split(' ').chain([
-        "--on",
-        on.as_str(),
-        "--off",
-        off.as_str(),
-    ])));
+    user.says(
+        &limits.split(' ').chain(["--on", on.as_str(), "--off", off.as_str()]).collect::<Vec<_>>(),
+    );
     let put = r#"op kv.put {"key": "/away", "value": "yes"}"#;
     user.says(&["automation", "set", "away", "--need", "--on", put]);
     measure(user, SERIES, 70.0, 3_600_000);
@@ -91,8 +90,10 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn in_twenty_takeovers_the_only_message_of_a_leak_sensor_shuts_the_valve_twenty_times() {
-    let (broker, mut cluster) = (Mosquitto::open().await, Cluster::of(3).await);
-    let (valve, user) = (broker.witness().await, &cluster.running().user);
+    let broker = Mosquitto::open().await;
+    let mut cluster = Cluster::of(3).await;
+    let valve = broker.witness().await;
+    let user = &cluster.running().user;
     user.says(&["mqtt", "set", &broker.address()]);
     user.says(&["mqtt", "add", "cellar/leak", "cellar/leak", "--kind", "state"]);
     let rule = ["--series", "mqtt-in/cellar/leak", "--above", "0.5", "--on", "mqtt valve/set SHUT"];

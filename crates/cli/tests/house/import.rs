@@ -132,7 +132,8 @@ fn an_export_looks_ahead_only_in_gaps() {
 
 #[test]
 fn export_and_import_round_trip() {
-    let (first, second) = (User::new(), User::new());
+    let first = User::new();
+    let second = User::new();
     let _nodes = (first.up(), second.up());
     let imported = import(&first, "log.csv", &two_series(), &["--as", "shed/log"]);
     assert_eq!(imported["imported"], json!({"added": 10_083, "known": 0}));
@@ -192,7 +193,7 @@ fn the_operation_refuses_bad_values_and_callers_without_grants() {
     let _node = user.up();
     let begin_us = BEGIN_S * 1_000_000;
     let every =
-        |count: u64, step_us: u64| Vec::from_iter((0..count).map(|n| begin_us + n * step_us));
+        |count: u64, step_us: u64| (0..count).map(|n| begin_us + n * step_us).collect::<Vec<_>>();
     for (times_us, ranges, words) in [
         (vec![begin_us, begin_us], None, "not in ascending order"),
         (vec![u64::MAX], None, "ahead"),
@@ -210,8 +211,10 @@ fn the_operation_refuses_bad_values_and_callers_without_grants() {
         assert!(kind == "invalid" && message.contains(words), "{message}");
     }
 
-    let (token, file) = (user.path("half.token"), user.path("c.csv"));
-    let (token, file) = (token.to_str().unwrap(), file.to_str().unwrap());
+    let token = user.path("half.token");
+    let file = user.path("c.csv");
+    let token = token.to_str().unwrap();
+    let file = file.to_str().unwrap();
     user.says(&[
         "token",
         "new",

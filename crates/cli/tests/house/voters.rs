@@ -49,7 +49,8 @@ fn the_hub_shows_all_sensors_and_goes_on_when_the_leader_by_priority_dies() {
 
     let hub = User::new();
     hub.write("hub.toml", "[cluster]\nrole = \"hub\"\nhub_url = \"\"\nnode_id = \"revpi-hub\"\n");
-    let (token, config) = (first.says(&["invite", "--role", "observer"]), hub.path("hub.toml"));
+    let token = first.says(&["invite", "--role", "observer"]);
+    let config = hub.path("hub.toml");
     let mut hub_node = hub.start(&[
         "observe",
         &token,

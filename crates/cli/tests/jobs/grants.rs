@@ -52,7 +52,8 @@ async fn every_node_refuses_a_forged_result() {
         let endpoint = Endpoint::discover(&user.path("data")).unwrap();
         Client::connect(&endpoint, Some(key.clone())).await.unwrap()
     };
-    let (id, forger) = (house.submit("shrink --to /out"), connect(&house.user).await);
+    let id = house.submit("shrink --to /out");
+    let forger = connect(&house.user).await;
     let types = vec![v1::JobType { name: "shrink".into(), ..Default::default() }];
     let offer = v1::JobOffer { name: "w".into(), types, slots: 1, ..Default::default() };
     submit(&forger, jobs::offer(&offer)).await.unwrap();

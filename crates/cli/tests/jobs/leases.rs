@@ -95,7 +95,8 @@ fn watch_light_observer_and_log_see_a_key_that_a_tick_deletes() {
         house.user.start(&["up", "--listen", "0.0.0.0:0", "--set", "http.names=127.0.0.1"]);
     member.line();
     house.soon("invite --role observer", "\n");
-    let (hub, token) = (User::new(), house.says("invite --role observer"));
+    let hub = User::new();
+    let token = house.says("invite --role observer");
     let mut node = hub.start(&[
         "observe",
         token.trim(),

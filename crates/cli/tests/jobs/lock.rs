@@ -126,7 +126,8 @@ fn a_command_is_gone_before_the_next_holder_comes() {
     for (signal, code) in [(Signal::KILL, -1), (Signal::STOP, 5)] {
         with_growing_ttl(|seconds| {
             let mut lock = start(&house, &format!("a --ttl {seconds}s"), STUBBORN);
-            let (pids, group) = (pids(&mut lock)?, Pid::from_child(&lock));
+            let pids = pids(&mut lock)?;
+            let group = Pid::from_child(&lock);
             until("the guard leaves the group", || {
                 (getpgid(Some(pids[0])) != Ok(group)).then_some(())
             });
@@ -205,7 +206,8 @@ fn lossy_relay(house: &House) -> String {
     thread::spawn(move || {
         for (number, mut client) in listener.incoming().flatten().enumerate() {
             let mut node = TcpStream::connect(&address).unwrap();
-            let (mut from, mut to) = (client.try_clone().unwrap(), node.try_clone().unwrap());
+            let mut from = client.try_clone().unwrap();
+            let mut to = node.try_clone().unwrap();
             thread::spawn(move || io::copy(&mut from, &mut to));
             thread::spawn(move || {
                 let mut buffer = [0; 4096];

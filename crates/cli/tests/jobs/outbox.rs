@@ -28,10 +28,13 @@ fn later(house: &House, line: &str) {
 /// Adds commands that raise `/n` from 0 to `count`. The realm refuses such a command if it comes
 /// twice, too early, or after a gap.
 fn count_to(house: &House, count: u64) {
-    let (keys, to) = (keys(house), Destination::Realm(realm(house).parse().unwrap()));
-    let (outbox, key) = (Outbox::of(&keys, "phone").unwrap(), keys.load("phone").unwrap());
+    let keys = keys(house);
+    let to = Destination::Realm(realm(house).parse().unwrap());
+    let outbox = Outbox::of(&keys, "phone").unwrap();
+    let key = keys.load("phone").unwrap();
     for n in 1..=count {
-        let (value, old) = (n.to_string(), (n - 1).to_string());
+        let value = n.to_string();
+        let old = (n - 1).to_string();
         let input = json!({"key": "/n", "value": value, "expected": {"value": old}});
         outbox.push(&key, &to, "count", "action:kv.cas.v1", input).unwrap();
     }
@@ -63,7 +66,8 @@ fn sessions(house: &House) -> Vec<u64> {
 
 /// A client of the key that does not flush.
 async fn client(house: &House, has_the_session: bool) -> Client {
-    let (keys, node) = (keys(house), Endpoint::discover(&house.user.path("data")).unwrap());
+    let keys = keys(house);
+    let node = Endpoint::discover(&house.user.path("data")).unwrap();
     let session_file = keys.session_file("phone").ok().filter(|_| has_the_session);
     let options = Options { session_file, ..Options::default() };
     Client::connect_with(&node, keys.load("phone").ok(), options).await.unwrap()
@@ -71,7 +75,8 @@ async fn client(house: &House, has_the_session: bool) -> Client {
 
 /// Flushes command 1, and leaves its file as a crash before the answer would.
 async fn flush_without_answer(house: &House, client: &Client) {
-    let (outbox, path) = (Outbox::of(&keys(house), "phone").unwrap(), file(house, 1));
+    let outbox = Outbox::of(&keys(house), "phone").unwrap();
+    let path = file(house, 1);
     let mut marked = Vec::new();
     outbox.flush(client, &mut |_: Report<'_>| marked = fs::read(&path).unwrap()).await.unwrap();
     fs::write(path, marked).unwrap();
@@ -228,7 +233,8 @@ fn a_long_command_of_the_key_blocks_nothing() {
 
 #[test]
 fn each_realm_gets_only_its_own_commands() {
-    let (house, office) = (house(), House::new());
+    let house = house();
+    let office = House::new();
     office.says(&format!("grant key:{} sys/put", house.says("key show phone").trim()));
     let token = office.user.path("data/callers/local.token");
     let there = format!("--url {} --token-file '{}'", office.url, token.display());

@@ -20,7 +20,8 @@ pub(crate) fn with_worker(config: &str) -> House {
 
 #[test]
 fn an_owner_installs_and_removes_a_task() {
-    let (house, probe) = (House::new(), package("task-probe"));
+    let house = House::new();
+    let probe = package("task-probe");
     assert_eq!(house.json(&format!("inspect {probe}"))["kind"], "task");
     house.ends(&format!("deploy {probe}"), 2, "althing job install");
     house.ends(&format!("job install '{ROOT}/target/guests/counter.wasm'"), 2, "is not a task");

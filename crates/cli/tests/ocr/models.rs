@@ -46,7 +46,8 @@ fn is_installed(user: &User) -> bool {
 
 #[test]
 fn the_model_comes_from_a_mirror_or_a_file() {
-    let (user, mirror) = (User::new(), mirror());
+    let user = User::new();
+    let mirror = mirror();
     let _node = user.up();
     is_refused(&user, &install(&format!("{mirror}/gone")), "unavailable", "404");
     is_refused(&user, &install(&format!("{mirror}/endless")), "invalid", "SHA-256");
@@ -81,7 +82,8 @@ fn the_node_checks_the_hashes_too() {
 
 #[test]
 fn a_member_that_joins_later_reads_with_the_model_of_the_realm() {
-    let (founder, member) = (User::new(), User::new());
+    let founder = User::new();
+    let member = User::new();
     let ports = ["--listen", "127.0.0.1:0", "--peers", "127.0.0.1:0"];
     founder.says(&[&["init"], &ports[..]].concat());
     let _first = founder.up();

@@ -37,7 +37,8 @@ fn a_file_comes_by_path_or_in_base64_and_each_way_needs_its_grants() {
     is_refused(&user, &["ops", "call", "query:ai.ocr.v1", "{}"], "invalid", "exactly one");
 
     user.write("token", user.json(&["token", "new", "guest"])["token"].as_str().unwrap());
-    let (url, token) = (said["address"].as_str().unwrap(), user.path("token"));
+    let url = said["address"].as_str().unwrap();
+    let token = user.path("token");
     let guest = ["--url", url, "--token-file", token.to_str().unwrap()];
     let input = json!({"data_base64": data_encoding::BASE64.encode(&pdf)}).to_string();
     let inline = [guest, ["ops", "call", "query:ai.ocr.v1", &input]].concat();
@@ -110,8 +111,8 @@ fn random_damage_never_looks_like_a_fault_of_the_node() {
     let files =
         [with_attachments(2, "<a/>"), Sample::of(RECEIPT).picture(image::ImageFormat::Jpeg)];
     for seed in 0..40 {
-        let (mut random, mut bytes) =
-            (StdRng::seed_from_u64(seed), files[seed as usize % 2].clone());
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut bytes = files[seed as usize % 2].clone();
         for _ in 0..8 {
             bytes[random.random_range(0..1000)] = random.random();
         }

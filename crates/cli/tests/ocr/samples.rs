@@ -68,7 +68,9 @@ impl Sample {
             format!("<< /Subtype /Type1 /BaseFont /Helvetica /Encoding /WinAnsiEncoding {font} >>"),
         ];
         all.extend(objects);
-        let (count, height, mut kids) = (pages.len(), height.unwrap_or(150), String::new());
+        let count = pages.len();
+        let height = height.unwrap_or(150);
+        let mut kids = String::new();
         for content in pages {
             all.push(content);
             all.push(format!(
@@ -79,12 +81,14 @@ impl Sample {
             kids += &format!("{} 0 R ", all.len());
         }
         all[1] = format!("<< /Type /Pages /Count {count} /Kids [{kids}] >>");
-        let (mut body, mut table) = ("%PDF-1.7\n".to_owned(), "0000000000 65535 f \n".to_owned());
+        let mut body = "%PDF-1.7\n".to_owned();
+        let mut table = "0000000000 65535 f \n".to_owned();
         for (object, number) in all.iter().zip(1..) {
             table += &format!("{:010} 00000 n \n", body.len());
             body += &format!("{number} 0 obj\n{object}\nendobj\n");
         }
-        let (size, start) = (all.len() + 1, body.len());
+        let size = all.len() + 1;
+        let start = body.len();
         let trailer = format!("trailer\n<< /Size {size} /Root 1 0 R {trailer} >>");
         format!("{body}xref\n0 {size}\n{table}{trailer}\nstartxref\n{start}\n%%EOF\n").into()
     }
@@ -93,7 +97,8 @@ impl Sample {
     pub(crate) fn picture(self, format: ImageFormat) -> Vec<u8> {
         let pdf = Pdf::new(self.pdf()).unwrap();
         let settings = PixmapSettings { x_scale: 2.0, y_scale: 2.0, bg_color: TRANSPARENT };
-        let (page, cache) = (&pdf.pages()[0], RenderCache::new());
+        let page = &pdf.pages()[0];
+        let cache = RenderCache::new();
         let drawn =
             hayro::render(page, &cache, &Default::default(), &Default::default(), &settings);
         let bytes = drawn.data_as_u8_slice().to_vec();

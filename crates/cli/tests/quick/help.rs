@@ -19,7 +19,8 @@ pub(crate) fn ask(user: &User, words: &[&str]) -> Option<String> {
 
 /// The items of all lists, without the examples and the text after them.
 pub(crate) fn items(help: &str) -> Vec<Item> {
-    let (mut items, mut heading) = (Vec::<Item>::new(), "");
+    let mut items = Vec::<Item>::new();
+    let mut heading = "";
     for line in help.lines().take_while(|line| *line != "Examples:") {
         let text = line.trim();
         match line.len() - line.trim_start().len() {

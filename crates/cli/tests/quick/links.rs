@@ -23,7 +23,8 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
 
 /// The links of a page into the checkout: the file, and the anchor, which may be empty.
 fn links(page: &str) -> Vec<(PathBuf, String)> {
-    let (text, file) = (read(page), checkout().join(page));
+    let text = read(page);
+    let file = checkout().join(page);
     let targets = prose(&text).flat_map(|line| line.split("](").skip(1));
     let targets = targets.filter_map(|rest| Some(rest.split_once(')')?.0));
     let link = |target: &str| {
@@ -44,7 +45,8 @@ fn has_anchor(file: &Path, anchor: &str) -> bool {
 
 #[test]
 fn no_link_is_dead() {
-    let (mut dead, mut count) = (Vec::new(), 0);
+    let mut dead = Vec::new();
+    let mut count = 0;
     for page in pages_in("") {
         for (file, anchor) in links(&page) {
             count += 1;

@@ -76,7 +76,8 @@ fn a_sensor_gives_a_reading() {
 
 #[test]
 fn a_worker_does_a_job() {
-    let (user, task) = (User::new(), althing_testing::built("tasks/task-probe"));
+    let user = User::new();
+    let task = althing_testing::built("tasks/task-probe");
     user.json(&["init"]);
     user.write("data/config/host.toml", "[node]\nlabels = { name = 'box' }\n[worker]\n");
     let _node = user.up();

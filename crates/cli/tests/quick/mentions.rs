@@ -19,7 +19,8 @@ const MAGIC: [&str; 9] = [
 
 #[test]
 fn the_manual_mentions_only_commands_and_flags_that_exist() {
-    let (mut helps, mut wrong) = (Helps::new(), Vec::new());
+    let mut helps = Helps::new();
+    let mut wrong = Vec::new();
     for name in page::pages_in("docs").into_iter().chain(["README.md".to_owned()]) {
         for words in commands(&page::read(&name)) {
             let line = words.join(" ");
@@ -38,7 +39,7 @@ fn a_wrong_word_is_found_in_each_kind_of_code() {
     let page = "Use `althing --data d kv\nputt` or `althing kv rm 'a --b' --json | jq --raw`.\n\
                 ```text\n$ sudo althing kv get KEY \\\n  --jsno # --c\n```\n```sh\nalthing d\n```\n";
     let mut helps = Helps::new();
-    let found = Vec::from_iter(commands(page).into_iter().map(|words| helps.unknown(&words)));
+    let found: Vec<_> = commands(page).into_iter().map(|words| helps.unknown(&words)).collect();
     assert_eq!(found, [Some("putt".to_owned()), None, Some("--jsno".to_owned())]);
 }
 
@@ -64,7 +65,7 @@ fn commands(page: &str) -> Vec<Vec<String>> {
 /// A quoted text is a value, whatever it contains.
 fn without_quotes(line: &str) -> String {
     ['\'', '"'].into_iter().fold(line.to_owned(), |line, quote| {
-        Vec::from_iter(line.split(quote).step_by(2)).join("VALUE")
+        line.split(quote).step_by(2).collect::<Vec<_>>().join("VALUE")
     })
 }
 

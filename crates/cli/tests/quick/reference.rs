@@ -13,7 +13,8 @@ fn the_page_of_commands_follows_the_help() {
     for group in commands.chunk_by(|a, b| a.heading == b.heading) {
         made += &format!("\n## {}\n\n", group[0].heading);
         for command in group {
-            let (name, below) = (&command.term, subcommands(&user, &command.term));
+            let name = &command.term;
+            let below = subcommands(&user, &command.term);
             made += &format!("- `{name}`: {}.{below}\n", command.text);
         }
     }
@@ -45,7 +46,7 @@ fn the_page_of_the_configuration_follows_host_toml() {
 
 /// One section of host.toml. A comment explains the header or all the keys that follow it.
 fn section(text: &str) -> String {
-    let lines = Vec::from_iter(text.lines().map(|line| line.trim_start_matches("# ")));
+    let lines: Vec<_> = text.lines().map(|line| line.trim_start_matches("# ")).collect();
     let is_header = |line: &&str| line.starts_with('[') && line.ends_with(']');
     let header = lines.iter().position(is_header).expect(text);
     let name = lines[header].trim_matches(['[', ']']);
@@ -73,5 +74,5 @@ fn prose(lines: &[&str]) -> String {
         Some((page, rest)) => format!("[{page}](../{page}.md){rest}"),
         None => word.to_owned(),
     };
-    Vec::from_iter(lines.iter().flat_map(|line| line.split(' ')).map(linked)).join(" ")
+    lines.iter().flat_map(|line| line.split(' ')).map(linked).collect::<Vec<_>>().join(" ")
 }

@@ -24,7 +24,8 @@ fn bytes_of_any_size_round_trip_under_each_limit() {
     for limit in 400..404 {
         let client = narrow(limit).client();
         for size in 0..700 {
-            let (data, path) = (tour::bytes(size), "/\"quoted\" é");
+            let data = tour::bytes(size);
+            let path = "/\"quoted\" é";
             client.put_capsule(path, &data).unwrap();
             client.write_sidecar(path, "copy", &client.read_capsule(path).unwrap()).unwrap();
             assert_eq!(client.read_sidecar(path, "copy").unwrap(), data);
@@ -46,8 +47,10 @@ fn a_writer_between_two_pieces_is_a_conflict() {
 
 #[test]
 fn a_large_scan_is_read_and_classified_by_canned_answers() -> Result<()> {
-    let (host, scan) = (narrow(1024), tour::bytes(5_000));
-    let (client, sent) = (host.client(), BASE64.encode(&scan));
+    let host = narrow(1024);
+    let scan = tour::bytes(5_000);
+    let client = host.client();
+    let sent = BASE64.encode(&scan);
     assert!(client.ocr(b"", OcrOptions::default()).optional().is_err(), "no answer is set");
     host.answer("query:ai.ocr.v1", move |input| {
         assert_eq!(input["data_base64"], sent);
@@ -97,7 +100,8 @@ fn the_client_waits_only_for_a_rate_and_only_within_its_time() {
         ("new-kind", None, 1_000, Err(Kind::Internal), 0),
     ] {
         let error = json!({"kind": kind, "message": "no", "retry_after_ms": retry_after_ms});
-        let (slept, limits) = (Rc::default(), Limits { wall_ms_max, ..Limits::default() });
+        let slept = Rc::default();
+        let limits = Limits { wall_ms_max, ..Limits::default() };
         let host = Busy { error, slept: Rc::clone(&slept) };
         let called = Client::new(host, Config { limits, ..Config::default() }).call("any", &());
         assert_eq!(called.map_err(|error| error.kind()), outcome, "{kind}");

@@ -40,8 +40,10 @@ pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     };
     if args.dry_run {
         let now = find(&remote, &args.actor, None).await?;
-        let (step, state) = (now.step, now.state.as_ref());
-        let (restored, undone) = (kept.or(given.as_ref()), step.saturating_sub(args.to));
+        let step = now.step;
+        let state = now.state.as_ref();
+        let restored = kept.or(given.as_ref());
+        let undone = step.saturating_sub(args.to);
         let document = json!({
             "actor": args.actor, "dry_run": true, "step": step, "to": args.to,
             "undone": undone, "now": state, "then": restored,

@@ -88,7 +88,8 @@ fn us(moment: SystemTime) -> Result<u64> {
 }
 
 pub(super) async fn send_at(context: &Context, args: SendAt) -> Outcome {
-    let (at_us, message) = (us(args.at)?, message(&args.message)?);
+    let at_us = us(args.at)?;
+    let message = message(&args.message)?;
     let input = SendAtInput { actor: args.actor, timer: args.timer, at_us, message };
     let output = context.perform(ACTOR_SEND_AT, &input).await?;
     context.out.show(&output, || {

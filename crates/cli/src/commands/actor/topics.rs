@@ -34,14 +34,15 @@ impl Topic {
             Some(_) => (SYS.into(), KV.into()),
             None => (or_blank(self.program.as_ref()), or_blank(self.topic.as_ref())),
         };
-        let (actor, prefix) = (self.actor.clone(), self.keys.clone());
+        let actor = self.actor.clone();
+        let prefix = self.keys.clone();
         TopicInput { actor, program, topic, prefix, prefix_base64: None }
     }
 
     fn named(&self) -> String {
         match &self.keys {
             Some(prefix) => format!("keys under {prefix}"),
-            None => Vec::from_iter(self.program.iter().chain(&self.topic).cloned()).join(" "),
+            None => self.program.iter().chain(&self.topic).cloned().collect::<Vec<_>>().join(" "),
         }
     }
 }

@@ -87,7 +87,7 @@ fn message(topic: &str, payload: &str) -> Action {
 
 fn parse_call(verb: &str, rest: &str) -> Result<Action, String> {
     let parse = |text| serde_json::from_str::<Value>(text).map_err(|e| format!("not JSON: {e}"));
-    let (name, input) = match (verb, &Vec::from_iter(rest.splitn(2, ' '))[..]) {
+    let (name, input) = match (verb, &rest.splitn(2, ' ').collect::<Vec<_>>()[..]) {
         ("notice", &["mqtt", text]) => ("alarm.notify", json!({"mqtt": true, "text": text})),
         ("notice", &[to, text]) => ("alarm.notify", json!({"webhook": to, "text": text})),
         ("job", &[kind]) => ("jobs.dispatch", json!({"type": kind})),
@@ -96,7 +96,7 @@ fn parse_call(verb: &str, rest: &str) -> Result<Action, String> {
         }
         ("op", &[name, json]) => (name, parse(json)?),
         ("command", &[device, rest]) => {
-            match (device, &Vec::from_iter(rest.split_whitespace())[..]) {
+            match (device, &rest.split_whitespace().collect::<Vec<_>>()[..]) {
                 ("beep", [node]) => ("command.beep", json!({"node": node})),
                 ("fan", [node, share]) => {
                     ("command.fan", json!({"node": node, "speed": speed(share)?}))

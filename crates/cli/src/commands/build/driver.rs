@@ -50,7 +50,8 @@ pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option
     // A build needs no home directory.
     let data = context.data().unwrap_or_else(|_| "DATA".into());
     let below = |part: &str| printable(&data.join(part).to_string_lossy()).into_owned();
-    let (file, folder) = (shell_word(&here(file)), shell_word(&below("plugins/")));
+    let file = shell_word(&here(file));
+    let folder = shell_word(&below("plugins/"));
     let permissions = below("config/permission.toml");
     let grant = match section {
         Some(section) => {

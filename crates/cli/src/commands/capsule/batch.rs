@@ -65,7 +65,8 @@ impl Batch {
             work(job, &progress).await.inspect(|done| progress.set(done.bytes))
         };
         let mut results = stream::iter(jobs).map(&each).buffer_unordered(AT_ONCE);
-        let (mut summary, mut first) = (Summary::default(), None);
+        let mut summary = Summary::default();
+        let mut first = None;
         while !summary.is_hopeless() {
             match results.next().await {
                 Some(Ok(done)) => {

@@ -138,7 +138,7 @@ async fn check_has_no_value(remote: &Remote, input: &CopyInput) -> Result<()> {
 }
 
 fn in_the_way(taken: &[&str]) -> Error {
-    let mut named = Vec::from_iter(taken.iter().take(NAMED_MAX).map(|path| printable(path)));
+    let mut named: Vec<_> = taken.iter().take(NAMED_MAX).map(|path| printable(path)).collect();
     if taken.len() > NAMED_MAX {
         named.push(format!("and {} more", taken.len() - NAMED_MAX).into());
     }

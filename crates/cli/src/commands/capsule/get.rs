@@ -145,7 +145,8 @@ impl Get<'_> {
 
     async fn one(&self, item: &Item) -> Outcome {
         self.note_transforms(std::slice::from_ref(item));
-        let (download, target) = (self.open(item).await?, Path::new(&self.args.file));
+        let download = self.open(item).await?;
+        let target = Path::new(&self.args.file);
         let batch = Batch::new(self.context.out, download.length());
         let all = batch.run("fetched", vec![download], async |download, progress| {
             let bytes = if self.args.file.ends_with('/') || target.is_dir() {

@@ -46,8 +46,10 @@ async fn ask(remote: &Remote) -> Result<Health> {
 }
 
 async fn wait(remote: &Remote, within: Option<Duration>) -> Result<Health> {
-    let (meter, began) = (Meter::new(remote.out), Instant::now());
-    let (mut answered, mut not_lost) = (began, began);
+    let meter = Meter::new(remote.out);
+    let began = Instant::now();
+    let mut answered = began;
+    let mut not_lost = began;
     loop {
         let is_late = within.is_some_and(|within| began.elapsed() >= within);
         match ask(remote).await {
@@ -80,7 +82,7 @@ impl Meter {
     pub(super) fn show(&self, health: &Health) {
         let parts =
             [Some(health.state.to_string()), work(health), progress(health), time_left(health)];
-        self.0.set_message(Vec::from_iter(parts.into_iter().flatten()).join("; "));
+        self.0.set_message(parts.into_iter().flatten().collect::<Vec<_>>().join("; "));
         self.0.tick();
     }
 }
@@ -99,7 +101,8 @@ fn work(health: &Health) -> Option<String> {
 }
 
 fn progress(health: &Health) -> Option<String> {
-    let (done, all) = (health.done_bytes, health.done_bytes + health.left_bytes);
+    let done = health.done_bytes;
+    let all = health.done_bytes + health.left_bytes;
     (done < all).then(|| format!("{} of {} ({}%)", size(done), size(all), done * 100 / all))
 }
 
@@ -138,7 +141,8 @@ fn text(health: &Health, machines: &Machines) -> String {
     blocks.extend(named(State::Degraded, &health.degraded));
     blocks.extend(named(State::BeingRepaired, &health.being_repaired));
     blocks.extend(health.warnings.iter().map(|it| {
-        let (count, program) = (counted(it.count, "capsule"), &it.program);
+        let count = counted(it.count, "capsule");
+        let program = &it.program;
         let example =
             if it.path.is_empty() { String::new() } else { format!(", like {}", it.path) };
         let warning =

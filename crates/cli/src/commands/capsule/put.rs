@@ -112,7 +112,8 @@ async fn put(
         };
         let Attributes { content_type, metadata, .. } =
             with_file_time(attributes, &job).unwrap_or_else(|| attributes.clone());
-        let (path, upload) = (upload.path, upload.name);
+        let path = upload.path;
+        let upload = upload.name;
         let input =
             PutInput { path, upload, size: bytes, content_type, metadata, ..PutInput::default() };
         Ok(Done { bytes, index: remote.transact(CAPSULE_PUT, &input).await? })

@@ -38,7 +38,8 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
-    let (remote, path) = (context.remote().await?, rooted(&args.path));
+    let remote = context.remote().await?;
+    let path = rooted(&args.path);
     let versions = EmptyInput {
         path: path.clone(),
         exact: !args.recursive,

@@ -138,9 +138,11 @@ async fn send_pipe(
     mut pieces: mpsc::Receiver<Result<Vec<u8>>>,
     progress: &Progress,
 ) -> Result<u64> {
-    let (mut offset, mut has_ended) = (0, false);
+    let mut offset = 0;
+    let mut has_ended = false;
     while !has_ended {
-        let (mut part, until) = (Vec::with_capacity(PART_BYTES), Instant::now() + PART_WAIT);
+        let mut part = Vec::with_capacity(PART_BYTES);
+        let until = Instant::now() + PART_WAIT;
         while !has_ended && part.len() + PIPE_BYTES <= PART_BYTES {
             match timeout_at(until, pieces.recv()).await {
                 Ok(Some(piece)) => part.extend_from_slice(&piece?),

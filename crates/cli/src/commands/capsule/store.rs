@@ -19,7 +19,8 @@ pub(super) async fn status(context: &Context) -> Outcome {
     if let Some(Report { paths, bytes, trash_versions, trash_bytes, .. }) = survey.answered().next()
     {
         context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
-        let (versions, bytes) = (counted(*trash_versions, "version"), size(*trash_bytes));
+        let versions = counted(*trash_versions, "version");
+        let bytes = size(*trash_bytes);
         context
             .out
             .say(format!("in the trash and in snapshots of folders: {versions}, {bytes}"))?;
@@ -65,7 +66,8 @@ fn notes(report: &Report) -> Vec<String> {
 }
 
 pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
-    let (remote, input) = (context.patient_remote().await?, VerifyInput { prefix: path.into() });
+    let remote = context.patient_remote().await?;
+    let input = VerifyInput { prefix: path.into() };
     let survey = Survey::of(&remote, CAPSULE_VERIFY, &input).await?;
     let row = |it: &Checked| {
         vec![number(it.chunks), size(it.bytes), number(it.mended), number(it.damaged)]

@@ -60,7 +60,8 @@ pub(crate) struct Empty {
 }
 
 pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
-    let (path, snapshot) = (args.folder.clone(), args.snapshot.clone());
+    let path = args.folder.clone();
+    let snapshot = args.snapshot.clone();
     let input = TrashListInput { path, snapshot, ..TrashListInput::default() };
     let all = pages(&context.remote().await?, input, args.limit).await?;
     context.out.show(&all, || {
@@ -124,7 +125,8 @@ pub(crate) async fn pages(
 }
 
 pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
-    let (path, now) = (rooted(&args.path), UNIX_EPOCH.elapsed().unwrap_or_default());
+    let path = rooted(&args.path);
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     let remote = context.patient_remote().await?;
     let step = |after| UndeleteInput {
         path: path.clone(),
@@ -149,7 +151,8 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
         _ => context.out.show(&done, || {
-            let (count, size) = (counted(done.capsules, "file"), size(done.bytes));
+            let count = counted(done.capsules, "file");
+            let size = size(done.bytes);
             let back = format!("brought back {count}, {size}{}", named(&done.paths, done.capsules));
             let taken = named(&done.taken, done.skipped);
             if done.skipped == 0 { back } else { format!("{back}\n{skipped}{taken}") }
@@ -169,7 +172,8 @@ pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
     let input = EmptyInput { path: args.path.clone(), ..EmptyInput::default() };
     let mut done = count(&remote, &input).await?;
     if done.capsules > 0 || done.bytes > 0 {
-        let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
+        let count = counted(done.capsules, "version");
+        let size = size(done.bytes);
         confirm(args.yes, &format!("Destroy {count} ({size}) under {:?} permanently?", args.path))?;
         done = destroy(&remote, &input).await?;
     }
@@ -220,7 +224,8 @@ async fn steps<I: Serialize + JsonSchema>(
     action: Op<I, TrashStep>,
     input_after: impl Fn(Option<String>) -> I,
 ) -> Result<TrashStep> {
-    let (mut sum, mut input) = (TrashStep::default(), input_after(None));
+    let mut sum = TrashStep::default();
+    let mut input = input_after(None);
     loop {
         let partly = |error: Error| match sum.capsules {
             0 => error,

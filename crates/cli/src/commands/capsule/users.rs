@@ -22,7 +22,8 @@ use std::{
 pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result<Vec<String>> {
     let Grants { grants } = remote.send(GRANT_LIST, &Nothing {}).await?;
     let Roles { members } = remote.send(ROLE_LIST, &Nothing {}).await?;
-    let (names, mut lines) = (Names::of(remote).await, BTreeSet::new());
+    let names = Names::of(remote).await;
+    let mut lines = BTreeSet::new();
     for grant in grants.iter().filter(|grant| grant.method != OPENED) {
         let path = match prefix(grant).strip_prefix(from) {
             Some(inside) => format!("{to}{inside}"),

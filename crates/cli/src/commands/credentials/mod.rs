@@ -87,7 +87,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             context.out.show(&got, || got.secret.clone())
         }
         Command::Delete { name } => {
-            let (remote, input) = (context.remote().await?, DeleteInput { name, sign: false });
+            let remote = context.remote().await?;
+            let input = DeleteInput { name, sign: false };
             let index = remote.transact(CREDENTIALS_DELETE, &input).await?;
             show_done(context, &input.name, index, "deleted")
         }

@@ -71,11 +71,13 @@ struct Version {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    let (project, out) = (Project::open(&args.dir)?, context.out);
+    let project = Project::open(&args.dir)?;
+    let out = context.out;
     // A small node may compile for minutes before it answers.
     let remote = context.patient_remote().await?;
     let mut saves = Saves::of(&project, out)?;
-    let (mut running, mut log) = (None, None::<Log>);
+    let mut running = None;
+    let mut log = None::<Log>;
     loop {
         let built = build(project.dir()).await;
         if let Ok(version) = &built {

@@ -74,7 +74,8 @@ impl Answers {
 
     /// The grants of the open requests that the owner allows. None if stdin ends before the last answer.
     pub(super) fn to_requests(&self, version: &VersionShown) -> Result<Option<Vec<Permit>>> {
-        let (count, mut grants) = (version.requests.len(), Vec::new());
+        let count = version.requests.len();
+        let mut grants = Vec::new();
         if let Some(Choice::Numbers(numbers)) = &self.grant
             && let Some(wrong) = numbers.iter().find(|number| !(1..=count).contains(number))
         {
@@ -136,7 +137,7 @@ fn recall_answers(active: Option<&VersionShown>, staged: &VersionShown) {
 }
 
 fn question(number: usize, count: usize, request: &RequestShown) -> String {
-    let deeds = Vec::from_iter(request.words.iter().map(|words| printable(words)));
+    let deeds: Vec<_> = request.words.iter().map(|words| printable(words)).collect();
     format!(
         "\nRequest {number} of {count}. The author's reason: {}\n  It may {}.\nAllow?",
         quoted(&request.reason),

@@ -95,7 +95,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 
 fn describe(context: &Context, package: &Package) -> Outcome {
     let Package { manifest, image, hash, signature } = package;
-    let (hash, publisher) = (hash.to_string(), signature.as_ref().map(|signed| &signed.publisher));
+    let hash = hash.to_string();
+    let publisher = signature.as_ref().map(|signed| &signed.publisher);
     let document =
         json!({ "dry_run": true, "manifest": manifest, "image": hash, "publisher": publisher });
     let row = |(number, request): (u32, &Request)| {
@@ -184,7 +185,8 @@ pub(super) async fn decide(
         }
         return Ok(extension);
     };
-    let (name, accept) = (extension.name.clone(), Some(staged.id.clone()));
+    let name = extension.name.clone();
+    let accept = Some(staged.id.clone());
     let input = ActivateInput { name, accept, grants, settings };
     let activated = remote.send(EXTENSION_ACTIVATE, &input).await?;
     let mut wanted = staged.requests.iter().flat_map(|request| &request.grants);

@@ -44,7 +44,8 @@ pub(crate) struct Remove {
 }
 
 pub(super) async fn rollback(context: &Context, args: &Rollback) -> Outcome {
-    let (remote, name) = (connect(context).await?, &args.name);
+    let remote = connect(context).await?;
+    let name = &args.name;
     let before = find(&remote, name).await?;
     let to = target(&before, args.to.as_deref())?;
     if args.dry_run {
@@ -89,9 +90,11 @@ pub(super) async fn switch(
 }
 
 pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
-    let (remote, name) = (connect(context).await?, &args.name);
+    let remote = connect(context).await?;
+    let name = &args.name;
     let Extension { state, active, staged, earlier, grants, .. } = find(&remote, name).await?;
-    let (versions, grants) = (earlier.iter().chain(&active).chain(&staged).count(), grants.len());
+    let versions = earlier.iter().chain(&active).chain(&staged).count();
+    let grants = grants.len();
     let parts =
         format!("{} and {}", counted(versions as u64, "version"), counted(grants as u64, "grant"));
     let document =

@@ -19,7 +19,12 @@ pub(super) async fn all(context: &Context) -> Outcome {
             extension.name.clone(),
             named(version),
             word(extension.state),
-            Vec::from_iter(extension.instances.iter().map(|it| it.member.to_string())).join(" "),
+            extension
+                .instances
+                .iter()
+                .map(|it| it.member.to_string())
+                .collect::<Vec<_>>()
+                .join(" "),
             worst_lag(extension).map(lag).unwrap_or_default(),
             format!("{granted} of {}", version.requests.len()),
             preview(version.description.as_bytes(), CELL_CHARS_MAX),
@@ -31,7 +36,7 @@ pub(super) async fn all(context: &Context) -> Outcome {
         let titles = ["EXTENSION", "VERSION", "STATE", "MEMBERS", "LAG", "GRANTED", "DESCRIPTION"];
         paragraphs([
             table(&titles, list.extensions.iter().filter_map(row), &none),
-            Vec::from_iter(list.extensions.iter().flat_map(problems)).join("\n"),
+            list.extensions.iter().flat_map(problems).collect::<Vec<_>>().join("\n"),
         ])
     })
 }
@@ -48,13 +53,13 @@ pub(super) async fn one(context: &Context, name: &str) -> Outcome {
             table(&["SETTING", "VALUE"], settings, ""),
             requests(&extension),
             grants(&extension),
-            Vec::from_iter(problems(&extension).chain(news)).join("\n"),
+            problems(&extension).chain(news).collect::<Vec<_>>().join("\n"),
         ])
     })
 }
 
 fn paragraphs(texts: impl IntoIterator<Item = String>) -> String {
-    Vec::from_iter(texts.into_iter().filter(|text| !text.is_empty())).join("\n\n")
+    texts.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join("\n\n")
 }
 
 fn facts(extension: &Extension) -> String {
@@ -71,7 +76,8 @@ fn facts(extension: &Extension) -> String {
         pairs.extend(limits(version.limits));
     }
     if extension.skipped > 0 {
-        let (events, name) = (counted(extension.skipped, "event"), &extension.name);
+        let events = counted(extension.skipped, "event");
+        let name = &extension.name;
         pairs.push(("skipped", format!("{events}; see `althing extension logs {name}`")));
     }
     pairs.retain(|(_, value)| !value.is_empty());

@@ -111,7 +111,7 @@ fn named(version: &VersionShown) -> String {
 fn status(extension: &Extension) -> String {
     let Extension { name, active, .. } = extension;
     let line = |active| format!("{name}: {} is {}", named(active), word(extension.state));
-    Vec::from_iter(active.iter().map(line).chain(problems(extension))).join("\n")
+    active.iter().map(line).chain(problems(extension)).collect::<Vec<_>>().join("\n")
 }
 
 /// The problems that somebody must fix, one per line.

@@ -113,7 +113,8 @@ async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome
 
 /// Reloads now, and after each change. A failure is only printed.
 async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
-    let (dir, mut sent) = (project.dir(), None);
+    let dir = project.dir();
+    let mut sent = None;
     let mut saves = Saves::of(project, remote.out)?;
     loop {
         let reloaded = match (package(remote, dir, None).await, sent.take()) {

@@ -154,7 +154,8 @@ mod tests {
 
     #[test]
     fn the_rate_ignores_earlier_work_and_drops_during_a_stall() {
-        let (mut pace, begun) = (Pace::default(), Instant::now());
+        let mut pace = Pace::default();
+        let begun = Instant::now();
         let rates = [(0, 900), (10, 920), (20, 920), (30, 5), (31, 8)]
             .map(|(second, count)| pace.per_second(begun + Duration::from_secs(second), count));
         assert_eq!(rates, [None, Some(2.0), Some(1.0), None, Some(3.0)]);

@@ -49,7 +49,7 @@ fn required_flags(known: &JobType) -> String {
     let Some(usage) = usage(known) else { return String::new() };
     let flags =
         [usage.check(0, 1).is_err().then_some("--input"), usage.needs_place.then_some("--to")];
-    Vec::from_iter(flags.into_iter().flatten()).join(", ")
+    flags.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 fn nearest<'a>(types: &'a [JobType], wanted: &str) -> Option<&'a str> {
@@ -66,7 +66,7 @@ fn nearest<'a>(types: &'a [JobType], wanted: &str) -> Option<&'a str> {
 pub(super) async fn types(context: &Context, name: Option<&str>) -> Outcome {
     let all = ask(&context.remote().await?).await?;
     let Some(name) = name else { return context.out.show(&all, || listed(&all.types)) };
-    let types = Vec::from_iter(all.types.iter().filter(|known| known.name == name));
+    let types: Vec<_> = all.types.iter().filter(|known| known.name == name).collect();
     if types.is_empty() {
         let remedy = nearest(&all.types, name).map_or_else(
             || "`althing job types` lists the types".to_owned(),
@@ -75,7 +75,7 @@ pub(super) async fn types(context: &Context, name: Option<&str>) -> Outcome {
         return Err(Error::not_found(format!("job type {name:?}: is unknown; {remedy}")).into());
     }
     context.out.show(&json!({ "types": types }), || {
-        Vec::from_iter(types.into_iter().map(described)).join("\n\n")
+        types.into_iter().map(described).collect::<Vec<_>>().join("\n\n")
     })
 }
 

@@ -86,7 +86,8 @@ async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<
         // A misspelt group must not look like a group without open jobs.
         remote.send(JOBS_GROUP, &NameInput { name: name.clone() }).await?;
     }
-    let (mut ids, mut next) = (Vec::new(), None);
+    let mut ids = Vec::new();
+    let mut next = None;
     loop {
         let page = filter.page(remote, next, PAGE_JOBS).await?;
         let suited = page.jobs.iter().filter(|job| change.suits(job.state, filter));

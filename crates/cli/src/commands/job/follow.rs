@@ -54,7 +54,8 @@ impl<'a> Follower<'a> {
         let counts = self.ask(JOBS_GROUP, &NameInput { name: name.into() }).await?.counts;
         if counts.running == 0 && counts.queued + counts.blocked > 0 {
             let state = if counts.queued > 0 { JobState::Queued } else { JobState::Blocked };
-            let (group, state) = (Some(name.into()), Some(state));
+            let group = Some(name.into());
+            let state = Some(state);
             let input = ListInput { group, state, limit: Some(1), ..Default::default() };
             let page = self.ask(JOBS_LIST, &input).await?;
             if let Some(job) = page.jobs.first() {
@@ -71,7 +72,8 @@ impl<'a> Follower<'a> {
         state: Option<JobState>,
         mut visit: impl FnMut(ShownJob),
     ) -> Result<()> {
-        let (group, limit) = (Some(group.into()), Some(PAGE_JOBS));
+        let group = Some(group.into());
+        let limit = Some(PAGE_JOBS);
         let mut input = ListInput { group, state, limit, ..Default::default() };
         loop {
             let page = self.ask(JOBS_LIST, &input).await?.output;

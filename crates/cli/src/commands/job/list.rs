@@ -46,7 +46,9 @@ impl Filter {
         next: Option<String>,
         limit: u64,
     ) -> Result<JobPage> {
-        let (state, group, job_type) = (self.state, self.group.clone(), self.job_type.clone());
+        let state = self.state;
+        let group = self.group.clone();
+        let job_type = self.job_type.clone();
         let input = ListInput { state, group, job_type, next, limit: Some(limit.min(PAGE_JOBS)) };
         remote.send(JOBS_LIST, &input).await
     }
@@ -92,7 +94,7 @@ pub(super) async fn workers(context: &Context) -> Outcome {
             .column("JOBS", |it| if it.is_away { "away".to_owned() } else { jobs(it) })
             .column("RUNS", |it| {
                 let types = it.types.iter().map(String::as_str);
-                Vec::from_iter(types.chain(it.runs_tasks.then_some("all tasks"))).join(", ")
+                types.chain(it.runs_tasks.then_some("all tasks")).collect::<Vec<_>>().join(", ")
             })
             .column("LABELS", |it| output::labels(&it.labels))
             .or("no workers; `althing worker` runs one")

@@ -146,7 +146,8 @@ struct Run<'a> {
 impl<'a> Run<'a> {
     async fn begin(follower: Follower<'a>, mapping: Mapping, endings: &[String]) -> Result<Self> {
         let unsent = mapping.sources(&follower, endings).await?;
-        let (group, inputs) = (mapping.group.clone(), unsent.len() as u64);
+        let group = mapping.group.clone();
+        let inputs = unsent.len() as u64;
         let counts = none_if(&[Kind::NotFound], follower.group(&group).await)?;
         let mut before = counts.unwrap_or_default();
         let mut foreign = HashSet::new();
@@ -162,7 +163,8 @@ impl<'a> Run<'a> {
 
     /// If the queue is full, waits for room.
     async fn send_all(&mut self) -> Result<()> {
-        let (mut count, mut moved) = (limits::BATCH_PAYLOADS_MAX, Instant::now());
+        let mut count = limits::BATCH_PAYLOADS_MAX;
+        let mut moved = Instant::now();
         while !self.unsent.is_empty() {
             let unsent = self.unsent.len();
             let is_full = self.send(count).await?;
@@ -263,7 +265,8 @@ impl<'a> Run<'a> {
 
     /// The paths that several of this run's jobs have written.
     async fn overwritten(&self) -> Result<BTreeSet<String>> {
-        let (mut once, mut again) = (HashSet::new(), BTreeSet::new());
+        let mut once = HashSet::new();
+        let mut again = BTreeSet::new();
         let visit = |job: ShownJob| {
             if self.jobs.contains(&job.id) {
                 again.extend(job.written.into_iter().filter_map(|path| once.replace(path)));
@@ -278,7 +281,8 @@ impl<'a> Run<'a> {
         if now == 0 {
             return Ok(0);
         }
-        let (mut own, mut others) = (0, 0);
+        let mut own = 0;
+        let mut others = 0;
         let visit = |job: ShownJob| {
             if !self.jobs.contains(&job.id) {
                 others += 1;
@@ -286,7 +290,8 @@ impl<'a> Run<'a> {
             }
             own += 1;
             if own <= NAMED_MAX && state == JobState::Dead {
-                let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
+                let path = job.work.inputs.concat();
+                let why = or_blank(job.error);
                 let why = without_subject(&why, &path);
                 self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
             }

@@ -105,11 +105,11 @@ fn duration_us(text: &str) -> Result<u64, String> {
 
 /// A duration in its two largest units, like `3h 20m`.
 fn roughly(duration: Duration) -> String {
-    Vec::from_iter(output::duration(duration.as_secs()).split(' ').take(2)).join(" ")
+    output::duration(duration.as_secs()).split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
 /// Escapes a job's text for a terminal, except for tabs and newlines.
 fn plain(text: &str) -> String {
-    let line = |line: &str| Vec::from_iter(line.split('\t').map(printable)).join("\t") + "\n";
+    let line = |line: &str| line.split('\t').map(printable).collect::<Vec<_>>().join("\t") + "\n";
     text.lines().map(line).collect()
 }

@@ -56,7 +56,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         let overview = list::overview(&context.remote().await?).await?;
         return context.out.show(&overview.json["rules"], || described(&overview.rules));
     }
-    let (limit, unchanged) = (limit.into_iter().collect(), ConfigureInput::default());
+    let limit = limit.into_iter().collect();
+    let unchanged = ConfigureInput::default();
     let input = ConfigureInput { keep_us, keep_jobs, queue_jobs, limit, unlimit, ..unchanged };
     configure(&context.remote().await?, input, described).await
 }
@@ -99,7 +100,7 @@ fn pauses(rules: &JobRules) -> String {
     if rules.paused.is_empty() {
         return "no job is paused".to_owned();
     }
-    let paused = Vec::from_iter(rules.paused.iter().map(|selector| meaning(selector)));
+    let paused: Vec<_> = rules.paused.iter().map(|selector| meaning(selector)).collect();
     format!("paused: {}", printable(&paused.join("; ")))
 }
 

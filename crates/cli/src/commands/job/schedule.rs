@@ -105,7 +105,8 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
 
 fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
     let text = format!("replaced schedule {}, which had the times {}", former.name, former.cron);
-    let (from, to) = (zone(former), zone(new));
+    let from = zone(former);
+    let to = zone(new);
     if from == to { text } else { format!("{text}; the zone changes from {from} to {to}") }
 }
 
@@ -126,7 +127,7 @@ fn listed(schedules: &[ShownSchedule]) -> String {
         .column("LAST JOB", last_job)
         .column("NOTE", |it| {
             let obstacle = it.obstacle.as_ref().map(|waits| &waits.text);
-            Vec::from_iter(it.skipped.iter().chain(obstacle).cloned()).join("; ")
+            it.skipped.iter().chain(obstacle).cloned().collect::<Vec<_>>().join("; ")
         })
         .or("no schedules")
 }

@@ -84,7 +84,8 @@ pub(super) fn status(status: &JobStatus) -> String {
 
 /// Why no worker takes `job`, or the earlier job that blocks it.
 pub(super) async fn obstacle(remote: &Remote, job: &ShownJob) -> Option<String> {
-    let (mut job, mut lead) = (job.clone(), String::new());
+    let mut job = job.clone();
+    let mut lead = String::new();
     for _ in 0..CHAIN_STEPS_MAX {
         let (JobState::Blocked, Some(&id)) = (job.state, job.after.first()) else { break };
         job = ask(remote, id).await.ok()?.output;
@@ -105,7 +106,7 @@ pub(super) fn detail(job: &ShownJob) -> String {
         JobState::Running => or_blank(job.progress.as_ref().map(progress)),
         JobState::Done => or_blank(job.written.first().or(job.value.as_ref())).trim_end().into(),
         JobState::Dead | JobState::Cancelled => {
-            Vec::from_iter(job.error.clone().into_iter().chain(revival(job))).join("; ")
+            job.error.clone().into_iter().chain(revival(job)).collect::<Vec<_>>().join("; ")
         }
         _ => or_blank(job.waits.as_ref().map(|waits| &waits.text)),
     }

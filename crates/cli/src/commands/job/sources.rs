@@ -72,7 +72,8 @@ impl Mapping {
         to: &str,
         group: Option<String>,
     ) -> Result<Self> {
-        let (over, to) = (folder(over.trim_end_matches('/')), folder(to.trim_end_matches('/')));
+        let over = folder(over.trim_end_matches('/'));
+        let to = folder(to.trim_end_matches('/'));
         if over == to {
             return Err(Error::invalid(format!(
                 "--to {to}: is the folder of --over, so the next run would treat results as inputs; \
@@ -91,8 +92,9 @@ impl Mapping {
         follower: &Follower<'_>,
         endings: &[String],
     ) -> Result<VecDeque<Source>> {
-        let endings = Vec::from_iter(endings.iter().map(|ending| ending.to_lowercase()));
-        let (prefix, limit) = (self.over.clone(), Some(PAGE_ITEMS_MAX));
+        let endings: Vec<_> = endings.iter().map(|ending| ending.to_lowercase()).collect();
+        let prefix = self.over.clone();
+        let limit = Some(PAGE_ITEMS_MAX);
         let mut input = ListInput { prefix, recursive: true, after: None, limit };
         let mut sources = VecDeque::new();
         loop {
@@ -121,7 +123,8 @@ impl Mapping {
         sources: &VecDeque<Source>,
     ) -> Result<Vec<u64>> {
         let sources: HashMap<_, _> = sources.iter().map(|one| (&one.path, one)).collect();
-        let (mut outdated, mut others) = (Vec::new(), Vec::new());
+        let mut outdated = Vec::new();
+        let mut others = Vec::new();
         let sort = |ShownJob { id, state, work, requested, idempotency_key, .. }| {
             let is_newer = |source: &&Source| {
                 source.revision.max(self.code.revision) > requested

@@ -51,7 +51,8 @@ async fn group(out: Output, remote: &Remote, name: &str) -> Outcome {
 async fn all(out: Output, remote: &Remote) -> Outcome {
     let overview = list::overview(remote).await?;
     out.say(format!("{}; watching until Ctrl-C", counted(overview.counts.open(), "open job")))?;
-    let (notes, mut next) = (Bar::hidden(out), (overview.index + 1, 0));
+    let notes = Bar::hidden(out);
+    let mut next = (overview.index + 1, 0);
     loop {
         match print_from(out, remote, &mut next).await {
             Err(Stop::Failed(error)) if error.kind == Kind::Unavailable => {

@@ -81,7 +81,7 @@ impl Work {
         if !self.unchecked {
             catalogue::check(&types, work)?;
         }
-        let named = Vec::from_iter(types.into_iter().filter(|one| one.name == work.job_type));
+        let named: Vec<_> = types.into_iter().filter(|one| one.name == work.job_type).collect();
         let usual = named.iter().find_map(|one| one.place.clone());
         if let Some(place) = usual.filter(|_| work.places.is_empty()) {
             remote.out.note(&format!("results go to {place}; --to names another folder"));

@@ -129,10 +129,11 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         .into());
     }
     // The words go out first: no backup may be encrypted to a key that nobody has.
-    let (paper, out) = (Paper(generate()?), args.out.as_deref().filter(|out| *out != "-"));
+    let paper = Paper(generate()?);
+    let out = args.out.as_deref().filter(|out| *out != "-");
     paper.deliver(context, out)?;
     let key = paper.public();
-    let grants = Vec::from_iter(recovery::grants(&key, &rights.grants).iter().map(sys::grant));
+    let grants: Vec<_> = recovery::grants(&key, &rights.grants).iter().map(sys::grant).collect();
     rights::submit(&remote, &grants).await.map_err(not_granted)?;
     let mut lines = vec![format!("The realm's recovery key is now {key}.")];
     if let Some(old) = old {

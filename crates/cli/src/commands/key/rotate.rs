@@ -54,7 +54,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             (new, old.hand_over(&remote, &new).await?, None)
         }
         None => {
-            let (successor, former) = (old.named("next"), old.named("former"));
+            let successor = old.named("next");
+            let former = old.named("former");
             let new = old.make_successor(&keys, &successor)?;
             let taken = old.hand_over(&remote, &new).await?;
             keys.succeed(old.name, &successor, &former).map_err(unfinished)?;
@@ -72,7 +73,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
             let name = old.name;
             format!("The new key is called {name}. The old key stays in your keystore as {former}.")
         });
-        Vec::from_iter([Some(moved), kept, note].into_iter().flatten()).join("\n")
+        [Some(moved), kept, note].into_iter().flatten().collect::<Vec<_>>().join("\n")
     })
 }
 

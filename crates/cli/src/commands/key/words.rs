@@ -51,7 +51,8 @@ pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
 /// Takes lines until all words are there, so that the rest of a pasted sheet does not reach the shell. Two empty
 /// lines end the input.
 fn ask() -> Result<Zeroizing<String>> {
-    let (mut text, mut was_empty) = (Zeroizing::new(String::new()), false);
+    let mut text = Zeroizing::new(String::new());
+    let mut was_empty = false;
     loop {
         let count = entries(&text).len();
         if count >= WORDS {
@@ -71,7 +72,8 @@ fn ask() -> Result<Zeroizing<String>> {
 /// Each word of `text`, with its preceding number. A line that begins with `#` is a comment.
 fn entries(text: &str) -> Vec<(Option<usize>, &str)> {
     let lines = text.split(['\n', '\r']).filter(|line| !line.trim_start().starts_with('#'));
-    let (mut entries, mut number) = (Vec::new(), None);
+    let mut entries = Vec::new();
+    let mut number = None;
     for piece in lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())) {
         let word = piece.trim_start_matches(|c: char| c.is_ascii_digit());
         number = piece[..piece.len() - word.len()].parse().ok().or(number);

@@ -80,7 +80,8 @@ impl Lease {
         };
         let remote = context.remote().await?;
         let (lease, fence) = self.required()?;
-        let (conditions, success) = (vec![condition], vec![Step::Put(put)]);
+        let conditions = vec![condition];
+        let success = vec![Step::Put(put)];
         let txn =
             TxnInput { conditions, success, failure: Vec::new(), lease, fence, bind: Some(bind) };
         let done = remote.send(KV_TXN, &txn).await?;

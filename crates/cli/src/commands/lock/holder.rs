@@ -50,7 +50,9 @@ impl<'a> Holder<'a> {
         let mut link =
             Link { context, client, lock_folder: LockFolder::take(context), turn: 0, acquires: 0 };
         let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
-        let (begun, mut reported, mut has_last_try) = (uptime::now(), None, true);
+        let begun = uptime::now();
+        let mut reported = None;
+        let mut has_last_try = true;
         loop {
             let obstacle = match link.take(&input).await {
                 Ok((fence, renewed)) => {
@@ -174,7 +176,8 @@ struct Link<'a> {
 impl Link<'_> {
     /// Acquires a free name. Returns the fence, and the uptime at which the call was sent.
     async fn take(&mut self, input: &AcquireInput) -> Result<(u64, Duration)> {
-        let (name, wait) = (&input.name, ANSWER_WAIT_MAX);
+        let name = &input.name;
+        let wait = ANSWER_WAIT_MAX;
         let found = self.ask(LEASES_GET, &LeasesGetInput { name: name.clone() }, wait).await?;
         let held = match found.lease {
             None => None,
@@ -231,7 +234,8 @@ impl Link<'_> {
         let session_file = lock_folder.map(|lock_folder| lock_folder.session_file.clone());
         let options = Options { answer_timeout: ANSWER_WAIT, session_file, ..Options::default() };
         // A node that has started again may have another port.
-        let (nodes, signer) = (self.context.endpoints()?, self.context.signer()?);
+        let nodes = self.context.endpoints()?;
+        let signer = self.context.signer()?;
         let last_turn = self.turn + nodes.len() - 1;
         loop {
             let node = &nodes[self.turn % nodes.len()];

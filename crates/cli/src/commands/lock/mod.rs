@@ -79,7 +79,8 @@ impl Args {
         // The arguments of the program stay out of the log, because they may hold secrets.
         let words = self.note.clone().unwrap_or_else(|| {
             let machine = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-            let (id, program) = (process::id(), self.command[0].display());
+            let id = process::id();
+            let program = self.command[0].display();
             let note = format!("process {id} on {}: {program}", machine.trim());
             on_one_line(&note, room / char::MAX.len_utf8())
         });
@@ -107,7 +108,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 /// Returns when all processes of the command have ended.
 async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> {
     let mut signals = signals::catch()?;
-    let (fence, of_name) = (holder.fence.to_string(), fence_variable_of(&args.name));
+    let fence = holder.fence.to_string();
+    let of_name = fence_variable_of(&args.name);
     let variables = [
         (LEASE_VARIABLE, args.name.clone()),
         (FENCE_VARIABLE, fence.clone()),

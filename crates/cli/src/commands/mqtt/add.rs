@@ -97,7 +97,8 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
 
 /// Adds the discovered device or entity that `args` names.
 async fn add_announced(remote: &Remote, args: Args) -> Outcome {
-    let (wanted, mut index) = (args.name.as_str(), None);
+    let wanted = args.name.as_str();
+    let mut index = None;
     let mut entities = remote.send(MQTT_DISCOVER, &Nothing {}).await?.entities;
     entities.retain(|name, entity| {
         let is_title = |title: &str| title == wanted || id_of(title) == wanted;

@@ -133,7 +133,7 @@ pub(in crate::commands) async fn pick(
     let mut meant: Vec<_> = switches.into_iter().filter(|switch| is_meant(&switch.name)).collect();
     let typed = printable(typed);
     if meant.len() > 1 {
-        let names = Vec::from_iter(meant.into_iter().map(|switch| switch.name)).join(" or ");
+        let names = meant.into_iter().map(|switch| switch.name).collect::<Vec<_>>().join(" or ");
         return Err(Error::invalid(format!("switch {typed}: may mean {names}; name one of them")));
     }
     meant.pop().ok_or_else(|| {

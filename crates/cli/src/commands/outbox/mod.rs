@@ -138,7 +138,8 @@ pub(crate) async fn flush_first(context: &Context, client: &Client) -> Result<()
 }
 
 fn line(outbox: &Outbox, report: &Report<'_>) -> String {
-    let (id, title) = (report.id, &report.command.title);
+    let id = report.id;
+    let title = &report.command.title;
     let text = match report.output {
         Some(output) => format!("{id}  accepted  {title}  {output}"),
         None => format!(

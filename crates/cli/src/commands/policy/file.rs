@@ -30,7 +30,8 @@ impl Proposal {
         for (image, module) in modules {
             uploads.insert(image.clone(), upload(&remote.client, IMAGES, module).await?.name);
         }
-        let (prefix, policy) = (escape(&self.prefix), policy.clone());
+        let prefix = escape(&self.prefix);
+        let policy = policy.clone();
         Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs(), samples_max: None })
     }
 

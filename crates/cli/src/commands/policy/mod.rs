@@ -90,11 +90,12 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let remote = context.patient_remote().await?;
     let index = store(&remote, proposal, &policy).await?;
     context.out.show(&json!({ "index": index }), || {
-        let (on_read, on_write) =
-            (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
+        let on_read = chain(&policy, Trigger::OnRead);
+        let on_write = chain(&policy, Trigger::OnWrite);
         let placed =
             placer(&policy).map(|program| format!("; the program {program} places the files"));
-        let (prefix, placed) = (&proposal.prefix, or_blank(placed));
+        let prefix = &proposal.prefix;
+        let placed = or_blank(placed);
         format!("policy of {prefix}: set; reads run {on_read}; later puts run {on_write}{placed}")
     })
 }

@@ -18,7 +18,8 @@ pub(super) fn document(rule: &Rule) -> String {
 
 /// The settings and transforms that differ, marked as in a patch.
 pub(super) fn difference(before: &Policy, after: &Policy) -> String {
-    let (before, after) = (blocks(before), blocks(after));
+    let before = blocks(before);
+    let after = blocks(after);
     let mut lines = Vec::new();
     for at in (0..before.len().max(after.len())).filter(|at| before.get(*at) != after.get(*at)) {
         for (mark, block) in [('-', before.get(at)), ('+', after.get(at))] {

@@ -18,7 +18,8 @@ fn a_failed_image_is_an_error_with_its_reason() {
 
 /// One wait. Takes the minute of each answer, and the members' reports.
 fn wait() -> impl FnMut(u64, &[&str]) -> Result<String> {
-    let (mut progress, begun) = (Progress::default(), Instant::now());
+    let mut progress = Progress::default();
+    let begun = Instant::now();
     move |minute: u64, reports: &[&str]| {
         let reports = reports.iter().map(ToString::to_string).collect();
         progress.note("abc", reports, begun + Duration::from_secs(minute * 60))
@@ -44,7 +45,8 @@ fn the_wait_lasts_while_a_member_makes_progress() {
 
 #[test]
 fn a_flapping_member_times_out_and_is_named() {
-    let (mut after, reports) = (wait(), ["member 2 gives no status", "member 2 links it"]);
+    let mut after = wait();
+    let reports = ["member 2 gives no status", "member 2 links it"];
     for minute in 0..=10 {
         after(minute, &[reports[minute as usize % 2]]).unwrap();
     }

@@ -59,7 +59,8 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
-    let (rights, names) = (Rights::of(&remote).await?, Names::of(&remote).await);
+    let rights = Rights::of(&remote).await?;
+    let names = Names::of(&remote).await;
     let now_us = lifetime::now_us(&remote).await;
     let (path, mut notes) = match command {
         Command::List => return list(context, &rights, &names, now_us),
@@ -157,7 +158,7 @@ async fn remove(
 }
 
 async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
-    rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await.map(drop)
+    rights::submit(remote, &grants.iter().map(sys::grant).collect::<Vec<_>>()).await.map(drop)
 }
 
 /// Returns the path as stored in the grants.
@@ -190,7 +191,7 @@ async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Res
         grants.extend((!grant.is_reservation()).then_some(plain));
     }
     let revocations = closing.iter().map(|(id, _)| sys::revoke(*id));
-    rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant).chain(revocations)))
+    rights::submit(remote, &grants.iter().map(sys::grant).chain(revocations).collect::<Vec<_>>())
         .await?;
     Ok(String::from_utf8_lossy(&first.prefix).into_owned())
 }
@@ -207,7 +208,8 @@ fn list(context: &Context, rights: &Rights, names: &Names, now_us: u64) -> Outco
             by_path.entry(bare.unwrap_or(&grant.prefix)).or_default().push(grant);
         }
     }
-    let (mut folders, mut rows) = (Vec::new(), Vec::new());
+    let mut folders = Vec::new();
+    let mut rows = Vec::new();
     for (path, grants) in by_path {
         let closing = || grants.iter().filter(|grant| grant.exclusive);
         let Some(last_us) = closing().map(|grant| grant.expires_us).max() else { continue };

@@ -33,7 +33,8 @@ pub(crate) async fn of_transfer(
 ) -> Result<Vec<String>> {
     let own = own(remote).await;
     let around = |path: &str| own.iter().find(|folder| has(folder, path));
-    let (from, to) = (from.trim_end_matches('/'), to.trim_end_matches('/'));
+    let from = from.trim_end_matches('/');
+    let to = to.trim_end_matches('/');
     for folder in own.iter().filter(|folder| has(from, folder)) {
         let new = folder.replacen(from, to, 1);
         if around(&new).is_none() && moves {

@@ -32,7 +32,8 @@ mod tests {
         let time = "2026-09-21 14:13:20.123";
         assert_eq!(line("a/b/c", "°C"), format!("{time},a/b/c,-1.5,-2,0.0000001,°C\r\n"));
         assert_eq!(line("-a/b/c", "=1+1"), format!("{time},'-a/b/c,-1.5,-2,0.0000001,'=1+1\r\n"));
-        let (series, unit) = ("a/b/c", " @x,\"y\"");
+        let series = "a/b/c";
+        let unit = " @x,\"y\"";
         let quoted = format!("{time},a/b/c,-1.5,-2,0.0000001,\"' @x,\"\"y\"\"\"\r\n");
         assert_eq!(line(series, unit), quoted);
     }

@@ -126,7 +126,8 @@ async fn check_series(remote: &Remote, args: &Args, series: &str) -> Outcome {
 
 /// Prints the values of a page before `until_us`.
 fn print(out: Output, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
-    let (series, unit) = (&page.series, &page.unit);
+    let series = &page.series;
+    let unit = &page.unit;
     for gap in page.gaps.iter().filter(|gap| gap.from_us < until_us) {
         let [from, to] = [gap.from_us, gap.to_us].map(output::time);
         out.note(&format!("{series} may lack values from {from} to {to}: no node was listening"));

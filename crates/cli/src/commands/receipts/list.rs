@@ -74,8 +74,8 @@ impl Filter {
 /// The summaries that meet the filter, each with its `path`, by date.
 async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Answer<Summary>>> {
     check_range(filter.from.as_deref(), filter.to.as_deref())?;
-    let (metadata, limit) =
-        ([(SUMMARY.into(), filter.equal_fields())].into(), Some(PAGE_ITEMS_MAX));
+    let metadata = [(SUMMARY.into(), filter.equal_fields())].into();
+    let limit = Some(PAGE_ITEMS_MAX);
     let mut input = SearchInput { path: FOLDER.into(), metadata, limit, ..SearchInput::default() };
     let mut receipts: Vec<Answer<Summary>> = Vec::new();
     loop {

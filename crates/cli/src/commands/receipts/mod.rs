@@ -85,7 +85,9 @@ async fn read<I: Serialize + JsonSchema>(
     op: Op<I, Piece>,
     input_at: impl Fn(u64) -> I,
 ) -> Result<Vec<u8>> {
-    let (mut bytes, mut hash, mut offset) = (Vec::new(), None, 0);
+    let mut bytes = Vec::new();
+    let mut hash = None;
+    let mut offset = 0;
     loop {
         let piece = remote.send(op, &input_at(offset)).await?;
         if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {

@@ -31,7 +31,8 @@ fn add(sum: Option<&String>, amount: Option<&String>) -> Result<String> {
         let remedy = "`althing extension reload receipts` writes the totals again";
         Error::invalid(format!("totals: {} is not a valid amount; {remedy}", json!(amount)))
     })?;
-    let (sign, size) = (if both < 0 { "-" } else { "" }, both.unsigned_abs());
+    let sign = if both < 0 { "-" } else { "" };
+    let size = both.unsigned_abs();
     let digits = format!("{sign}{}.{:03}", size / 1000, size % 1000);
     Ok(digits.strip_suffix('0').unwrap_or(&digits).into())
 }

@@ -31,7 +31,8 @@ fn period(text: &str) -> Result<String, String> {
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
-    let (from, to) = (args.from.as_deref(), args.to.as_deref());
+    let from = args.from.as_deref();
+    let to = args.to.as_deref();
     check_range(from, to)?;
     let remote = context.remote().await?;
     let input = |offset| ReadInput { path: REPORT.into(), offset, length: None };

@@ -27,7 +27,8 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
         found => found?.count,
     };
     if unread > 0 {
-        let (files, reason) = (counted(unread, "file"), reason(remote).await);
+        let files = counted(unread, "file");
+        let reason = reason(remote).await;
         context.out.note(&format!("{files} not read yet; {reason}"));
     } else if reason(remote).await == MISSING {
         context.out.note(MISSING);

@@ -48,7 +48,8 @@ pub(super) async fn run(context: &Context, job: Job) -> Outcome {
     let summary = blocking(move || job.restore()).await?;
     summary.failures.iter().for_each(|failure| context.out.note(failure));
     context.out.show(&summary, || {
-        let (files, bytes) = (counted(summary.files, "file"), size(summary.bytes));
+        let files = counted(summary.files, "file");
+        let bytes = size(summary.bytes);
         let source = if summary.deleted { " from the backup's trash" } else { "" };
         format!("restored {files}{source}, {bytes}, into {}", printable(&to))
     })?;
@@ -118,7 +119,8 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
         };
         return size_if_equal(found, capsule, file).map(Some).ok_or_else(other);
     }
-    let (failed, mut bytes) = (|error| file_error(file, &error), 0);
+    let failed = |error| file_error(file, &error);
+    let mut bytes = 0;
     let temporary = tempfile::Builder::new()
         .prefix(&unfinished)
         .rand_bytes(0)
@@ -141,7 +143,8 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
 /// The size of `file`, if it has the bytes of `capsule`. So an interrupted restore can be run again.
 fn size_if_equal(found: &Extraction, capsule: &Archived, file: &Path) -> Option<u64> {
     let size = file.symlink_metadata().ok().filter(Metadata::is_file)?.len();
-    let (mut file, mut compared) = (File::open(file).ok()?, 0);
+    let mut file = File::open(file).ok()?;
+    let mut compared = 0;
     for chunk in found.read(capsule) {
         let chunk = chunk.ok()?;
         let mut there = vec![0; chunk.len()];

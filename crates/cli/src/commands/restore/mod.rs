@@ -85,7 +85,9 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let place = place(context, Some(&args.place))?;
-    let (at, id, is_dry_run) = (place.clone(), args.id, args.dry_run);
+    let at = place.clone();
+    let id = args.id;
+    let is_dry_run = args.dry_run;
     let takes_gaps = id.is_some() || args.partial || is_dry_run || args.path.is_some();
     let find = move || {
         let archive = Archive::open(&at)?;
@@ -106,11 +108,15 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         confirm_disk(context, &data, args.yes)?;
     }
     if data.join("realm").exists() && !is_dry_run {
-        let (data, index) = (data.display(), backup.header.index);
+        let data = data.display();
+        let index = backup.header.index;
         let question = format!("Replace the realm in {data} with the backup of entry {index}?");
         confirm(args.yes, &question)?;
     }
-    let (at, opened, dir, key) = (place.clone(), backup.clone(), data.clone(), key()?);
+    let at = place.clone();
+    let opened = backup.clone();
+    let dir = data.clone();
+    let key = key()?;
     let restore = move || {
         let source = Source::open(&at, opened.clone(), key.as_ref(), args.partial);
         let restored =
@@ -128,7 +134,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let document = json!({
         "backup": backup, "verified": unpacked.verified, "images": unpacked.images,
         "chunks": unpacked.chunks, "member": unpacked.recovered.member,
-        "former_members": Vec::from_iter(unpacked.recovered.former.iter().map(|member| member.id)),
+        "former_members": unpacked.recovered.former.iter().map(|member| member.id).collect::<Vec<_>>(),
         "line": unpacked.recovered.line,
         "previous": restored.previous, "dry_run": is_dry_run, "warnings": warnings,
         "lost": unpacked.lost,
@@ -201,7 +207,8 @@ fn with_remedy(error: Error, place: &Place, backup: &Backup, key: Option<&Secret
 }
 
 fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
-    let (unpacked, verified) = (&restored.unpacked, &restored.unpacked.verified);
+    let unpacked = &restored.unpacked;
+    let verified = &restored.unpacked.verified;
     let signatures = counted(verified.signatures, "signature");
     let holds = [counted(unpacked.images, "image"), counted(unpacked.chunks, "chunk")].join(", ");
     let verified = format!("the state hash, both chains and {signatures}");

@@ -25,7 +25,8 @@ pub(super) async fn run(context: &Context) -> Outcome {
 
 /// Survives a node restart.
 async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
-    let (mut remote, mut printed) = (None, String::new());
+    let mut remote = None;
+    let mut printed = String::new();
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {

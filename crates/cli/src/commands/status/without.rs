@@ -83,7 +83,8 @@ mod tests {
                 text: "".into(),
                 files: None,
             });
-            let (members, names) = (vec![3], vec!["nas".into()]);
+            let members = vec![3];
+            let names = vec!["nas".into()];
             let outlook = Outlook { members, names, effects: Vec::from_iter(effect) };
             shown(&outlook, away).contains("althing member remove 3")
         };

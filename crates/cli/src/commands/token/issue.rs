@@ -82,11 +82,14 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     if ends > 0 {
         lifetime::fix(remote, &key.parse()?, ends).await?;
     }
-    let (mut notes, mut grants) = (Vec::new(), Vec::new());
+    let mut notes = Vec::new();
+    let mut grants = Vec::new();
     let path = grant::new_prefix(remote, args.prefix.as_deref()).await?;
     for method in &args.grant {
         let (program, method) = grant::split(method)?;
-        let (program, method, prefix) = (program.into(), method.into(), path.clone().into());
+        let program = program.into();
+        let method = method.into();
+        let prefix = path.clone().into();
         grants.push(v1::Grant { program, method, prefix, ..v1::Grant::default() });
     }
     match &args.role {
@@ -97,7 +100,8 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         }
         // A role has no path, and role membership cannot expire on older nodes, so copy its grants to the token.
         Some(role) => {
-            let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
+            let rights = Rights::of(remote).await?;
+            let now_us = lifetime::now_us(remote).await;
             if role == presets::GUEST {
                 grants.extend(guest::grants(args, &path, &rights.grants, now_us)?);
                 notes.extend(guest::notes(remote, args, &path).await);
@@ -131,7 +135,8 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
 /// Fails if one of them cannot be removed.
 pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     s3::forget(remote, key).await?;
-    let (rights, public) = (Rights::of(remote).await?, key.parse()?);
+    let rights = Rights::of(remote).await?;
+    let public = key.parse()?;
     let ids = Vec::from_iter(rights.grants_of(&public).map(|(id, _)| *id));
     let mut notes = grant::revoke_all(remote, &rights, &ids).await?;
     let roles = Vec::from_iter(rights.roles_of(&public).map(String::as_str));

@@ -67,7 +67,8 @@ pub(crate) async fn extend(remote: &Remote, subject: &str, ends_us: u64) -> Resu
     let Some((token, _)) = ending(remote, subject).await?.filter(|(_, us)| *us < ends_us) else {
         return Ok(None);
     };
-    let (key, rights) = (token.key.parse()?, Rights::if_shown(remote).await?);
+    let key = token.key.parse()?;
+    let rights = Rights::if_shown(remote).await?;
     let removals =
         Vec::from_iter(end_roles(&rights, &key).map(|role| sys::role_remove(&member(role, &key))));
     if removals.is_empty() {

@@ -38,7 +38,8 @@ pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
 
 /// Stores the secret in the realm, and in the `--out` file if given.
 async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
-    let (key, secret) = (&issued.key, issued.token.secret());
+    let key = &issued.key;
+    let secret = issued.token.secret();
     remote.transact(TOKEN_SEAL, &SealInput { token: secret.to_owned(), sign: false }).await?;
     let Some(path) = &args.out else { return Ok(()) };
     write_secret(

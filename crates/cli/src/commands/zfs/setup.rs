@@ -48,7 +48,8 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     grant::add(remote, &Grant { prefix: Some(ROOT.trim_end_matches('/').into()), ..draft }).await?;
     // The build takes a while, and the mount would hide the capsules that came meanwhile.
     check_root_is_free(remote).await?;
-    let (key, value) = (Some(format!("{MOUNTS}{PROGRAM}")), Some(PROGRAM.into()));
+    let key = Some(format!("{MOUNTS}{PROGRAM}"));
+    let value = Some(PROGRAM.into());
     remote.send(KV_PUT, &PutInput { key, value, ..PutInput::default() }).await?;
     remote.out.note(&format!("the program {PROGRAM} keeps the files below {ROOT} from now on"));
     Ok(())

@@ -184,7 +184,8 @@ async fn free(remote: &Remote, mut left: Freeing) -> Result<()> {
 }
 
 async fn call<T: DeserializeOwned>(remote: &Remote, method: &str, args: Value) -> Result<T> {
-    let (program, method) = (PROGRAM.into(), method.into());
+    let program = PROGRAM.into();
+    let method = method.into();
     let input = CallInput { program, method, args: Some(args), ..CallInput::default() };
     let output = remote.send(PROGRAM_CALL, &input).await?.output;
     Op::<(), T>::new(PROGRAM_CALL.name()).decode(&output.into())
@@ -198,7 +199,8 @@ async fn all<T: DeserializeOwned>(
 ) -> Result<Vec<T>> {
     let mut items = Vec::new();
     loop {
-        let (program, method) = (PROGRAM.into(), method.into());
+        let program = PROGRAM.into();
+        let method = method.into();
         let input = QueryInput { program, method, args: Some(args.clone()), args_base64: None };
         let output = remote.send(PROGRAM_QUERY, &input).await?.output;
         let page = Op::<(), Page<T>>::new(PROGRAM_QUERY.name()).decode(&output.into())?;

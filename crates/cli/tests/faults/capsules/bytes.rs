@@ -9,7 +9,8 @@ use std::{fs, io::Write, process::Stdio, thread};
 #[tokio::test]
 async fn any_size_and_range_comes_back() {
     let node = alone(&[]).await;
-    let (http, large) = (node.http(), noise(1, 20 * MIB));
+    let http = node.http();
+    let large = noise(1, 20 * MIB);
     let all = [("/a", 0), ("/a/b", 1), ("/a//b", 4 * MIB), ("/%C3%A9%20+%25", large.len())];
     for (path, size) in all {
         http.put(path, &large[..size]).ok();
@@ -33,7 +34,8 @@ async fn any_size_and_range_comes_back() {
 #[tokio::test]
 async fn an_insertion_stores_few_new_bytes_also_after_a_start_and_a_rotation() {
     let mut node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(2, 24 * MIB));
+    let http = node.http();
+    let bytes = noise(2, 24 * MIB);
     http.put("/one", &bytes).ok();
     http.call("action:keys.rotate.v1", json!({}));
     node.kill();
@@ -77,7 +79,8 @@ async fn a_flipped_cut_or_swapped_chunk_is_an_error_and_a_new_put_does_not_inher
 #[tokio::test]
 async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
     let node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(3, 10 * MIB));
+    let http = node.http();
+    let bytes = noise(3, 10 * MIB);
     for path in ["/v1/capsules/a", "/v1/capsules/a?upload=u"] {
         let before = http.metric("put_bytes_total");
         let mut curl =
@@ -118,7 +121,8 @@ async fn one_upload_more_than_the_limit_is_refused() {
 #[tokio::test]
 async fn one_of_two_concurrent_puts_wins_intact() {
     let node = alone(&[]).await;
-    let (http, both) = (node.http(), [4, 5].map(|seed| noise(seed, 8 * MIB)));
+    let http = node.http();
+    let both = [4, 5].map(|seed| noise(seed, 8 * MIB));
     thread::scope(|scope| {
         for bytes in &both {
             scope.spawn(|| http.put("/a", bytes).ok());
@@ -134,15 +138,17 @@ async fn a_kill_among_many_small_puts_loses_no_acknowledged_one() {
     let http = node.http();
     let bytes = |number: u64| noise(number, 4 << 10);
     http.put("/first", &bytes(u64::MAX)).ok();
-    let writers = Vec::from_iter((0..12).map(|first| {
-        let client = http.clone();
-        let put = move |number: &u64| client.put(&format!("/{number}"), &bytes(*number)).status;
-        let acknowledged = (first..).step_by(12).take_while(move |number| put(number) == 200);
-        thread::spawn(|| Vec::from_iter(acknowledged))
-    }));
+    let writers: Vec<_> = (0..12)
+        .map(|first| {
+            let client = http.clone();
+            let put = move |number: &u64| client.put(&format!("/{number}"), &bytes(*number)).status;
+            let acknowledged = (first..).step_by(12).take_while(move |number| put(number) == 200);
+            thread::spawn(|| Vec::from_iter(acknowledged))
+        })
+        .collect();
     until("40 chunks", async || http.metric("stored_bytes_total") > 40 << 12).await;
     node.kill();
-    let all = Vec::from_iter(writers.into_iter().flat_map(|writer| writer.join().unwrap()));
+    let all: Vec<_> = writers.into_iter().flat_map(|writer| writer.join().unwrap()).collect();
     node.start().await;
     assert!(!all.is_empty());
     for number in all {
@@ -154,11 +160,13 @@ async fn a_kill_among_many_small_puts_loses_no_acknowledged_one() {
 async fn a_kill_at_any_stage_of_puts_and_gc_leaves_the_last_capsule_or_the_next() {
     let mut node = alone(&[]).await;
     let version = |number: u64| noise(number, 7 * MIB);
-    let (http, mut acknowledged) = (node.http(), 0);
+    let http = node.http();
+    let mut acknowledged = 0;
     http.set_policy("/", json!({"trash": "off"}));
     http.put("/a", &version(0)).ok();
     for stage in ["put_bytes_total", "stored_bytes_total", "freed_bytes_total"].repeat(2) {
-        let (client, before) = (http.clone(), http.metric(stage));
+        let client = http.clone();
+        let before = http.metric(stage);
         let writer = thread::spawn(move || {
             let mut last = acknowledged;
             while client.put("/a", &version(last + 1)).status == 200 {

@@ -38,7 +38,8 @@ async fn a_second_path_or_a_snapshot_keeps_chunks_and_a_restore_reports_missing_
 #[tokio::test]
 async fn a_missing_list_of_chunks_stops_the_collection() {
     let node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(2, 16 * MIB));
+    let http = node.http();
+    let bytes = noise(2, 16 * MIB);
     http.put("/a", &bytes).ok();
     let list = node.chunks().into_iter().min_by_key(|file| file.metadata().unwrap().len()).unwrap();
     fs::rename(&list, node.user.path("list")).unwrap();
@@ -94,7 +95,8 @@ async fn a_put_protects_reused_chunks_from_gc_on_all_nodes() {
 async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
     let mut cluster = Cluster::of(3).await;
     // Only the first machine has an owner, so another one must lead and die.
-    let (leader, bytes) = (1, noise(4, MIB));
+    let leader = 1;
+    let bytes = noise(4, MIB);
     cluster.hand_over(leader).await;
     let [first, other] = [leader, 0].map(|place| cluster.machines[place].http());
     for path in ["/kept", "/destroyed"] {
@@ -116,11 +118,12 @@ async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
 
 #[tokio::test]
 async fn a_clock_that_is_a_year_ahead_takes_nothing_from_the_trash() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
     cluster.hand_over(1).await;
-    let (user, http) = (&cluster.machines[0].user, cluster.machines[0].http());
+    let user = &cluster.machines[0].user;
+    let http = cluster.machines[0].http();
     let bytes = noise(9, MIB);
     http.put("/photo", &bytes).ok();
     user.says(&["capsule", "rm", "/photo"]);

@@ -90,7 +90,8 @@ fn write_report(user: &User) {
 #[tokio::test(flavor = "multi_thread")]
 async fn all_nodes_agree_through_damage_restarts_and_collections() {
     let mut cluster = Cluster::with(3, SHORT_LOG).await;
-    let (http, book) = (cluster.machines[0].http(), noise(1, 13 * MIB));
+    let http = cluster.machines[0].http();
+    let book = noise(1, 13 * MIB);
     deploy(&cluster.machines[0].user);
     http.put(BOOK, &book).ok();
     http.settle().await;
@@ -142,7 +143,9 @@ async fn no_entry_comes_before_a_quorum(cluster: &mut Cluster) {
     let http = cluster.machines[leader].http();
     let progress = json!({"program": "wc", "method": "progress", "args": {"path": BOOK}});
     let progress = || http.call("query:program.query.v1", progress.clone())["output"].clone();
-    let (before, begun, caller) = (progress(), SystemTime::now(), http.clone());
+    let before = progress();
+    let begun = SystemTime::now();
+    let caller = http.clone();
     let call = thread::spawn(move || caller.count_step(BOOK, STEP).ok());
     until("both followers have tried for a second", async || {
         let tried =
@@ -168,7 +171,8 @@ async fn a_damaged_leader_hands_over(cluster: &mut Cluster) {
 }
 
 async fn a_waiting_node_stops_and_fetches_while_it_starts(cluster: &mut Cluster) {
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     let blocked = damage(&cluster.machines[follower]);
     cluster.machines[leader].http().count_step(BOOK, STEP).ok();
     waits_for_the_book(&mut cluster.machines[follower]).await;
@@ -195,7 +199,9 @@ async fn the_chunks_go_with_the_entries(cluster: &mut Cluster) {
 async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
     let mib = std::env::var("ALTHING_TEST_MIB").map_or(54, |mib| mib.parse().unwrap());
     let mut machine = alone(&[]).await;
-    let (http, small, book) = (machine.http(), noise(2, 6 * MIB), noise(3, mib * MIB));
+    let http = machine.http();
+    let small = noise(2, 6 * MIB);
+    let book = noise(3, mib * MIB);
     deploy(&machine.user);
     http.put("/books/small", &small).ok();
     http.put(BOOK, &book).ok();
@@ -241,7 +247,8 @@ fn start(user: &User, args: &[&str]) -> Running {
 }
 
 fn observer(member: &User, is_granted: bool) -> (User, Running) {
-    let (hub, invited) = (User::new(), member.json(&["invite", "--role", "observer"]));
+    let hub = User::new();
+    let invited = member.json(&["invite", "--role", "observer"]);
     if is_granted {
         member.says(&["grant", invited["name"].as_str().unwrap(), "sys/get_keys"]);
     }

@@ -10,7 +10,8 @@ use std::fs;
 async fn every_byte_outlives_damage_a_lost_folder_and_a_lost_machine() {
     let mut cluster = Cluster::of(3).await;
     let [one, two, three] = [0, 1, 2].map(|place| cluster.machines[place].http());
-    let (early, late) = (noise(1, 14 * MIB), noise(2, 3 * MIB));
+    let early = noise(1, 14 * MIB);
+    let late = noise(2, 3 * MIB);
     three.put("/early", &early).ok();
     // The node that took the put dies at once, with its disk.
     cluster.machines[2].kill();
@@ -67,7 +68,10 @@ async fn a_chain_runs_at_the_keeper_and_only_its_result_travels() {
     assert_eq!(cluster.machines[1].stored(), 0);
 
     let before = small.metric("peer_received_bytes_total");
-    assert_eq!(small.get("/thin/a").ok(), Vec::from_iter(bytes.iter().copied().step_by(64 << 10)));
+    assert_eq!(
+        small.get("/thin/a").ok(),
+        bytes.iter().copied().step_by(64 << 10).collect::<Vec<_>>()
+    );
     assert!(small.metric("peer_received_bytes_total") - before < 4_096);
     assert!(small.get("/thin/a?raw=true").ok() == bytes);
     assert!(small.metric("peer_received_bytes_total") - before > bytes.len());

@@ -10,7 +10,8 @@ use std::{io::Read, thread};
 async fn one_run_serves_all_readers_until_the_policy_changes() {
     let node = alone(&[]).await;
     let text = noise(1, 4 * MIB).into_iter().map(|byte| byte.max(b' '));
-    let (http, bytes) = (node.http(), text.collect::<Vec<_>>());
+    let http = node.http();
+    let bytes = text.collect::<Vec<_>>();
     http.put("/t/a", &bytes).ok();
     http.set_transform("/t", "on-read", UPPERCASE);
     let large = bytes.to_ascii_uppercase();
@@ -57,7 +58,8 @@ async fn the_cache_stays_within_its_size_and_a_larger_result_is_whole() {
 #[tokio::test]
 async fn a_seekable_chain_reads_only_the_range() {
     let node = alone(&["capsules.cache_bytes=0"]).await;
-    let (http, bytes) = (node.http(), noise(2, 4 * MIB));
+    let http = node.http();
+    let bytes = noise(2, 4 * MIB);
     http.set_transform("/t", "on-read", identity::V1);
     http.put("/t/a", &bytes).ok();
     http.settle().await;
@@ -69,7 +71,8 @@ async fn a_seekable_chain_reads_only_the_range() {
 #[tokio::test]
 async fn a_trap_is_an_error_before_the_first_byte_and_a_broken_stream_after_it() {
     let node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(3, 8 * MIB));
+    let http = node.http();
+    let bytes = noise(3, 8 * MIB);
     http.put("/t/a", &bytes).ok();
     http.set_transform("/t", "on-read", &transform("unreachable"));
     http.get("/t/a").refused(422, "transform step");
@@ -86,7 +89,8 @@ async fn a_trap_is_an_error_before_the_first_byte_and_a_broken_stream_after_it()
 #[tokio::test]
 async fn a_guest_that_loops_has_streamed_its_first_bytes_and_holds_up_no_other_reader() {
     let mut node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(5, 4 * MIB));
+    let http = node.http();
+    let bytes = noise(5, 4 * MIB);
     let loops = transform("(loop $ever (br_if $ever (i32.eq (global.get $calls) (i32.const 50))))");
     http.set_transform("/t", "on-read", &loops);
     http.put("/t/long", &bytes).ok();

@@ -104,7 +104,8 @@ async fn six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must() {
         house.first().http().settle().await;
     }
     house.check().await;
-    let (stored_bytes, before) = (house.files * FILE_BYTES, house.fetched_bytes());
+    let stored_bytes = house.files * FILE_BYTES;
+    let before = house.fetched_bytes();
     eprintln!(
         "stored with three copies: {:.2} of the best",
         stored_bytes as f64 / best_bytes as f64

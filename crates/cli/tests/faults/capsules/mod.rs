@@ -178,7 +178,8 @@ impl Http {
     }
 
     fn metric(&self, name: &str) -> usize {
-        let (text, name) = (self.send("/metrics", &[]).text(), format!("althing_capsules_{name} "));
+        let text = self.send("/metrics", &[]).text();
+        let name = format!("althing_capsules_{name} ");
         text.lines().find_map(|line| line.strip_prefix(&name)).unwrap().parse::<f64>().unwrap()
             as usize
     }

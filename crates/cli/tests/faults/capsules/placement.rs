@@ -60,7 +60,8 @@ fn unruly(machine: &Machine) -> String {
                 {} (i32.const 2048)))"#,
         FOLDERS.map(case).join("\n")
     );
-    let (mut module, mut worlds) = (wat::parse_str(text).unwrap(), wit_parser::Resolve::new());
+    let mut module = wat::parse_str(text).unwrap();
+    let mut worlds = wit_parser::Resolve::new();
     let world = include_str!("../../../../../wit/placement/world.wit");
     let id = worlds.push_str("world.wit", world).unwrap();
     let world = worlds.select_world(&[id], None).unwrap();
@@ -143,7 +144,8 @@ async fn storage_follows_the_decision_and_no_program_blocks_a_put() {
 }
 
 async fn faults_give_the_default_and_a_warning(cluster: &Cluster) {
-    let (node, http) = (&cluster.machines[1], cluster.machines[1].http());
+    let node = &cluster.machines[1];
+    let http = cluster.machines[1].http();
     let faults = [
         ("/trap", "trapped"),
         ("/loop", "fuel"),
@@ -199,8 +201,10 @@ async fn constraints_and_packing_are_followed(cluster: &Cluster) {
 }
 
 async fn the_decision_comes_before_the_first_chunk(cluster: &Cluster) {
-    let (node, http) = (&cluster.machines[0], cluster.machines[0].http());
-    let (user, size) = (&node.user, 4 * MIB + 7);
+    let node = &cluster.machines[0];
+    let http = cluster.machines[0].http();
+    let user = &node.user;
+    let size = 4 * MIB + 7;
     let file = user.path("film");
     fs::write(&file, noise(1, size)).unwrap();
     let named = ["capsule", "put", file.to_str().unwrap(), "/films/named"];
@@ -261,7 +265,8 @@ fn a_trial_changes_nothing(node: &Machine) {
 }
 
 fn facts_stay_with_callers_that_may_see_them(node: &Machine) {
-    let (owner, input) = (node.http(), json!({"path": "/public/a"}));
+    let owner = node.http();
+    let input = json!({"path": "/public/a"});
     owner.put("/marriage/divorce", b"papers").ok();
     owner.call("action:capsule.copy.v1", json!({"from": "/marriage/divorce", "to": "/public/a"}));
     let guest = node.guest(&["--grant", "sys/get", "--prefix", "/public"]);
@@ -273,7 +278,8 @@ fn facts_stay_with_callers_that_may_see_them(node: &Machine) {
 }
 
 async fn parts_of_s3_lie_where_the_whole_will(cluster: &Cluster, address: &str) {
-    let (node, bytes) = (&cluster.machines[0], noise(4, 5 * MIB));
+    let node = &cluster.machines[0];
+    let bytes = noise(4, 5 * MIB);
     let token = node.user.json(&["token", "new", "camera", "--s3", "--role", "writer"]);
     let [access, secret] = ["access_key", "secret_key"].map(|key| token[key].as_str().unwrap());
     let s3 = |query: &str, args: &[&str]| {
@@ -301,7 +307,8 @@ async fn parts_of_s3_lie_where_the_whole_will(cluster: &Cluster, address: &str) 
         text.split_once(start).unwrap().1.split(end).next().unwrap().to_owned()
     };
     let begun = s3("uploads=", &["-X", "POST", "-H", "content-type: video/mp4"]);
-    let (id, file) = (between(&begun, "<UploadId>", '<'), node.user.path("part"));
+    let id = between(&begun, "<UploadId>", '<');
+    let file = node.user.path("part");
     fs::write(&file, &bytes).unwrap();
     let new = written(cluster, 3, || {
         let sent = s3(&format!("partNumber=1&uploadId={id}"), &["-T", file.to_str().unwrap()]);
@@ -320,7 +327,8 @@ async fn a_program_that_is_missing_is_named_and_stops_no_put() {
     let mut node = Machine::new(&[]);
     node.user.says(&["init", "--semantics", "1"]);
     node.start().await;
-    let (http, user) = (node.http(), &node.user);
+    let http = node.http();
+    let user = &node.user;
     let set = |program| json!({"prefix": "/", "policy": {"placement": program}});
     http.try_call("action:policy.set.v1", set("unruly")).refused(409, "`althing semantics 2`");
     node.switch(&[]).await;

@@ -71,10 +71,11 @@ fn file(number: u64) -> (String, Vec<u8>) {
 fn forget_unflushed(chunks: &Path, notes: &Path) {
     let notes = fs::read_to_string(notes.join("flushed")).unwrap();
     let flushed: HashSet<&str> = notes.lines().collect();
-    let all =
-        Vec::from_iter(walkdir::WalkDir::new(chunks).contents_first(true).into_iter().flatten());
+    let all: Vec<_> =
+        walkdir::WalkDir::new(chunks).contents_first(true).into_iter().flatten().collect();
     for entry in all {
-        let (path, found) = (entry.path(), entry.metadata().unwrap());
+        let path = entry.path();
+        let found = entry.metadata().unwrap();
         match (flushed.contains(path.to_str().unwrap()), found.is_dir()) {
             (false, true) => fs::remove_dir_all(path).unwrap(),
             (false, false) => fs::remove_file(path).unwrap(),
@@ -88,11 +89,13 @@ fn forget_unflushed(chunks: &Path, notes: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_acknowledged_file_outlives_failed_flushes_and_a_power_cut() {
-    let (notes, mut machine) = (tempfile::tempdir().unwrap(), Machine::new(&[]));
+    let notes = tempfile::tempdir().unwrap();
+    let mut machine = Machine::new(&[]);
     let library = preload::library(notes.path(), NOTING, &format!("NOTES={:?}", notes.path()));
     machine.set_variable("LD_PRELOAD", &library);
     machine.start().await;
-    let (http, fail) = (machine.http(), notes.path().join("fail"));
+    let http = machine.http();
+    let fail = notes.path().join("fail");
     let put = |number| {
         let (path, bytes) = file(number);
         http.put(&path, &bytes)
@@ -109,7 +112,8 @@ async fn each_acknowledged_file_outlives_failed_flushes_and_a_power_cut() {
     let mut acknowledged = vec![0, 1];
     thread::scope(|scope| {
         for writer in 0..WRITERS {
-            let (ended, put) = (ended.clone(), &put);
+            let ended = ended.clone();
+            let put = &put;
             let numbers = (2..150).filter(move |number| number % WRITERS == writer);
             scope.spawn(move || {
                 numbers

@@ -201,7 +201,8 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     wait(&cluster.machines[0]);
     assert_census(&cluster, &[("2+1", 12)]);
 
-    let (before, began) = (disk(&cluster.machines[0]), Instant::now());
+    let before = disk(&cluster.machines[0]);
+    let began = Instant::now();
     fs::remove_dir_all(cluster.machines[0].data().join("capsules/shards")).unwrap();
     let busy =
         until_health(&nodes[1], "the repair runs", |it| it["state"] == "being-repaired").await;
@@ -267,7 +268,7 @@ async fn a_new_member_takes_its_share_once_the_decision_is_stable() {
     http.put(&files[24].0, &files[24].1).ok();
     place(&cluster, "/cold", "1+1").await;
     wait(&cluster.machines[0]);
-    assert_eq!(Vec::from_iter(census(&cluster).into_keys()), ["1+1", "2 copies"]);
+    assert_eq!(census(&cluster).into_keys().collect::<Vec<_>>(), ["1+1", "2 copies"]);
     place(&cluster, "/cold", "1").await;
     cluster.machines[0].user.says(&["remove", "2", "--yes"]);
     cluster.machines.pop();

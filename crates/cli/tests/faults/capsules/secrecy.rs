@@ -33,7 +33,8 @@ async fn no_plaintext_is_stored_unless_the_policy_says_so() {
 #[tokio::test]
 async fn a_writer_of_the_whole_tree_gets_around_no_policy() {
     let node = alone(&[]).await;
-    let (owner, writer) = (node.http(), node.guest(&["--role", "writer"]));
+    let owner = node.http();
+    let writer = node.guest(&["--role", "writer"]);
     owner.set_transform("/read", "on-read", UPPERCASE);
     owner.set_transform("/write", "on-write", UPPERCASE);
     owner.put("/read/a", SECRET.as_bytes()).ok();
@@ -82,7 +83,8 @@ async fn a_grant_for_a_folder_does_not_reach_a_folder_with_a_longer_name() {
 #[tokio::test]
 async fn keys_that_the_owner_deletes_come_back_from_the_spare_copy() {
     let node = alone(&[]).await;
-    let (http, key) = (node.http(), json!({"key": "/.althing/nodes/keys"}));
+    let http = node.http();
+    let key = json!({"key": "/.althing/nodes/keys"});
     http.put("/a", b"a").ok();
     http.call("action:kv.delete.v1", key.clone());
     until("the keys are back", async || {

@@ -26,7 +26,8 @@ pub(super) struct Part {
 pub(super) fn parts(machine: &Machine) -> Vec<Part> {
     let part = |file: PathBuf| {
         let steps: Vec<_> = file.iter().rev().take(3).map(|step| step.to_str().unwrap()).collect();
-        let (chunk, form) = (steps[0].to_owned(), steps[2].replace("chunks", "copy"));
+        let chunk = steps[0].to_owned();
+        let form = steps[2].replace("chunks", "copy");
         // The node may remove the file meanwhile.
         Some(Part { chunk, form, bytes: file.metadata().ok()?.len(), file })
     };
@@ -40,7 +41,8 @@ fn all_parts(cluster: &Cluster) -> Vec<Part> {
 
 /// Puts a capsule, and returns the files of each of its stripes, by index.
 async fn put_stripes(cluster: &Cluster, path: &str, bytes: &[u8]) -> Vec<Vec<PathBuf>> {
-    let (http, before) = (cluster.machines[0].http(), all_parts(cluster));
+    let http = cluster.machines[0].http();
+    let before = all_parts(cluster);
     http.put(path, bytes).ok();
     http.settle().await;
     let mut stripes = BTreeMap::<_, BTreeMap<_, _>>::new();
@@ -83,7 +85,8 @@ async fn four_of_six_shards_suffice_and_with_three_the_error_names_the_capsule()
     }
     let nodes: Vec<_> = cluster.machines.iter().map(Machine::http).collect();
     place(&cluster, "/wide", "4+2").await;
-    let (large, small) = (noise(1, 14 * MIB), noise(2, 100_001));
+    let large = noise(1, 14 * MIB);
+    let small = noise(2, 100_001);
     nodes[0].put("/plain", &small).ok();
 
     let stripes = put_stripes(&cluster, "/wide/large", &large).await;
@@ -124,7 +127,7 @@ async fn four_of_six_shards_suffice_and_with_three_the_error_names_the_capsule()
 }
 
 fn damage_counts_as_absence(nodes: &[Http], stripes: &[Vec<PathBuf>], large: &[u8]) {
-    let disks = || Vec::from_iter(stripes.concat().iter().map(|file| fs::read(file).unwrap()));
+    let disks = || stripes.concat().iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>();
     let swap = |one: &PathBuf, other: &PathBuf| {
         let bytes = fs::read(one).unwrap();
         fs::copy(other, one).unwrap();
@@ -149,14 +152,15 @@ fn transforms_run_on_a_member_of_the_layout(nodes: &[Http]) {
     nodes[0].set_policy("/thin", json!({"placement": placement, "transform": [step]}));
     let bytes = noise(8, MIB / 4);
     nodes[0].put("/thin/a", &bytes).ok();
-    let result = Vec::from_iter(bytes.iter().copied().step_by(64 << 10));
+    let result: Vec<_> = bytes.iter().copied().step_by(64 << 10).collect();
     for node in nodes {
         assert!(traffic(node, "/thin/a", &result) < bytes.len(), "only the result travels");
     }
 }
 
 async fn two_members_may_be_away(cluster: &mut Cluster, large: &[u8]) {
-    let (one, two) = (cluster.machines[0].http(), cluster.machines[1].http());
+    let one = cluster.machines[0].http();
+    let two = cluster.machines[1].http();
     let late = noise(3, 5 * MIB);
     cluster.machines[5].kill();
     cluster.machines[4].pause();
@@ -214,7 +218,8 @@ async fn a_bucket_keeps_shards_and_a_full_disk_fails_no_put() {
     let scratch = cluster.machines[2].data().join("capsules/scratch");
     fs::remove_dir_all(&scratch).unwrap();
     fs::write(&scratch, b"").unwrap();
-    let (refused, before) = (noise(7, MIB / 4), parts(&cluster.machines[0]));
+    let refused = noise(7, MIB / 4);
+    let before = parts(&cluster.machines[0]);
     one.put("/coded/refused", &refused).ok();
     let mut new = parts(&cluster.machines[0]);
     new.retain(|part| !before.contains(part));
@@ -225,7 +230,8 @@ async fn a_bucket_keeps_shards_and_a_full_disk_fails_no_put() {
     cluster.machines[2].set("capsules.reserve_bytes=1000000000000000000");
     cluster.machines[2].start().await;
     cluster.agree_on_leader().await;
-    let (bytes, before) = (noise(6, 2 * MIB), parts(&cluster.machines[2]));
+    let bytes = noise(6, 2 * MIB);
+    let before = parts(&cluster.machines[2]);
     one.put("/coded/late", &bytes).ok();
     assert_eq!(parts(&cluster.machines[2]), before);
     cluster.machines[0].kill();

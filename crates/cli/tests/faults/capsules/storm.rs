@@ -75,12 +75,13 @@ fn write(nodes: &[Http], mut lots: Lots, shared: &Shared) -> BTreeMap<String, u6
 
 #[tokio::test]
 async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps_garbage() {
-    let (mut lots, mut cluster) = (Lots::draw(), Cluster::with(3, SETTINGS).await);
+    let mut lots = Lots::draw();
+    let mut cluster = Cluster::with(3, SETTINGS).await;
     for _ in 0..3 {
         cluster.add_as("learner", Machine::new(SETTINGS)).await;
     }
-    let (nodes, user) =
-        (Vec::from_iter(cluster.machines.iter().map(Machine::http)), &cluster.machines[0].user);
+    let nodes: Vec<_> = cluster.machines.iter().map(Machine::http).collect();
+    let user = &cluster.machines[0].user;
     user.deploy("zfs");
     user.write("first", "first");
     user.says(&["zfs", "put", user.path("first").to_str().unwrap(), "data/first", "--yes"]);
@@ -88,10 +89,13 @@ async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps
     place(&cluster, "/", "2+1").await;
 
     let shared = Arc::<Shared>::default();
-    let (at, own_lots, own) = (nodes.clone(), lots.part(), Arc::clone(&shared));
+    let at = nodes.clone();
+    let own_lots = lots.part();
+    let own = Arc::clone(&shared);
     let writer = thread::spawn(move || write(&at, own_lots, &own));
     let rounds = rounds(3);
-    let (wiped, outstayed) = (lots.below(rounds), lots.below(rounds));
+    let wiped = lots.below(rounds);
+    let outstayed = lots.below(rounds);
     for round in 0..rounds {
         let placement = json!({"program": "placement", "args": {"scheme": SCHEMES[lots.below(3)]}});
         let policy = json!({"prefix": "/", "policy": {"placement": placement}});

@@ -32,7 +32,8 @@ async fn each_node_names_the_revoked_grant_also_after_a_kill() {
     let grant = camera_puts_photos(&cluster.machines[0].user);
     let before = records(&cluster.machines[0].user, &["--by", "camera"]);
     assert_eq!(before.len(), 2, "{before:?}");
-    let (under, key) = (&before[0]["under"][0], before[0]["key"].as_str().unwrap());
+    let under = &before[0]["under"][0];
+    let key = before[0]["key"].as_str().unwrap();
     assert_eq!(before[0]["grants"], json!([grant]));
     assert_eq!((&under["prefix"], &under["revoked"]), (&json!("/photos"), &json!(true)));
     cluster.machines[1].kill();

@@ -44,10 +44,12 @@ fn warns(answer: &Value, words: &str) {
 #[tokio::test(flavor = "multi_thread")]
 async fn three_voters_with_shards_come_back_on_a_new_machine_with_the_words_alone() {
     let safe = tempfile::tempdir().unwrap();
-    let (usb, words) = (text(safe.path()).to_owned() + "/usb/", safe.path().join("words"));
+    let usb = text(safe.path()).to_owned() + "/usb/";
+    let words = safe.path().join("words");
     let mut cluster = Cluster::of(3).await;
     place(&cluster, "/films", "2+1").await;
-    let (founder, film) = (&cluster.machines[0], noise(1, 3 * MIB));
+    let founder = &cluster.machines[0];
+    let film = noise(1, 3 * MIB);
     founder.user.says(&["key", "recovery", "--out", text(&words)]);
     founder.user.says(&["kv", "put", "/notes/first", "a plain secret"]);
     founder.http().put("/films/one", &film).ok();
@@ -99,7 +101,9 @@ async fn three_voters_with_shards_come_back_on_a_new_machine_with_the_words_alon
 async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
     let mut old = alone(&[]).await;
     let [file, words, bad] = ["one.backup", "words", "bad"].map(|name| old.user.path(name));
-    let (file, words, bad) = (text(&file), text(&words), text(&bad));
+    let file = text(&file);
+    let words = text(&words);
+    let bad = text(&bad);
     old.user.says(&["kv", "put", "/note", "before"]);
     old.http().put("/photo", &noise(2, 200_000)).ok();
     warns(&old.user.json(&["backup", text(&old.user.path("open"))]), "althing key recovery");

@@ -71,7 +71,8 @@ async fn each_fault_of_one_machine_is_named() {
     fs::write(&image, "rubbish").unwrap();
     assert_eq!(found(&machine), ["image-counter"]);
     let (component, manifest) = althing_harness::package("counter");
-    let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
+    let component = component.to_str().unwrap();
+    let manifest = manifest.to_str().unwrap();
     machine.user.says(&["deploy", component, "--manifest", manifest]);
     assert_eq!(found(&machine), [""; 0], "the remedy works");
 
@@ -110,7 +111,8 @@ async fn each_fault_of_one_machine_is_named() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_disk_and_an_expired_certificate_are_reported() {
     let machine = Machine::new(&[]);
-    let (user, key) = (&machine.user, rcgen::KeyPair::generate().unwrap());
+    let user = &machine.user;
+    let key = rcgen::KeyPair::generate().unwrap();
     let mut params = rcgen::CertificateParams::new(["localhost".to_owned()]).unwrap();
     params.not_after = rcgen::date_time_ymd(2025, 1, 1);
     user.write("ended.pem", &params.self_signed(&key).unwrap().pem());
@@ -191,7 +193,7 @@ async fn a_realm_that_began_a_year_ahead_goes_on() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_faults_of_other_members_are_named() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[2]);
     let mut cluster = Cluster::on(machines).await;
     let until_found = async |machine: &Machine, expected: &[&str]| {

@@ -6,12 +6,12 @@ use std::fs;
 
 /// Runs a command that must succeed. No argument has a blank.
 fn does(user: &User, line: &str) -> Value {
-    user.json(&Vec::from_iter(line.split(' ')))
+    user.json(&line.split(' ').collect::<Vec<_>>())
 }
 
 /// Runs a command that must fail with this kind of error, and with `text` in its message.
 fn refused(user: &User, line: &str, kind: &str, text: &str) {
-    let (_, found, message) = user.fails(&Vec::from_iter(line.split(' ')));
+    let (_, found, message) = user.fails(&line.split(' ').collect::<Vec<_>>());
     assert!(found == kind && message.contains(text), "{line}: {found}: {message}");
 }
 
@@ -71,7 +71,8 @@ fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
 
     // None of the attempts has left a key behind, or this one would be refused.
     let made = does(&user, "key recovery");
-    let (key, words) = (text(&made["recovery"]), text(&made["words"]));
+    let key = text(&made["recovery"]);
+    let words = text(&made["words"]);
     refused(&user, "key recovery", "conflict", "--replace");
     refused(&user, "key rotate recovery", "invalid", "--replace");
     assert!(user.says(&["grants"]).lines().any(|line| line.contains(" recovery  ")));
@@ -80,7 +81,7 @@ fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
     fs::remove_dir_all(user.path("config/althing/keys")).unwrap();
     let typed = format!("\u{feff}{}\r\n", words.to_uppercase().replace(' ', "\r\n"));
     let file = user.path("words.txt").display().to_string();
-    fs::write(&file, Vec::from_iter(typed.encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
+    fs::write(&file, typed.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
     for _ in 0..2 {
         assert_eq!(user.json(&["key", "import", "paper", "--words", &file])["key"], key);
     }
@@ -116,7 +117,8 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     ] {
         does(&user, line);
     }
-    let (old, grants) = (key("desk"), grants_of(&user, &key("desk")));
+    let old = key("desk");
+    let grants = grants_of(&user, &key("desk"));
     does(&user, "--key desk kv put /desk/a 1");
     does(&user, "--key desk --later kv put /desk/b 1");
     refused(&user, "key rotate desk", "conflict", "outbox");
@@ -126,7 +128,8 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     refused(&user, "--key clerk key rotate desk", "denied", "not finished");
     does(&user, "--key desk kv put /desk/c 1");
     let rotated = does(&user, "key rotate desk");
-    let (new, former) = (key("desk"), text(&rotated["former"]));
+    let new = key("desk");
+    let former = text(&rotated["former"]);
     assert_eq!((grants_of(&user, &new), grants_of(&user, &old)), (grants, Vec::new()));
     assert_eq!((key(former), does(&user, "key list")["keys"].as_array().unwrap().len()), (old, 4));
     let roles = does(&user, "role list");
@@ -144,8 +147,8 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     assert_eq!(does(&user, "rules counter")["publishers"], json!([key("founder")]));
 
     // The last founder signs its own rotation, but gives its rights to no key that may not exist.
-    let (stranger, before) =
-        (User::new().says(&["key", "new", "a"]), grants_of(&user, &key("founder")));
+    let stranger = User::new().says(&["key", "new", "a"]);
+    let before = grants_of(&user, &key("founder"));
     refused(&user, &format!("key rotate founder --to {stranger}"), "conflict", "locked out");
     does(&user, "--key founder key rotate founder");
     assert_eq!(grants_of(&user, &key("founder")), before);
@@ -173,7 +176,7 @@ fn a_revoked_key_is_denied_and_its_changes_are_listed() {
     refused(&user, "--key laptop kv put /late 1", "denied", "grant");
     assert_eq!(revoked["revoked"]["roles"], json!(["operator"]));
     let changes = revoked["changes"]["records"].as_array().unwrap();
-    let methods = Vec::from_iter(changes.iter().map(|change| text(&change["method"])));
+    let methods: Vec<_> = changes.iter().map(|change| text(&change["method"])).collect();
     assert_eq!((methods, &changes[0]["index"]), (vec!["put", "grant"], &since));
     assert!(text(&revoked["notes"][0]).contains("could grant"), "{revoked}");
 

@@ -177,7 +177,8 @@ async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_n
 #[test]
 fn the_group_gets_the_token_and_the_journal_does_not() {
     let user = User::new();
-    let (share, journal) = (user.path("share"), user.path("journal"));
+    let share = user.path("share");
+    let journal = user.path("journal");
     let share_text = share.to_str().unwrap();
     let stream = File::create(&journal).unwrap();
     let file = stream.metadata().unwrap();

@@ -31,7 +31,8 @@ fn count(folder: &Path) -> usize {
 #[tokio::test]
 async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
     let disk = tempfile::tempdir().unwrap();
-    let (to, manifests) = (disk.path().join("b"), disk.path().join("b/backups"));
+    let to = disk.path().join("b");
+    let manifests = disk.path().join("b/backups");
     let place = format!("backup.to={}", to.display());
     let settings = [&place, "backup.interval=1s", "backup.keep_last=2", "backup.keep_daily=0"];
     let scheduled = || Machine::new(&[&settings[..], &["backup.keep_weekly=0"]].concat());
@@ -74,7 +75,8 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
 #[tokio::test]
 async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_packs() {
     let mut node = Machine::new(&[]);
-    let (to, words) = (node.user.path("b"), node.user.path("words"));
+    let to = node.user.path("b");
+    let words = node.user.path("words");
     node.user.says(&["init", "--recovery"]);
     node.set(&format!("backup.to={}", to.display()));
     node.start().await;
@@ -113,7 +115,8 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
     until("the need names the command", async || need(&node).contains("althing key recovery"))
         .await;
 
-    let (words, bytes) = (node.user.path("words"), noise(2, 100_000));
+    let words = node.user.path("words");
+    let bytes = noise(2, 100_000);
     node.http().put("/photo", &bytes).ok();
     node.user.says(&["key", "recovery", "--out", words.to_str().unwrap()]);
     until("two backups", async || number(&node) >= 2).await;
@@ -146,7 +149,8 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
 #[tokio::test]
 async fn without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup() {
     let owner = Machine::new(&[]);
-    let (disk, to) = (SmallDisk::of(&owner, 8 * MIB), owner.user.path("b"));
+    let disk = SmallDisk::of(&owner, 8 * MIB);
+    let to = owner.user.path("b");
     let mut node = Machine::new(&[&format!("backup.to={}", to.display()), "backup.interval=1s"]);
     node.user.says(&["init", "--semantics", "1"]);
     node.start().await;

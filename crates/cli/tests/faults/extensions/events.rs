@@ -68,7 +68,8 @@ async fn if_the_log_was_cut_one_event_says_so() {
 async fn the_next_leader_goes_on_at_the_cursor() {
     let mut cluster = Cluster::of(3).await;
     cluster.running().user.says(&["grant", "any", "sys/put|delete", "--prefix", "/.althing"]);
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     let http = cluster.machines[follower].http();
     let settings = json!({"/in/2": [{"must": ["query:kv.get.v1", {"key": "/gate"}]}]});
     let ear = http.probe("ear").install(json!({"events": ["/in"], "settings": settings}));

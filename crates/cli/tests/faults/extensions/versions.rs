@@ -72,7 +72,8 @@ async fn reloads_and_a_removal_leave_nothing_behind() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let grants = || http.call("query:grant.list.v1", json!({}))["grants"].take();
-    let (before, notes) = (grants(), http.probe("notes"));
+    let before = grants();
+    let notes = http.probe("notes");
     for version in 0..PROGRAM_VERSIONS_MAX + 2 {
         notes.try_install(json!({"version": version.to_string(), "grants": may_write("/a")})).ok();
     }

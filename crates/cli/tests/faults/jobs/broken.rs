@@ -10,7 +10,8 @@ const JOBS: u64 = 30;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_broken_worker_leaves_retries_to_a_sound_one_and_is_named() {
     let cluster = Cluster::of(1).await;
-    let (queue, machine) = (Queue::at(&cluster, 0).await, cluster.running());
+    let queue = Queue::at(&cluster, 0).await;
+    let machine = cluster.running();
     let _workers =
         [("sound", "['/bin/sleep', '0.3']"), ("broken", "['/bin/false']")].map(|(name, run)| {
             Worker::with(machine, name, &[], &format!("[worker.commands.scan]\nrun = {run}"))

@@ -51,7 +51,7 @@ impl Clock {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_with_a_wrong_clock_ends_no_lease() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
     let queue = Queue::at(&cluster, 0).await;
@@ -81,7 +81,8 @@ async fn leases_still_end_after_the_only_clock_was_a_year_ahead() {
     let mut node = Machine::new(&[]);
     let clock = Clock::of(&mut node);
     let mut cluster = Cluster::on(vec![node]).await;
-    let (queue, user) = (Queue::at(&cluster, 0).await, &cluster.running().user);
+    let queue = Queue::at(&cluster, 0).await;
+    let user = &cluster.running().user;
     user.says(&["job", "submit", "gate", "--to", PLACE, "--in", "1d"]);
     user.says(&["job", "schedule", "set", "daily", "@daily", "gate", "--to", PLACE]);
     clock.shift(YEAR);

@@ -72,7 +72,8 @@ impl Queue {
     /// The job of each result that the node has. The name of a result begins with the job's id.
     async fn results(&self) -> Vec<u64> {
         let prefix = format!("{PLACE}/");
-        let (mut input, mut ids) = (json!({"prefix": prefix, "limit": 1000}), Vec::new());
+        let mut input = json!({"prefix": prefix, "limit": 1000});
+        let mut ids = Vec::new();
         loop {
             let page = self.call("query:kv.list.v1", input.clone()).await.unwrap();
             for item in page["items"].as_array().unwrap() {

@@ -46,7 +46,7 @@ impl Worker {
     }
 
     pub(super) fn start(&mut self) {
-        let args = Vec::from_iter(self.args.iter().map(String::as_str));
+        let args: Vec<_> = self.args.iter().map(String::as_str).collect();
         self.process = Some(self.user.start_for_people(&args));
     }
 

@@ -155,7 +155,8 @@ async fn a_stuck_extension_has_a_bounded_queue_holds_up_no_other_and_misses_noth
         stuck.instances()[0]["lag"] == json!({"events": 0, "entries": 0, "oldest_us": null})
     })
     .await;
-    let (mut after, mut paged) = (json!(first), Vec::new());
+    let mut after = json!(first);
+    let mut paged = Vec::new();
     while paged.len() < 70 {
         let mut page = http.call(SUBSCRIBE, json!({"topic": "n/a", "after": after, "limit": 7}));
         paged.extend(payloads(page["events"].as_array().unwrap()));
@@ -176,7 +177,8 @@ async fn extensions_follow_their_placement_and_one_instance_survives_a_frozen_no
     let label = |id: u64, given: Value| {
         http.call("action:member.set.v1", json!({"id": id, "given": given}))
     };
-    let guests = |cluster: &Cluster| Vec::from_iter(cluster.machines.iter().map(Machine::guests));
+    let guests =
+        |cluster: &Cluster| cluster.machines.iter().map(Machine::guests).collect::<Vec<_>>();
 
     let all = http.probe("all").install(json!({"topics": ["t"], "placement": "every-node"}));
     until("each member runs it", async || all.members() == [1, 2, 3]).await;

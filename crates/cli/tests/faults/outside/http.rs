@@ -31,7 +31,8 @@ async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
     machine.set_variable("no_proxy", "".as_ref());
     machine.set_variable("NO_PROXY", "".as_ref());
     machine.start().await;
-    let (user, origin) = (&machine.user, &format!("http://{}:{HTTP_PORT}", machine.address));
+    let user = &machine.user;
+    let origin = &format!("http://{}:{HTTP_PORT}", machine.address);
     let input = json!({"url": format!("{origin}/healthz")}).to_string();
     let steps = json!([{"ask": ["query:http.request.v1", null, input, 1]}]);
     user.write(
@@ -49,7 +50,7 @@ async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
         user.says(&["extension", "audit", "rates"]).contains("lacks a grant for node/http_get")
     );
     for (command, expected) in block("console", origin).lines().zip([r#""status":200"#, &denial]) {
-        user.says(&Vec::from_iter(command.split(' ').skip(2)));
+        user.says(&command.split(' ').skip(2).collect::<Vec<_>>());
         assert!(answer(&machine).contains(expected), "{command}: {}", answer(&machine));
     }
     let (_, _, error) =
@@ -63,12 +64,13 @@ async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
 #[tokio::test]
 async fn a_request_yields_grants_for_the_addresses_that_it_names() {
     let machine = alone(&[]).await;
-    let (http, probe) = (machine.http(), std::fs::read(PROBE).unwrap());
+    let http = machine.http();
+    let probe = std::fs::read(PROBE).unwrap();
     let stage = |operation: &str, mut request: Value| {
         (request["operations"], request["reason"]) = (json!([operation]), "To test.".into());
         http.put("/.althing/extensions?upload=u&offset=0", &probe).ok();
-        let (manifest, upload) =
-            (json!({"name": "x", "grants": [request]}), json!({"name": "u", "size": probe.len()}));
+        let manifest = json!({"name": "x", "grants": [request]});
+        let upload = json!({"name": "u", "size": probe.len()});
         http.try_call("action:extension.stage.v1", json!({"manifest": manifest, "upload": upload}))
     };
     let domains = ["POST *.A.example:8443/v1/", "HEAD b.example"];
@@ -93,7 +95,7 @@ async fn a_request_yields_grants_for_the_addresses_that_it_names() {
         let short =
             |grant: &Value| ["method", "prefix"].map(|it| grant[it].as_str().unwrap()).join(" ");
         assert_eq!(
-            Vec::from_iter(grants.as_array().unwrap().iter().map(short)).join(", "),
+            grants.as_array().unwrap().iter().map(short).collect::<Vec<_>>().join(", "),
             expected
         );
     }

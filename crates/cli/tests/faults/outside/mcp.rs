@@ -78,7 +78,8 @@ async fn strangers_and_rubbish_are_refused_and_the_server_goes_on() {
     let bearer = format!("authorization: Bearer {}", fs::read_to_string(&file).unwrap().trim());
     let large = machine.user.path("large");
     fs::write(&large, vec![b' '; 16 << 20]).unwrap();
-    let (large, deep) = (format!("@{}", large.display()), "[".repeat(50_000));
+    let large = format!("@{}", large.display());
+    let deep = "[".repeat(50_000);
     for (headers, body, status) in [
         (&[][..], LIST, "401"),
         (&["authorization: Bearer wrong"], LIST, "401"),

@@ -44,7 +44,8 @@ fn model(request: &Value) -> String {
 
 #[test]
 fn mails_become_receipts_with_and_without_a_model() {
-    let (user, server) = (User::new(), ModelServer::start(model));
+    let user = User::new();
+    let server = ModelServer::start(model);
     let [endpoint, name] = server.settings();
     let _node = user.up_with(&["--set", &endpoint, "--set", &name]);
     user.says(&["extension", "install", EXTENSION, "--grant", "all"]);

@@ -45,8 +45,10 @@ fn photos_and_vault_have_under_100_lines() {
 #[tokio::test]
 async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
     let machine = alone(&[]).await;
-    let (http, user) = (machine.http(), &machine.user);
-    let (job, later) = (json!({"type": "sum"}), json!({"type": "sum", "start_in_us": 1_u64 << 40}));
+    let http = machine.http();
+    let user = &machine.user;
+    let job = json!({"type": "sum"});
+    let later = json!({"type": "sum", "start_in_us": 1_u64 << 40});
     let secret =
         json!({"name": "busy/key", "secret": "sesame", "receivers": ["https://127.0.0.1"]});
     let steps = [

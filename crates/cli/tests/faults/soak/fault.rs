@@ -66,7 +66,8 @@ impl Soak {
     /// Inflicts the fault, ends it, and waits until all nodes and all clients work again.
     pub(super) async fn suffer(&mut self, fault: Fault, lots: &mut Lots) {
         // Every other fault hits the leader.
-        let (anyone, hits_leader) = (lots.below(NODES), lots.once_in(2));
+        let anyone = lots.below(NODES);
+        let hits_leader = lots.once_in(2);
         let leader = self.house.cluster.leader().await;
         let place = match fault {
             // If a starved voter stays silent for seconds, nobody can tell that the leader's clock is wrong.

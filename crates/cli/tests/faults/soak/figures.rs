@@ -44,7 +44,8 @@ impl Figures {
     /// The ledger has passed its own check.
     pub(super) fn add_keys(&mut self, ledger: &Ledger) {
         let errors = ledger.errors().into_iter().flat_map(|(error, times)| vec![error; times]);
-        let (name, acknowledged) = ("keys", ledger.acknowledged());
+        let name = "keys";
+        let acknowledged = ledger.acknowledged();
         self.rows.push(Row { name, acknowledged, errors: errors.collect(), differences: vec![] });
         self.stall = ledger.stall();
     }
@@ -61,7 +62,8 @@ impl Figures {
 
     pub(super) fn end(&mut self, plan: &Plan, took: Duration) {
         let first = if plan.released.is_some() { "the released binary" } else { "this binary" };
-        let (seed, seconds) = (plan.seed, took.as_secs());
+        let seed = plan.seed;
+        let seconds = took.as_secs();
         self.head = format!("seed {seed}, {seconds} s, upgraded from {first} at semantics 1");
     }
 

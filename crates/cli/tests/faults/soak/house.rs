@@ -61,7 +61,7 @@ impl House {
         let present = copy(&plan.binary, "althing");
         let first = plan.released.as_ref().map_or(present, |released| copy(released, "released"));
 
-        let mut machines = Vec::from_iter((0..NODES).map(|_| Machine::new(SETTINGS)));
+        let mut machines: Vec<_> = (0..NODES).map(|_| Machine::new(SETTINGS)).collect();
         let bytes = DISK_BYTES + DISK_BYTES_A_MINUTE * (plan.length.as_secs() / 60);
         let disks = machines.iter().map(|it| SmallDisk::of(it, bytes)).collect();
         let clocks = machines.iter_mut().map(Clock::of).collect();
@@ -141,7 +141,8 @@ impl House {
 
     /// Gives a person a token of the household, and a private `folder`.
     pub(super) async fn admit(&self, person: &str, folder: &str) -> Token {
-        let (mut tries, mut made) = (0, serde_json::Value::Null);
+        let mut tries = 0;
+        let mut made = serde_json::Value::Null;
         until("the person has a token", async || {
             // A try that fails may have used up its name.
             tries += 1;

@@ -140,7 +140,8 @@ impl Soak {
 async fn everything_that_was_acknowledged_outlives_a_week_of_faults() {
     let plan = Plan::from_environment();
     // Each part has its own generator, so that a seed produces the same faults at any speed.
-    let (mut lots, length) = (Lots::of(plan.seed), plan.length);
+    let mut lots = Lots::of(plan.seed);
+    let length = plan.length;
     let [mut early, mut late, mut of_clients] = [(); 3].map(|()| lots.part());
     let mut soak = Soak::begin(plan).await;
     if !soak.plan.is_short() {

@@ -36,7 +36,7 @@ impl<'a> Host<'a> {
     }
 
     fn command(&self, line: &str) -> Command {
-        let mut command = self.user.command(&Vec::from_iter(line.split(' ')));
+        let mut command = self.user.command(&line.split(' ').collect::<Vec<_>>());
         command.env_remove("ALTHING_HTTP_ANNOUNCE").env("XDG_CACHE_HOME", self.user.path("cache"));
         let mut command = self.network.inside(self.place, command);
         command.current_dir(self.user.path(""));
@@ -191,7 +191,8 @@ fn each_authority_vouches_for_what_it_should_and_no_more() {
 
     // The certificate that a phone has installed from a released version.
     let of_node = one.other("curl", "-s http://127.0.0.1:3000/v1/certificate").stdout;
-    let (of_node, first) = (String::from_utf8(of_node).unwrap(), one.does("address certificate"));
+    let of_node = String::from_utf8(of_node).unwrap();
+    let first = one.does("address certificate");
     let at_one = address(0).to_string();
     assert!(phone.trusts(&of_node, &one, &at_one) && phone.trusts(&of_node, &one, "home.local"));
     assert!(!phone.trusts(&of_node, &two, "home.local"));

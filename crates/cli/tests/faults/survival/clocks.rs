@@ -23,7 +23,7 @@ async fn delete_a_photo(machine: &Machine) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leap_that_no_other_voter_shares_stays_out_of_the_log() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
     cluster.hand_over(0).await;
@@ -63,7 +63,7 @@ async fn a_lone_machine_keeps_its_trash_until_a_person_accepts_the_leap() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deletion_dated_by_a_slow_clock_gets_its_full_retention() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
     let mut cluster = Cluster::on(machines).await;
     cut_power(&mut cluster.machines);

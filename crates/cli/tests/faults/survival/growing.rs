@@ -59,7 +59,8 @@ impl House {
     }
 
     async fn change(&mut self) {
-        let (change, place) = (self.lots.below(4), self.lots.below(self.disks.len()));
+        let change = self.lots.below(4);
+        let place = self.lots.below(self.disks.len());
         eprintln!("change {change} at place {place}");
         match change {
             0 => self.disks[place].leave_room(0),

@@ -85,7 +85,7 @@ struct House {
 impl House {
     async fn build(lots: &mut Lots) -> Self {
         let count = [1, 2, 3, 3, 3, 4, 4, 5][lots.below(8)];
-        let plans = Vec::from_iter((0..count).map(|place| Plan::draw(lots, place == 0)));
+        let plans: Vec<_> = (0..count).map(|place| Plan::draw(lots, place == 0)).collect();
         let scheme = ["1", "2", "1+1", "2+1"].get(lots.below(8));
         eprintln!("{plans:#?}, with the scheme {scheme:?}");
         let network = Network::of(count);
@@ -108,7 +108,7 @@ impl House {
             );
             Worker::with(&cluster.machines[at], &host(at), &[], &more)
         };
-        let _workers = Vec::from_iter((0..count).filter(|at| plans[*at].has_worker).map(worker));
+        let _workers: Vec<_> = (0..count).filter(|at| plans[*at].has_worker).map(worker).collect();
         until("each worker offers", async || {
             let overview = cluster.running().http().call("query:jobs.overview.v1", json!({}));
             overview["workers"].as_array().unwrap().len() == _workers.len()
@@ -126,7 +126,8 @@ impl House {
     fn store_files(&mut self) {
         for folder in self.folders.repeat(2) {
             let number = self.files.len();
-            let (path, bytes) = (format!("{folder}/{number}"), noise(number as u64, 50_000));
+            let path = format!("{folder}/{number}");
+            let bytes = noise(number as u64, 50_000);
             if self.cluster.machines[0].http().put(&path, &bytes).success().is_some() {
                 self.files.push((path, bytes));
             }
@@ -239,7 +240,8 @@ fn runs_a_job(machine: &Machine) -> bool {
 }
 
 async fn compare(house: &House, at: usize, prediction: &Prediction) {
-    let (survivor, writes) = (&house.cluster.machines[at], !prediction.stops(Effect::WRITES));
+    let survivor = &house.cluster.machines[at];
+    let writes = !prediction.stops(Effect::WRITES);
     let http = survivor.http();
     let write = || http.try_call("action:kv.put.v1", json!({"key": "/after", "value": "1"}));
     check("a write succeeds", writes, || write().success().is_some()).await;
@@ -294,10 +296,11 @@ fn follow_advice(survivor: &Machine, victim: usize) -> bool {
 async fn hold_against_reality(usual_seed: u64) {
     let mut lots = Lots::of(lots::seed().unwrap_or(usual_seed));
     let mut house = House::build(&mut lots).await;
-    let mut awake =
-        Vec::from_iter((0..house.plans.len()).filter(|at| house.cluster.machines[*at].runs()));
+    let mut awake: Vec<_> =
+        (0..house.plans.len()).filter(|at| house.cluster.machines[*at].runs()).collect();
     lots.shuffle(&mut awake);
-    let (victim, survivor) = (awake[0], awake.get(1).copied());
+    let victim = awake[0];
+    let survivor = awake.get(1).copied();
     let prediction = house.predict(victim).await;
     eprintln!("without {}, tried at {survivor:?}: {prediction:#?}", host(victim));
     let voters = house.plans.iter().filter(|plan| !plan.is_learner).count();

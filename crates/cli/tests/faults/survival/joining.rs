@@ -72,8 +72,9 @@ async fn an_address_that_the_machine_has_lost_is_named_with_its_remedy() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_words_make_a_survivor_an_owner() {
-    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
-    let (words, backups) = (machines[1].user.path("words.txt"), machines[0].user.path("backups"));
+    let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
+    let words = machines[1].user.path("words.txt");
+    let backups = machines[0].user.path("backups");
     let words = words.to_str().unwrap();
     machines[0].set(&format!("backup.to={}", backups.display()));
     machines[0].start().await;

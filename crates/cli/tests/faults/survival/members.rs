@@ -27,7 +27,8 @@ async fn a_voter_on_an_old_card_catches_up_under_the_same_leader_and_votes() {
 async fn of_two_keepers_one_takes_a_put_alone_and_the_other_copies_it_later() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[])).await;
-    let (http, photo) = (cluster.machines[0].http(), noise(2, 100_000));
+    let http = cluster.machines[0].http();
+    let photo = noise(2, 100_000);
     http.put("/before", &noise(1, 100_000)).ok();
     cluster.machines[1].terminate();
     until_status_says(&cluster.machines[0], "is offline").await;
@@ -61,10 +62,12 @@ async fn a_sleeping_laptop_blocks_no_gc_and_acknowledges_no_put_that_gc_broke() 
     home.remove("/old");
 
     // The lid closes in the middle of an upload.
-    let (pipe, film) = (cluster.machines[1].user.path("pipe"), noise(2, 10 * MIB));
+    let pipe = cluster.machines[1].user.path("pipe");
+    let film = noise(2, 10 * MIB);
     assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     let upload = {
-        let (laptop, pipe) = (laptop.clone(), pipe.clone());
+        let laptop = laptop.clone();
+        let pipe = pipe.clone();
         thread::spawn(move || laptop.capsule("/film", &["--upload-file", pipe.to_str().unwrap()]))
     };
     let mut sender = File::create(pipe).unwrap();

@@ -33,7 +33,8 @@ struct House {
 
 impl House {
     async fn build(voters: usize, seed: u64) -> Self {
-        let (mut cluster, mut lots) = (Cluster::of(voters).await, Lots::of(seed));
+        let mut cluster = Cluster::of(voters).await;
+        let mut lots = Lots::of(seed);
         // No software can bring back what only one overwritten disk had.
         if voters == 1 || (voters < 5 && lots.once_in(3)) {
             cluster.add_as("learner", Machine::new(&[])).await;
@@ -75,7 +76,7 @@ impl House {
 
     /// Switches off as many voters as the realm can spare, but not `victim`.
     fn switch_off_minority(&mut self, victim: usize) {
-        let mut others = Vec::from_iter((0..self.voters).filter(|place| *place != victim));
+        let mut others: Vec<_> = (0..self.voters).filter(|place| *place != victim).collect();
         self.lots.shuffle(&mut others);
         others.truncate((self.voters - 1) / 2);
         eprintln!("  switching off {others:?}");
@@ -128,7 +129,8 @@ impl House {
     }
 
     async fn clone(&mut self, victim: usize) {
-        let (original, mut clone) = (&mut self.cluster.machines[victim], Machine::new(&[]));
+        let original = &mut self.cluster.machines[victim];
+        let mut clone = Machine::new(&[]);
         original.terminate();
         copy(&original.data(), &clone.data());
         self.start_all().await;
@@ -151,7 +153,8 @@ impl House {
 
     async fn missing_disk(&mut self, victim: usize) {
         let machine = &mut self.cluster.machines[victim];
-        let (data, unmounted) = (machine.data(), machine.user.path("unmounted"));
+        let data = machine.data();
+        let unmounted = machine.user.path("unmounted");
         machine.kill();
         fs::rename(&data, &unmounted).unwrap();
         fs::create_dir(&data).unwrap();
@@ -173,9 +176,10 @@ impl House {
 
     /// Waits until the property holds, and says whether it does because of a split.
     async fn is_split(&self) -> bool {
-        let (machines, mut is_split) = (&self.cluster.machines, false);
+        let machines = &self.cluster.machines;
+        let mut is_split = false;
         until("each write is on all members, or each names the split", async || {
-            let statuses = Vec::from_iter(machines.iter().map(|it| it.user.run(&["status"]).out));
+            let statuses: Vec<_> = machines.iter().map(|it| it.user.run(&["status"]).out).collect();
             is_split = statuses.iter().all(|said| said.contains(SPLIT));
             let is_settled =
                 statuses.iter().all(|it| !it.contains("WAITS FOR") && !it.contains(SPLIT));

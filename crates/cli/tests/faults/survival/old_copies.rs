@@ -53,7 +53,8 @@ async fn salvage(cluster: &mut Cluster, place: usize) -> String {
     assert!(old.user.fails(&["repair", "--yes"]).2.contains("would discard"));
     says(cluster.running(), &format!("member remove {id} --yes"));
     let new = cluster.add_owner(Machine::new(&[])).await;
-    let (new, line) = (&cluster.machines[new], format!("salvage {}", old.data().display()));
+    let new = &cluster.machines[new];
+    let line = format!("salvage {}", old.data().display());
     assert!(says(new, &format!("{line} --dry-run")).starts_with("Would copy"));
     assert!(says(new, &format!("{line} --after 1000000")).starts_with("Copied 0 paths"));
     let reminder = "only in the old data directory";

@@ -56,7 +56,8 @@ async fn the_snapshot_of_a_sole_voter_leaves_its_learner_behind() {
 
 #[test]
 fn no_command_makes_a_data_directory_where_the_disk_is_missing() {
-    let (user, disk) = (User::new(), format!("/mnt/althing-test-{}", std::process::id()));
+    let user = User::new();
+    let disk = format!("/mnt/althing-test-{}", std::process::id());
     for command in ["up", "init"] {
         let refusal = user.fails(&["--data", &format!("{disk}/althing"), command]).2;
         assert!(refusal.contains("no disk is mounted there"), "{refusal}");

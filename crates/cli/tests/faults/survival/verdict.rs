@@ -16,7 +16,8 @@ async fn until_all_find(machine: &Machine, id: &str) {
         let doctor = machine.user.run(&["--json", "doctor"]);
         let findings = ids(&serde_json::from_str::<Value>(&doctor.out).unwrap()["findings"]);
         let house = &machine.user.json(&["status"])["house"];
-        let (needs, warnings) = (ids(&house["needs"]), ids(&house["warnings"]));
+        let needs = ids(&house["needs"]);
+        let warnings = ids(&house["warnings"]);
         let metrics = String::from_utf8(machine.http().send("/metrics", &[]).ok()).unwrap();
         findings.contains(&format!("{id:?}"))
             && findings == &needs | &warnings

@@ -69,7 +69,8 @@ async fn until_only_the_comparison_is_missing(cluster: &Cluster) {
     let [new, old] = [0, 2].map(|place| &cluster.machines[place].user);
     assert!(new.says(&["log", "verify"]).contains("not compared with member 2, member 3"));
     until("each binary reads the reports of the other", async || {
-        let (status, members) = (new.says(&["status"]), old.json(&["members"]));
+        let status = new.says(&["status"]);
+        let members = old.json(&["members"]);
         assert!(!status.contains("machines agree"), "{status}");
         status.contains("were not compared")
             && members["seen_by"] == members["leader"]
@@ -117,7 +118,7 @@ async fn spread_files_and_go_back(old: &Path) {
     let http = cluster.machines[0].http();
     let put = |number| drop(http.put(&format!("/{number}"), &noise(number, 1_000)).ok());
     let chunks =
-        |cluster: &Cluster| Vec::from_iter(cluster.machines.iter().map(|it| it.chunks().len()));
+        |cluster: &Cluster| cluster.machines.iter().map(|it| it.chunks().len()).collect::<Vec<_>>();
     (0..10).for_each(put);
     exchange_all(&mut cluster, present_binary()).await;
     http.until_whole().await;

@@ -79,8 +79,8 @@ fn check_access(cluster: &Cluster) {
         assert_eq!(run("ann", &["kv", "get", "/home/ann/diary"]).out.trim(), "secret");
         let refused = run("guest", &["kv", "get", "/home/ann/diary"]);
         assert!(refused.err.contains("lacks a grant"), "{refused:?}");
-        let (listed, is_old) =
-            (run("guest", &["kv", "list", "/home/"]), machine.user.binary == old());
+        let listed = run("guest", &["kv", "list", "/home/"]);
+        let is_old = machine.user.binary == old();
         assert_eq!((listed.code, listed.out.contains("diary")), (0, is_old), "{listed:?}");
         let tokens = machine.user.says(&["token", "list"]);
         assert_eq!(tokens.contains("until-"), is_old, "{tokens}");

@@ -29,7 +29,8 @@ impl Window {
         let other = (today + 180) % 365;
         let (start, end) = if self.is_spring { (today, other) } else { (other, today) };
         // POSIX reverses the sign.
-        let (sign, size) = (if offset > 0 { '-' } else { '+' }, offset.abs());
+        let sign = if offset > 0 { '-' } else { '+' };
+        let size = offset.abs();
         format!("STD{sign}{}:{}:{}DST,{start}/2,{end}/3", size / HOUR, size / 60 % 60, size % 60)
     }
 
@@ -43,7 +44,8 @@ impl Window {
             (false, false) => (3 * HOUR - 1).max(2 * HOUR + since),
         };
         let clock = format!("{:02}:{:02}", latest / HOUR, latest / 60 % 60);
-        let (has_begun, has_not_ended) = (self.from <= clock.as_str(), clock.as_str() < self.to);
+        let has_begun = self.from <= clock.as_str();
+        let has_not_ended = clock.as_str() < self.to;
         if self.from < self.to { has_begun && has_not_ended } else { has_begun || has_not_ended }
     }
 }

@@ -31,7 +31,8 @@ fn a_command_in_c_reads_files_or_stdin_and_writes_files_or_stdout() {
     house.ends("deploy probe.wasm", 2, "is a WASI command (preview 1), not a program");
     house.put("/a/ü 1.txt", "tea\n");
     house.put("/b/ü 1.txt", "milk\n");
-    let (one, submit) = ("--input '/a/ü 1.txt'", "job submit probe --wait");
+    let one = "--input '/a/ü 1.txt'";
+    let submit = "job submit probe --wait";
     let file = |path: &str| house.says(&format!("file get '{path}'"));
 
     house.ends(&format!("{submit} {one} --input '/b/ü 1.txt'"), 0, "TEA\nMILK");
@@ -103,7 +104,8 @@ fn a_cancel_ends_a_command_that_sleeps() {
 
 #[test]
 fn a_command_reaches_no_socket() {
-    let (house, server) = (with_worker(""), TcpListener::bind("127.0.0.1:0").unwrap());
+    let house = with_worker("");
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut rustc = Command::new("rustc");
     rustc.args(["--target", "wasm32-wasip2", "-Dwarnings", "-Cstrip=symbols", "-o"]);
     install(&house, "dial", &mut rustc, &format!("{HERE}/dial.rs"));
@@ -178,7 +180,8 @@ fn a_command_in_go_counts_a_hundred_files_although_a_worker_is_killed() {
     let map = "job map wordcount --over /texts --to /counts --attempts 20 --backoff 1ms";
     house.says(&format!("{map} --no-wait"));
 
-    let (doomed, _other) = (start("doomed"), start("other"));
+    let doomed = start("doomed");
+    let _other = start("other");
     let signal = |it| kill_process(Pid::from_raw(doomed.id() as i32).unwrap(), it).unwrap();
     // A frozen worker keeps its attempt until it is killed.
     let held = until("an attempt of the doomed worker", || {

@@ -106,7 +106,8 @@ fn an_attempt_goes_on_at_another_node_of_the_token() {
     user.says(&["token", "new", "hand", "--role", "worker", "--out", token]);
     user.write("worker.toml", &HOLD.replace("HOUSE", user.path("").to_str().unwrap()));
 
-    let (other, invitation) = (User::new(), user.json(&["invite", "--role", "learner"]));
+    let other = User::new();
+    let invitation = user.json(&["invite", "--role", "learner"]);
     let mut learner =
         other.start(&["join", invitation["token"].as_str().unwrap(), "--listen", "127.0.0.1:0"]);
     learner.line();

@@ -12,7 +12,8 @@ impl Home {
     pub(super) fn asks(&self, name: &str, operation: &str, input: Value) -> String {
         let token = fs::read_to_string(self.user.path(name)).unwrap();
         let line = format!("POST /v1/call/{operation}");
-        let (headers, input) = (bearer(token.trim()), input.to_string());
+        let headers = bearer(token.trim());
+        let input = input.to_string();
         match request(self.host("address"), &line, &headers, input.as_bytes()) {
             Ok(body) => String::from_utf8(body).unwrap(),
             Err(refusal) => refusal,

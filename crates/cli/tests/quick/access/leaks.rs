@@ -108,7 +108,8 @@ fn a_marker_reaches_only_its_readers() {
 
 impl Run {
     fn new(seed: u64) -> Self {
-        let (home, random) = (Home::new(), StdRng::seed_from_u64(seed));
+        let home = Home::new();
+        let random = StdRng::seed_from_u64(seed);
         // The owner plants markers in private folders too.
         let drive = home.s3_token("drive", "--grant sys/*");
         for bucket in ["/home", "/photos"] {
@@ -237,7 +238,8 @@ impl Run {
     }
 
     fn grant(&mut self, right: &str) -> &'static str {
-        let (subject, folder) = (self.subject(), self.folder());
+        let subject = self.subject();
+        let folder = self.folder();
         let id = self.does(format!("grant {subject} {right} --prefix {folder}"))["id"].clone();
         self.given.push((id, (subject.clone(), folder)));
         self.rules.grants.push((subject, folder));
@@ -253,8 +255,8 @@ impl Run {
     }
 
     fn change_role(&mut self) {
-        let (name, role) =
-            (self.person(), ["household", "parents"].choose(&mut self.random).unwrap());
+        let name = self.person();
+        let role = ["household", "parents"].choose(&mut self.random).unwrap();
         let membership = (name.clone(), format!("role:{role}"));
         let had = self.rules.roles.remove(&membership);
         self.rules.roles.extend((!had).then_some(membership));
@@ -270,7 +272,8 @@ impl Run {
                 folder
             }
             _ => {
-                let (subject, folder) = (self.subject(), self.folder());
+                let subject = self.subject();
+                let folder = self.folder();
                 self.does(format!("private add {folder} {subject}"));
                 self.rules.holders.push((subject, folder));
                 folder
@@ -539,29 +542,33 @@ impl Run {
         let files = BTreeSet::from_iter(self.planted.iter().map(|it| it.path.as_str()));
         let first = self.home.first_kept().max(self.after_cut);
         thread::scope(|scope| {
-            let running = Vec::from_iter(self.credentials.iter().map(|(name, credentials)| {
-                let folders = FOLDERS.into_iter().chain([""]);
-                let mut probe = Probe {
-                    user: &self.home.user,
-                    hosts: ["address", "s3"].map(|listener| self.home.host(listener)),
-                    name,
-                    credentials,
-                    operations: operations["operations"].as_array().unwrap(),
-                    folders: folders
-                        .map(|folder| (folder, self.rules.reads(name, folder)))
-                        .collect(),
-                    files: &files,
-                    ids: &self.ids,
-                    lost: self.lost_to(name),
-                    snapshots: &self.snapshots,
-                    first,
-                    finds: Finds::new(),
-                };
-                scope.spawn(move || {
-                    work(&mut probe);
-                    (name.as_str(), probe.finds)
+            let running: Vec<_> = self
+                .credentials
+                .iter()
+                .map(|(name, credentials)| {
+                    let folders = FOLDERS.into_iter().chain([""]);
+                    let mut probe = Probe {
+                        user: &self.home.user,
+                        hosts: ["address", "s3"].map(|listener| self.home.host(listener)),
+                        name,
+                        credentials,
+                        operations: operations["operations"].as_array().unwrap(),
+                        folders: folders
+                            .map(|folder| (folder, self.rules.reads(name, folder)))
+                            .collect(),
+                        files: &files,
+                        ids: &self.ids,
+                        lost: self.lost_to(name),
+                        snapshots: &self.snapshots,
+                        first,
+                        finds: Finds::new(),
+                    };
+                    scope.spawn(move || {
+                        work(&mut probe);
+                        (name.as_str(), probe.finds)
+                    })
                 })
-            }));
+                .collect();
             running.into_iter().map(|thread| thread.join().unwrap()).collect()
         })
     }

@@ -116,8 +116,8 @@ fn a_link_to_chosen_files_names_no_other_file() {
         let top = home.json(&format!("as {name} capsule list /photos"));
         assert_eq!(top["folders"], json!(["/photos/deep/", "/photos/whole/"]));
         let all = home.json(&format!("as {name} capsule list /photos --recursive"));
-        let listed =
-            Vec::from_iter(all["capsules"].as_array().unwrap().iter().map(|it| &it["path"]));
+        let listed: Vec<_> =
+            all["capsules"].as_array().unwrap().iter().map(|it| &it["path"]).collect();
         assert_eq!(listed, ["/photos/a", "/photos/deep/b", "/photos/whole/d"]);
         assert_eq!(latitude_at(&get(&home, name, "/photos/a", "").unwrap()), None);
         for command in ["capsule get /photos/a-secret", "kv list /photos/", "capsule list /"] {

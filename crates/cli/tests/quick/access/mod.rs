@@ -35,7 +35,7 @@ impl Home {
     fn restart_with(&mut self, settings: &[&str]) {
         self.node = None;
         let settings = settings.iter().chain(&["s3.listen=127.0.0.1:0"]);
-        let flags = Vec::from_iter(settings.flat_map(|setting| ["--set", *setting]));
+        let flags: Vec<_> = settings.flat_map(|setting| ["--set", *setting]).collect();
         let (node, addresses) = self.user.up_with(&flags);
         (self.node, self.addresses) = (Some(node), addresses);
     }
@@ -103,7 +103,7 @@ impl Home {
 
     /// Runs the owner's command. `as NAME` in front uses that token.
     fn run(&self, line: &str) -> Ran {
-        let mut words = Vec::from_iter(line.split_whitespace());
+        let mut words: Vec<_> = line.split_whitespace().collect();
         if words[0] == "as" {
             words[0] = "--token-file";
         }
@@ -151,7 +151,8 @@ impl Home {
     #[track_caller]
     fn call(&self, operation: &str, input: Value) -> Value {
         let token = fs::read_to_string(self.user.path("data/callers/local.token")).unwrap();
-        let (line, input) = (format!("POST /v1/call/{operation}"), input.to_string());
+        let line = format!("POST /v1/call/{operation}");
+        let input = input.to_string();
         let answer = request(self.host("address"), &line, &bearer(token.trim()), input.as_bytes());
         serde_json::from_slice(&answer.unwrap()).unwrap()
     }

@@ -216,7 +216,7 @@ impl Probe<'_> {
         for route in listed.chain(UNLISTED) {
             let targets = match route.split_once("/{") {
                 Some((start, _)) => {
-                    Vec::from_iter(self.files.iter().map(|it| format!("{start}{it}")))
+                    self.files.iter().map(|it| format!("{start}{it}")).collect::<Vec<_>>()
                 }
                 None => vec![route.into(), format!("{route}?from={}", self.first)],
             };
@@ -260,7 +260,8 @@ impl Probe<'_> {
             .into_iter()
             .flat_map(|it| queries.map(|query| format!("{it}{query}")));
         for target in lists.chain(self.files.iter().map(|file| (*file).to_owned())) {
-            let (host, line) = (self.hosts[1], format!("GET {target}"));
+            let host = self.hosts[1];
+            let line = format!("GET {target}");
             let answer =
                 read(send(host, &line, &signed(self.credentials, host, "GET", &target), b""), "");
             assert!(!answer.contains("SignatureDoesNotMatch"), "{line}: {answer}");
@@ -297,7 +298,8 @@ fn json_in(answer: &str) -> Value {
 }
 
 fn read(mut stream: TcpStream, expected: &str) -> String {
-    let (mut answer, mut bytes) = (String::new(), vec![0; 1 << 16]);
+    let mut answer = String::new();
+    let mut bytes = vec![0; 1 << 16];
     loop {
         let may_end =
             answer.contains("content-type: text/event-stream") && answer.contains(expected);

@@ -9,7 +9,8 @@ impl Home {
     /// The values that a watch from the entry `from` gives to the token.
     fn watched(&self, name: &str, folder: &str, from: u64) -> Vec<String> {
         let end = self.json(&format!("kv put {folder}end end"))["modify"].as_u64().unwrap();
-        let (token, from) = (self.user.path(name), from.to_string());
+        let token = self.user.path(name);
+        let from = from.to_string();
         let token = token.to_str().unwrap();
         let mut watch = self.user.start(&[
             "--token-file",

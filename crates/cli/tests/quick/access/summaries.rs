@@ -16,7 +16,7 @@ fn a_silent_sensor_stays_among_more_series_than_a_list_has() {
     assert!(is_silent());
     for plugin in 0..101 {
         let put = |name| json!({"put": {"key": format!("/readings/many/p{plugin}/s{name}"), "value": reading("l", now_us())}});
-        home.call("action:kv.txn.v1", json!({"success": Vec::from_iter((0..100).map(put))}));
+        home.call("action:kv.txn.v1", json!({"success": (0..100).map(put).collect::<Vec<_>>()}));
     }
     assert!(is_silent());
     measure(now_us());

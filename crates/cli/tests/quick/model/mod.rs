@@ -67,7 +67,8 @@ struct Run {
 #[test]
 fn each_acknowledged_version_can_be_read_back() {
     let number = |name| env::var(name).map_or(0, |text| text.parse::<u64>().unwrap());
-    let (begun, mut seed) = (Instant::now(), number("ALTHING_MODEL_SEED"));
+    let begun = Instant::now();
+    let mut seed = number("ALTHING_MODEL_SEED");
     loop {
         eprintln!("seed {seed}");
         Run::new(seed).play();
@@ -80,7 +81,8 @@ fn each_acknowledged_version_can_be_read_back() {
 
 impl Run {
     fn new(seed: u64) -> Self {
-        let (node, mut model) = (Node::new(), Model::default());
+        let node = Node::new();
+        let mut model = Model::default();
         node.user.write("policy.yaml", "trash: off");
         node.json(&format!("policy set {SCRATCH} policy.yaml"));
         node.http("PUT", VIDEO.0, &bytes(VIDEO.1)).unwrap();
@@ -184,7 +186,8 @@ impl Run {
         fs::create_dir_all(&nas).unwrap();
         let [replaced, deleted] = [(); 2].map(|()| self.random.random_range(0..4));
         for number in 0..4 {
-            let (path, file) = (format!("/scans/{number}"), nas.join(number.to_string()));
+            let path = format!("/scans/{number}");
+            let file = nas.join(number.to_string());
             if number == deleted && fs::remove_file(&file).is_ok() {
                 self.model.set(&path, None);
             } else if number == replaced || !file.exists() {

@@ -38,7 +38,7 @@ impl Node {
         self.kill();
         let settings = settings.split_whitespace().chain(["s3.listen=127.0.0.1:0"]);
         self.running =
-            Some(self.user.up_with(&Vec::from_iter(settings.flat_map(|it| ["--set", it]))));
+            Some(self.user.up_with(&settings.flat_map(|it| ["--set", it]).collect::<Vec<_>>()));
     }
 
     /// Destroys the machine, and restores a backup on a new one.
@@ -54,7 +54,7 @@ impl Node {
 
     /// Runs a command in the user's home.
     pub(super) fn run(&self, line: &str) -> Ran {
-        let mut command = self.user.command(&Vec::from_iter(line.split_whitespace()));
+        let mut command = self.user.command(&line.split_whitespace().collect::<Vec<_>>());
         command.arg("--json").current_dir(self.user.path("")).output().unwrap().into()
     }
 

@@ -27,7 +27,9 @@ impl Outcome {
 
 /// An outcome for each of `probes`. Contracts and extensions have one more, for a throw in another hook.
 pub(super) fn play(project: &Project, probes: &[&'static str]) -> Vec<Outcome> {
-    let (house, name, file) = (project.house, project.name.as_str(), project.file());
+    let house = project.house;
+    let name = project.name.as_str();
+    let file = project.file();
     let probes = probes.iter().copied();
     match project.column.kind {
         Kind::Contract => {

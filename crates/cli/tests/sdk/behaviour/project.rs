@@ -53,7 +53,8 @@ impl<'a> Project<'a> {
     }
 
     fn overlay_python(&self) {
-        let (probes, wrapper) = (self.program("probes"), self.program(self.column.kind.name()));
+        let probes = self.program("probes");
+        let wrapper = self.program(self.column.kind.name());
         if self.is_one_file() {
             let wrapper = wrapper.replace("from probes import page, play\n", "");
             self.write("plugin.py", &(probes.replace("import inflection\n", "") + &wrapper));

@@ -62,7 +62,8 @@ pub(super) struct Evidence {
 
 impl Evidence {
     pub(super) fn gather(project: &Project) -> Self {
-        let (language, kind) = (project.column.language, project.column.kind);
+        let language = project.column.language;
+        let kind = project.column.kind;
         let test = || project.house.run(&format!("test {} --unit", project.name));
         let unit_tests = (kind == Kind::Contract && !project.column.switches_wasi_on).then(test);
         let build = project.build();

@@ -142,8 +142,10 @@ fn report(sheet: &Sheet, imported: Option<Imported>) -> String {
     let row = |series: &Series| {
         let ((from_us, to_us), (min, max)) = (series.span(), series.extremes());
         let Series { column, name, unit, values, .. } = series;
-        let (count, range) = (output::number(values.len() as u64), format!("{min} to {max}"));
-        let (from, to) = (output::time(from_us), output::time(to_us));
+        let count = output::number(values.len() as u64);
+        let range = format!("{min} to {max}");
+        let from = output::time(from_us);
+        let to = output::time(to_us);
         vec![column.clone(), name.clone(), unit.clone(), count, range, from, to]
     };
     let titles = ["COLUMN", "SERIES", "UNIT", "VALUES", "RANGE", "FIRST", "LAST"];

@@ -37,7 +37,8 @@ impl ModelServer {
         let (script, requests): (Arc<Script>, _) = (Arc::new(script), server.requests.clone());
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (script, requests) = (script.clone(), requests.clone());
+                let script = script.clone();
+                let requests = requests.clone();
                 thread::spawn(move || serve(&stream, &*script, &requests));
             }
         });

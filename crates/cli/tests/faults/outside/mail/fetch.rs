@@ -7,7 +7,8 @@ use std::time::{Duration, SystemTime};
 #[tokio::test]
 async fn each_message_comes_once() {
     let machine = alone(&[]).await;
-    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    let server = Dovecot::start(machine.address, &[]);
+    let http = machine.http();
     log_in(&machine, &server.address, "sesame");
     let all = input(&server.address, json!({"folders": ["INBOX", "Käufe", "Archive"]}));
 
@@ -68,7 +69,8 @@ fn renumber(server: &Dovecot, folder: &str) {
 #[tokio::test]
 async fn a_fetch_needs_its_grants_and_runs_alone() {
     let machine = alone(&[]).await;
-    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    let server = Dovecot::start(machine.address, &[]);
+    let http = machine.http();
     log_in(&machine, &server.address, "sesame");
     let mut fetch = input(&server.address, json!({}));
     let guest = machine.guest(&["--grant", "sys/status"]);
@@ -113,8 +115,8 @@ async fn an_extension_fetches_with_a_handle() {
     server.deliver("INBOX", "1", letter(1));
     let store = "action:credentials.store.v1";
     let own = json!({"name": "postman/own", "secret": "x", "user": "anna", "receivers": [server.address]});
-    let (given, mut chosen) =
-        (input(&server.address, json!({})), input(&server.address, json!({})));
+    let given = input(&server.address, json!({}));
+    let mut chosen = input(&server.address, json!({}));
     chosen["source"]["credential"] = "postman/own".into();
     let grants = json!([
         {"operations": [FETCH], "accounts": ["home"], "credentials": ["home"], "path": "/post", "reason": "To test."},

@@ -47,7 +47,8 @@ async fn one_node_follows_and_another_takes_over() {
 #[tokio::test]
 async fn a_wrong_password_is_a_problem_but_a_silent_server_is_not() {
     let machine = alone(&[]).await;
-    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    let server = Dovecot::start(machine.address, &[]);
+    let http = machine.http();
     log_in(&machine, &server.address, "barley");
     let connect = ["mail", "connect", "home", &server.address, "--every", "1s", "--silence", "2s"];
     let _ = machine.user.run(&connect);

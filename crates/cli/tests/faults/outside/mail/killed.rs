@@ -14,7 +14,8 @@ const FOLDERS: [&str; 3] = ["INBOX", "A", "B"];
 
 #[tokio::test]
 async fn ten_fetches_with_kills_bring_each_receipt_once() {
-    let (mut machine, mut lots) = (alone(&[]).await, Lots::draw());
+    let mut machine = alone(&[]).await;
+    let mut lots = Lots::draw();
     let server = Dovecot::start(machine.address, &[]);
     log_in(&machine, &server.address, "sesame");
     machine.user.says(&["extension", "install", RECEIPTS, "--grant", "all"]);
@@ -33,7 +34,8 @@ async fn ten_fetches_with_kills_bring_each_receipt_once() {
     deliver();
     let begun = Instant::now();
     machine.user.says(&fetch);
-    let (mut took, mut interrupted) = (begun.elapsed(), 0);
+    let mut took = begun.elapsed();
+    let mut interrupted = 0;
     for _ in 0..rounds(10) {
         deliver();
         let logins = server.log().matches("Login").count();

@@ -10,19 +10,22 @@ use std::{
 
 #[tokio::test]
 async fn a_secret_goes_only_to_a_server_with_the_right_certificate() {
-    let (machine, dir) = (alone(&[]).await, TempDir::new().unwrap());
+    let machine = alone(&[]).await;
+    let dir = TempDir::new().unwrap();
     fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
-    let (key, host) = (KeyPair::generate().unwrap(), machine.address.to_string());
+    let key = KeyPair::generate().unwrap();
+    let host = machine.address.to_string();
     let certificate =
         CertificateParams::new([host.clone()]).unwrap().signed_by(&key, &issuer).unwrap();
     let both = dir.path().join("both.pem");
     fs::write(&both, certificate.pem() + &key.serialize_pem()).unwrap();
     let files = format!("ssl = yes\nssl_cert = <{0}\nssl_key = <{0}", both.display());
     let port = "service imap-login {\n inet_listener imaps {\n port = 3993\n }\n}";
-    let (server, http) = (Dovecot::start(machine.address, &[&files, port]), machine.http());
+    let server = Dovecot::start(machine.address, &[&files, port]);
+    let http = machine.http();
     server.deliver("INBOX", "1", letter(1));
 
     let secure = format!("imaps://{host}:3993");
@@ -46,7 +49,8 @@ async fn a_secret_goes_only_to_a_server_with_the_right_certificate() {
 #[tokio::test]
 async fn an_access_token_logs_in_with_xoauth2() {
     let machine = alone(&[]).await;
-    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    let server = Dovecot::start(machine.address, &[]);
+    let http = machine.http();
     server.deliver("INBOX", "1", letter(1));
     let connect = |token| {
         let provider = provider(token);
@@ -55,7 +59,7 @@ async fn an_access_token_logs_in_with_xoauth2() {
              --client-id althing --scope mail.read --scope offline_access",
             server.address
         );
-        let mut waiting = machine.user.start(&Vec::from_iter(command.split(' ')));
+        let mut waiting = machine.user.start(&command.split(' ').collect::<Vec<_>>());
         let login = waiting.line()["address"].as_str().unwrap().to_owned();
         assert!(login.contains("&scope=mail.read+offline_access"), "{login}");
         let page = come_back(&login);
@@ -76,7 +80,8 @@ fn come_back(login: &str) -> String {
     let between = |start: &str, end: char| {
         login.split_once(start).unwrap().1.split(end).next().unwrap().to_owned()
     };
-    let (port, state) = (between("127.0.0.1%3A", '%'), between("&state=", '&'));
+    let port = between("127.0.0.1%3A", '%');
+    let state = between("&state=", '&');
     let mut stream = TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
     write!(stream, "GET /?code=code&state={state} HTTP/1.1\r\n\r\n").unwrap();
     std::io::read_to_string(stream).unwrap()
@@ -88,7 +93,8 @@ fn provider(token: &str) -> String {
     let address = format!("http://{}/", listener.local_addr().unwrap());
     let body = json!({"access_token": token, "token_type": "bearer", "expires_in": 3600, "refresh_token": "r"});
     std::thread::spawn(move || {
-        let (mut stream, body) = (listener.accept().unwrap().0, body.to_string());
+        let mut stream = listener.accept().unwrap().0;
+        let body = body.to_string();
         let head = "HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nconnection: close";
         assert!(stream.read(&mut [0; 4096]).unwrap() > 0);
         write!(stream, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).unwrap();

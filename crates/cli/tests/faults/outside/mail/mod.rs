@@ -37,7 +37,8 @@ struct Dovecot {
 
 impl Dovecot {
     fn start(host: Ipv4Addr, settings: &[&str]) -> Self {
-        let (dir, at) = (TempDir::new().unwrap(), SocketAddr::from((host, PORT)));
+        let dir = TempDir::new().unwrap();
+        let at = SocketAddr::from((host, PORT));
         let mut command = Command::new("sh");
         command.arg(SCRIPT).arg(dir.path().join("mail")).arg(at.to_string()).args(settings);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();

@@ -43,7 +43,7 @@ impl Mailbox {
     }
 
     fn answer(&self, command: &str) -> (String, &'static str) {
-        match Vec::from_iter(command.split(' '))[..] {
+        match command.split(' ').collect::<Vec<_>>()[..] {
             ["CAPABILITY"] => {
                 let limit = self.limit.map(|limit| format!(" MESSAGELIMIT={limit}"));
                 (format!("* CAPABILITY IMAP4rev1{}\r\n", limit.unwrap_or_default()), "OK")
@@ -65,9 +65,11 @@ impl Mailbox {
         };
         let mut uids = self.uids.clone();
         uids.retain(|uid| set.split(',').any(|range| has(range, uid)));
-        let (mut lines, mut status) = (String::new(), "OK");
+        let mut lines = String::new();
+        let mut status = "OK";
         for &uid in &uids[uids.len().saturating_sub(self.limit.unwrap_or(usize::MAX))..] {
-            let (mail, size) = (letter(uid), letter(uid).len());
+            let mail = letter(uid);
+            let size = letter(uid).len();
             if !wants_body {
                 lines += &format!("* 1 FETCH (UID {uid} RFC822.SIZE {size} INTERNALDATE NIL)\r\n");
             } else if self.bad != Some(uid) {

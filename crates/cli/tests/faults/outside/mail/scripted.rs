@@ -21,7 +21,8 @@ impl Scripted {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("imap://{}", listener.local_addr().unwrap());
         let server = Self { address, download: Arc::default(), heard: Arc::default() };
-        let (download, heard) = (server.download.clone(), server.heard.clone());
+        let download = server.download.clone();
+        let heard = server.heard.clone();
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
                 let _ = stream.write_all(b"* OK hello\r\n");
@@ -55,8 +56,10 @@ fn answer(command: &str) -> Option<&'static str> {
 
 #[tokio::test]
 async fn a_server_that_breaks_the_rules_loses_no_message() {
-    let (machine, server) = (alone(&[]).await, Scripted::start());
-    let (http, address) = (machine.http(), &server.address);
+    let machine = alone(&[]).await;
+    let server = Scripted::start();
+    let http = machine.http();
+    let address = &server.address;
     log_in(&machine, address, r#"se"sa\me"#);
     let issuer = rcgen::generate_simple_self_signed(["ca".to_owned()]).unwrap().cert.pem();
     http.try_call(FETCH, input(address, json!({"ca": issuer}))).refused(400, "refuses STARTTLS");

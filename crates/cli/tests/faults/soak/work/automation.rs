@@ -120,7 +120,8 @@ impl Automation {
     /// Waits for the switching of the last crossing, and crosses again. A hasty client does not wait for the device,
     /// so the new switching may replace one that is under way.
     async fn request(&mut self, node: &Client, is_hasty: bool) -> Result<()> {
-        let (begun, mut sight) = (Instant::now(), Sight::at(node).await?);
+        let begun = Instant::now();
+        let mut sight = Sight::at(node).await?;
         while !(sight.has_reached_device() || is_hasty && sight.is_recorded()) {
             if begun.elapsed() > WAIT {
                 return Err(Error::unavailable("the last crossing is not switched yet"));
@@ -159,7 +160,8 @@ impl Work for Automation {
 
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async move {
-            let (sight, last) = (Sight::at(node).await.unwrap(), self.crossing);
+            let sight = Sight::at(node).await.unwrap();
+            let last = self.crossing;
             let is_done = sight.crossing >= last && sight.has_reached_device();
             let undone = (!is_done).then(|| format!("after crossing {last}: {sight:?}"));
             undone.into_iter().chain(sight.disorder()).collect()

@@ -29,7 +29,8 @@ impl Content {
     }
 
     pub(super) async fn put(self, node: &Client, path: &str) -> Result<()> {
-        let (upload, bytes) = (Upload::new(path, false), self.bytes());
+        let upload = Upload::new(path, false);
+        let bytes = self.bytes();
         let from = |offset: u64| stream::iter([Ok(bytes[offset as usize..].to_vec().into())]);
         let size = node.append(&upload, 0, from).await?;
         let input = json!({"path": path, "upload": upload.name, "size": size});

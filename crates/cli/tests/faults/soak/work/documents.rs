@@ -44,7 +44,8 @@ impl Work for Documents {
     fn step<'a>(&'a mut self, node: &'a Client, _: &'a mut Lots) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             self.requests += 1;
-            let (number, path) = (self.requests, format!("/documents/{}", self.requests));
+            let number = self.requests;
+            let path = format!("/documents/{}", self.requests);
             content(number).put(node, &path).await?;
             self.stored.push(number);
             let mark = json!({"entry": path, "namespace": "vault", "fields": {"keep": true}});
@@ -66,7 +67,8 @@ impl Work for Documents {
         Box::pin(async move {
             let mut lines = Vec::new();
             for number in &self.stored {
-                let (from, to) = (format!("/documents/{number}"), format!("{VAULT}{number}"));
+                let from = format!("/documents/{number}");
+                let to = format!("{VAULT}{number}");
                 let whole = [Some(content(*number))];
                 // If the mark got an error, the document may stay, or move at any time.
                 if self.marked.contains(number) || difference(node, &from, &whole).await.is_some() {

@@ -94,7 +94,8 @@ impl Crew {
     pub(super) async fn start(house: &House, think: Duration, lots: &mut Lots) -> Self {
         // On a busy machine, a put may take long. A client that gave up soon would only add work.
         let options = Options { answer_timeout: PATIENCE / 3, ..brisk() };
-        let (mut crew, nodes) = (Self::default(), house.clients(false, &options).await);
+        let mut crew = Self::default();
+        let nodes = house.clients(false, &options).await;
         let all: [(Box<dyn Work>, bool); 5] = [
             (Box::new(capsules::Capsules::default()), false),
             (Box::new(documents::Documents::default()), false),
@@ -123,8 +124,10 @@ impl Crew {
         think: Duration,
         mut lots: Lots,
     ) {
-        let (name, steps) = (work.name(), Arc::new(AtomicU64::new(0)));
-        let (done, is_over) = (Arc::clone(&steps), Arc::clone(&self.is_over));
+        let name = work.name();
+        let steps = Arc::new(AtomicU64::new(0));
+        let done = Arc::clone(&steps);
+        let is_over = Arc::clone(&self.is_over);
         let task = tokio::spawn(async move {
             let mut errors = Vec::new();
             while !is_over.load(Ordering::SeqCst) {
@@ -141,8 +144,8 @@ impl Crew {
 
     /// Waits until each client has had one more success.
     pub(super) async fn until_each_gets_on(&self) {
-        let before =
-            Vec::from_iter(self.hands.iter().map(|hand| hand.steps.load(Ordering::SeqCst)));
+        let before: Vec<_> =
+            self.hands.iter().map(|hand| hand.steps.load(Ordering::SeqCst)).collect();
         for (Hand { name, steps, task }, before) in self.hands.iter().zip(before) {
             until(&format!("the client of {name} gets on"), async || {
                 assert!(!task.is_finished(), "the client of {name} has panicked");
@@ -165,7 +168,8 @@ impl Books {
     /// Waits for the realm's outstanding work. If it stalls, the final check reports that work.
     pub(super) async fn until_nothing_is_open(&self, node: &Client) {
         for (work, _) in &self.0 {
-            let (mut least, mut since) = (work.open(node).await, Instant::now());
+            let mut least = work.open(node).await;
+            let mut since = Instant::now();
             while least > 0 && since.elapsed() < PATIENCE {
                 sleep(POLL_INTERVAL).await;
                 let open = work.open(node).await;
@@ -188,7 +192,8 @@ impl Books {
                 differences.extend(lines.iter().map(|line| format!("member {member}: {line}")));
             }
             differences.extend(work.conclude(&nodes).await);
-            let (name, acknowledged) = (work.name(), work.acknowledged());
+            let name = work.name();
+            let acknowledged = work.acknowledged();
             figures.rows.push(Row { name, acknowledged, errors, differences });
         }
     }

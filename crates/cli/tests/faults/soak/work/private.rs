@@ -173,7 +173,8 @@ impl Private {
     }
 
     async fn write(&mut self, node: &Client, lots: &mut Lots) -> Result<()> {
-        let (holder, number) = (self.holder, self.requests);
+        let holder = self.holder;
+        let number = self.requests;
         if self.files.len() > 1 && lots.once_in(4) {
             let old = self.files.swap_remove(lots.below(self.files.len()));
             change(node, &holder.path(old), None).await?;
@@ -192,10 +193,12 @@ impl Private {
 
     /// A line for each item that the holder lacks.
     async fn losses(&self, node: &Client) -> Vec<String> {
-        let (holder, mut lines) = (self.holder, Vec::new());
+        let holder = self.holder;
+        let mut lines = Vec::new();
         let items = items(node, &format!("{}/", holder.folder())).await;
         for number in &self.values {
-            let (path, value) = (holder.path(*number), holder.item(*number));
+            let path = holder.path(*number);
+            let value = holder.item(*number);
             let is_there = items.iter().any(|item| item["key"] == path && item["value"] == value);
             lines.extend((!is_there).then(|| format!("{path}: lacks its value")));
         }
@@ -233,7 +236,8 @@ impl Work for Private {
 
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async move {
-            let (mut lines, read) = (self.losses(node).await, Freshness::Linearizable);
+            let mut lines = self.losses(node).await;
+            let read = Freshness::Linearizable;
             for attempt in self.attempts(1) {
                 let answer = attempt.learns(node, self.other, read).await;
                 if !matches!(answer, Ok(false)) {

@@ -22,7 +22,8 @@ fn temperatures(items: &[Value]) -> impl Iterator<Item = (&str, u64, f64)> {
     items.iter().filter_map(|item| {
         let series = item["key"].as_str()?.strip_prefix("/readings/")?;
         let reading: Value = serde_json::from_str(item["value"].as_str()?).ok()?;
-        let (time_us, value) = (reading["time_us"].as_u64()?, reading["value"].as_f64()?);
+        let time_us = reading["time_us"].as_u64()?;
+        let value = reading["value"].as_f64()?;
         series.ends_with("/bme280/temperature").then_some((series, time_us, value))
     })
 }
@@ -71,7 +72,8 @@ impl Work for Readings {
         Box::pin(async move {
             let mut lines = Vec::new();
             for ((series, window), shown) in &self.0 {
-                let (from_us, to_us) = (window * WINDOW_US, (window + 1) * WINDOW_US);
+                let from_us = window * WINDOW_US;
+                let to_us = (window + 1) * WINDOW_US;
                 let input =
                     json!({"series": series, "from_us": from_us, "to_us": to_us, "points": POINTS});
                 let chart = node.call("query:readings.history.v1", input, Freshness::Local);

@@ -62,7 +62,8 @@ impl File {
 
     /// Brings back each version in turn, and reads it at all `nodes`.
     async fn bring_all_back(&self, nodes: &[Client]) -> Vec<String> {
-        let (path, mut lines) = (self.path.as_str(), Vec::new());
+        let path = self.path.as_str();
+        let mut lines = Vec::new();
         for version in &self.versions {
             let asked = &nodes[version.content.length % nodes.len()];
             // The per-node comparison has already checked missing versions.
@@ -95,11 +96,13 @@ async fn last_cut(node: &Client) -> Result<u64> {
 
 /// The ids of the versions at or below `path`, by their sizes. No two contents have the same size.
 async fn listed(node: &Client, path: &str) -> Result<BTreeMap<usize, String>> {
-    let (mut input, mut ids) = (json!({"path": path, "limit": 1000}), BTreeMap::new());
+    let mut input = json!({"path": path, "limit": 1000});
+    let mut ids = BTreeMap::new();
     loop {
         let page = node.call("query:trash.list.v1", input.clone(), Linearizable).await?;
         for version in page["versions"].as_array().unwrap() {
-            let (size, id) = (version["size"].as_u64().unwrap(), version["id"].as_str().unwrap());
+            let size = version["size"].as_u64().unwrap();
+            let id = version["id"].as_str().unwrap();
             ids.insert(size as usize, id.to_owned());
         }
         if page["next"].is_null() {
@@ -233,7 +236,8 @@ impl Work for Trash {
 
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async move {
-            let (ids, mut lines) = (listed(node, FOLDER).await.unwrap(), Vec::new());
+            let ids = listed(node, FOLDER).await.unwrap();
+            let mut lines = Vec::new();
             let last_cut = last_cut(node).await.unwrap();
             for file in self.files() {
                 let gone = file.versions.iter().filter(|it| !ids.contains_key(&it.content.length));
@@ -251,7 +255,8 @@ impl Work for Trash {
 
     fn conclude<'a>(&'a self, nodes: &'a [Client]) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async move {
-            let (files, mut lines) = (Vec::from_iter(self.files()), self.losses.clone());
+            let files = Vec::from_iter(self.files());
+            let mut lines = self.losses.clone();
             for some in files.chunks(FILES_AT_ONCE) {
                 let found = join_all(some.iter().map(|file| file.bring_all_back(nodes))).await;
                 lines.extend(found.concat());

@@ -87,7 +87,9 @@ impl Client {
         bytes_from: impl Fn(u64) -> S,
     ) -> Result<u64> {
         let policy = self.options.retry;
-        let (mut backoff, mut farthest, mut stuck_since) = (policy.backoff(), offset, None);
+        let mut backoff = policy.backoff();
+        let mut farthest = offset;
+        let mut stuck_since = None;
         loop {
             let mut source_failed = false;
             let pieces = bytes_from(offset).inspect_err(|_| source_failed = true);
@@ -121,7 +123,8 @@ impl Client {
         offset: u64,
         pieces: impl Stream<Item = Result<Bytes>>,
     ) -> Result<u64> {
-        let (address, name) = (address(&upload.path, upload.raw), encoded(&upload.name));
+        let address = address(&upload.path, upload.raw);
+        let name = encoded(&upload.name);
         let announced = if offset == 0 { upload.announced.as_str() } else { "" };
         let address = format!("{address}&upload={name}&offset={offset}{announced}");
         let answer = self.endpoint.put(&address, pieces).await?.all(ANSWER_BYTES_MAX).await?;

@@ -138,7 +138,8 @@ impl Client {
             async move { connecting.await.map_err(|error| (place, error)) }
         };
         let mut untried = endpoints.iter().enumerate().map(connect);
-        let (mut pending, mut failures) = (FuturesUnordered::new(), Vec::new());
+        let mut pending = FuturesUnordered::new();
+        let mut failures = Vec::new();
         loop {
             pending.extend(untried.next());
             match tokio::time::timeout(HEAD_START, pending.next()).await {
@@ -342,7 +343,8 @@ impl Client {
         program: &str,
         topic: &str,
     ) -> Result<BoxStream<'static, Result<rpc::EventAt>>> {
-        let (program, topic) = (program.to_owned(), topic.to_owned());
+        let program = program.to_owned();
+        let topic = topic.to_owned();
         let request = rpc::EventsRequest { from, program, topic, after: None };
         Ok(results(self.answer(self.stub.clone().events(request)).await?))
     }
@@ -415,7 +417,8 @@ impl Client {
 
     /// Returns the saved session, if it is still open.
     async fn resumed(&self, key: &SecretKey, kept: &KeptSession) -> Result<Option<Arc<Session>>> {
-        let (author, realm) = (key.public(), self.realm().await?);
+        let author = key.public();
+        let realm = self.realm().await?;
         let Some(number) = kept.number(&realm) else { return Ok(None) };
         let mut open = self.sessions(&author).await?.sessions.into_iter();
         let found = open.find(|open| open.session == number);

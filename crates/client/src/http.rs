@@ -125,8 +125,8 @@ impl Endpoint {
                 None => Some(Err(Error::unavailable("the request was cancelled"))),
             })
         });
-        let (stream, request) =
-            (self.dial(HttpVersion::Http1).await?, self.request(Method::PUT, path));
+        let stream = self.dial(HttpVersion::Http1).await?;
+        let request = self.request(Method::PUT, path);
         tokio::select! {
             answer = send(stream, request, StreamBody::new(frames)) => answer,
             error = feed(pieces, &sender) => Err(error),

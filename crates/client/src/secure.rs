@@ -221,7 +221,8 @@ async fn dial(host: &str, address: &str) -> io::Result<TcpStream> {
     let port = address.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
     let by_multicast =
         async { TcpStream::connect(multicast::resolve(host).await.zip(port)?).await.ok() };
-    let (by_resolver, by_multicast) = (pin!(TcpStream::connect(address)), pin!(by_multicast));
+    let by_resolver = pin!(TcpStream::connect(address));
+    let by_multicast = pin!(by_multicast);
     match select(by_resolver, by_multicast).await {
         Either::Left((Ok(stream), _)) | Either::Right((Some(stream), _)) => Ok(stream),
         Either::Left((Err(error), by_multicast)) => by_multicast.await.ok_or(error),
@@ -292,7 +293,8 @@ mod tests {
     fn a_certificate_is_trusted_if_signed_by_a_node_in_the_token() {
         let [own, other] = [1, 2].map(|n| SecretKey::from_seed(&[n; 32]));
         let trust = Trust::new(vec![own.public()], None).unwrap();
-        let (shown, forged) = (CertificateDer::from(&b"own"[..]), CertificateDer::from(&b"x"[..]));
+        let shown = CertificateDer::from(&b"own"[..]);
+        let forged = CertificateDer::from(&b"x"[..]);
         assert_eq!(trust.check(&identity(&own, &shown), &shown, false).unwrap().node, own.public());
         for (told, shown) in [
             // A man in the middle presents its own certificate and replays the node's response.

@@ -122,7 +122,8 @@ impl Session {
             refused: BTreeMap::new(),
             has_gap: false,
         };
-        let (window, is_resumed) = (Mutex::new(window), next > 1);
+        let window = Mutex::new(window);
+        let is_resumed = next > 1;
         Arc::new(Self { realm, author, number, is_resumed, window, freed: Notify::new() })
     }
 

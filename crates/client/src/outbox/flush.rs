@@ -56,7 +56,7 @@ impl Outbox {
                 return Ok(Flushed::default());
             }
             let realm = client.realm().await?;
-            let own = Vec::from_iter(all.iter().filter(|place| place.realm == realm).copied());
+            let own: Vec<_> = all.iter().filter(|place| place.realm == realm).copied().collect();
             let counts =
                 Flushed { elsewhere: (all.len() - own.len()) as u64, ..Flushed::default() };
             if own.is_empty() {
@@ -100,7 +100,8 @@ impl Outbox {
     /// The error of a flush that stops at a command. The reason comes last, because a denial ends
     /// with a command to paste.
     fn stopped(&self, id: u64, command: Option<&Command>, error: &Error) -> Error {
-        let (flush, drop) = (self.hint("flush"), self.hint(&format!("drop {id}")));
+        let flush = self.hint("flush");
+        let drop = self.hint(&format!("drop {id}"));
         let advice = match command.map(Command::state) {
             Some(State::Refused) => {
                 format!("was refused; fix the cause and run {flush}, or run {drop}")
@@ -259,8 +260,11 @@ impl Flush<'_> {
 }
 
 fn failures(outcomes: &[v1::Outcome]) -> Vec<&v1::Failure> {
-    Vec::from_iter(outcomes.iter().filter_map(|outcome| match &outcome.result {
-        Some(v1::outcome::Result::Failure(failure)) => Some(failure),
-        _ => None,
-    }))
+    outcomes
+        .iter()
+        .filter_map(|outcome| match &outcome.result {
+            Some(v1::outcome::Result::Failure(failure)) => Some(failure),
+            _ => None,
+        })
+        .collect::<Vec<_>>()
 }

@@ -96,7 +96,9 @@ impl Outbox {
         let mut head = tail.head()?;
         let mut seat = self.seat(&head, to)?;
         let realm = RealmId::try_from(seat.realm.as_slice())?;
-        let (author, session, sequence) = (key.public(), seat.session, seat.sequence);
+        let author = key.public();
+        let session = seat.session;
+        let sequence = seat.sequence;
         seat.sequence += instructions.len() as u64;
         head.remember(seat);
         let envelope = sign(key, Batch { realm, author, session, sequence, instructions });

@@ -64,7 +64,8 @@ pub struct Command {
 impl Command {
     pub(super) fn new(title: &str, operation: &str, envelope: v1::Envelope) -> Self {
         let signed_us = UNIX_EPOCH.elapsed().map_or(0, |since| since.as_micros() as u64);
-        let (title, operation) = (title.to_owned(), operation.to_owned());
+        let title = title.to_owned();
+        let operation = operation.to_owned();
         Self { title, operation, signed_us, envelope, ..Self::default() }
     }
 }

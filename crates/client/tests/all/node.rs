@@ -46,7 +46,8 @@ async fn an_upload_in_chunks_survives_refusals() {
 async fn an_upload_resumes_where_another_stopped() {
     let (_dir, node) = start_with_blobs().await;
     let image = image();
-    let (hash, size) = (Hash::of(&image), image.len() as u64);
+    let hash = Hash::of(&image);
+    let size = image.len() as u64;
     let part = &image[..limits::CHUNK_BYTES_MAX];
     for offset in [0, part.len()] {
         let bytes = &image[offset..offset + part.len()];

@@ -248,7 +248,8 @@ async fn the_commands_of_a_key_share_a_session() {
     assert_eq!(node.state().sessions.len(), 1);
     assert_eq!(node.state().done.len(), 70);
     // Concurrent commands do not use the same sequence numbers.
-    let (one, other) = (command().await, command().await);
+    let one = command().await;
+    let other = command().await;
     one.submit(vec![instruction("one")]).await.unwrap();
     other.submit(vec![instruction("other")]).await.unwrap();
     assert_eq!(node.state().sessions.len(), 2);

@@ -154,7 +154,8 @@ proptest! {
         step in 1..16usize,
     ) {
         let (_dir, blobs) = store();
-        let (hash, size) = (Hash::of(&bytes), bytes.len() as u64);
+        let hash = Hash::of(&bytes);
+        let size = bytes.len() as u64;
         for (offset, noise) in noise {
             let _ = blobs.receive(&hash, size, chunk(offset as u64, &noise));
         }

@@ -186,7 +186,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
         self.check_can_lead(to).await?;
         self.engine.trigger().transfer_leader(to).await.map_err(|fatal| self.fault.error(fatal))?;
-        let (mut watch, me) = (self.watch(), self.config.node);
+        let mut watch = self.watch();
+        let me = self.config.node;
         let done = watch.wait_for(|now| !now.leads && now.leader.is_some_and(|id| id != me));
         // If the message is lost, an election follows. Wait twice as long as the slowest election takes.
         let wait = self.config.lease() * 4;

@@ -57,7 +57,8 @@ impl<R: Replica> Machine<R> {
         entries: &mut (impl Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin),
         refill: &mut Refill,
     ) -> io::Result<Pending<R::Response, T>> {
-        let (mut pending, mut bytes) = (Pending { entries: Vec::new(), waiting: Vec::new() }, 0);
+        let mut pending = Pending { entries: Vec::new(), waiting: Vec::new() };
+        let mut bytes = 0;
         let entries_max = self.replica.batch_entries_max().clamp(1, BATCH_ENTRIES_MAX);
         while pending.entries.len() < entries_max && bytes < BATCH_BYTES_MAX {
             let Some(item) = entries.next().await else { break };
@@ -152,7 +153,8 @@ impl<R: Replica, T: AsyncRuntime> RaftStateMachine<Types<R::Response, T>> for Ma
     where
         S: Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin + OptionalSend,
     {
-        let (mut entries, mut refill) = (entries.fuse(), Refill::new(self.store.clone()));
+        let mut entries = entries.fuse();
+        let mut refill = Refill::new(self.store.clone());
         let mut batch = self.next_batch(&mut entries, &mut refill).await?;
         while !batch.entries.is_empty() {
             // In a replay, the next batch comes from the disk while this one runs.

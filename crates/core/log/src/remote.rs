@@ -54,7 +54,8 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkFactory<Config<R, T>>
     type Network = Remote<R, X>;
 
     async fn new_client(&mut self, node: u64, _: &BasicNode) -> Remote<R, X> {
-        let (replica, transport) = (self.replica.clone(), self.transport.clone());
+        let replica = self.replica.clone();
+        let transport = self.transport.clone();
         Remote { replica, transport, node }
     }
 }

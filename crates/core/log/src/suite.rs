@@ -132,7 +132,8 @@ proptest! {
     ) {
         let dir = tempfile::tempdir().unwrap();
         let disk = Disk::default();
-        let (mut real, mut simulated) = (segments(dir.path()), disk.open(None));
+        let mut real = segments(dir.path());
+        let mut simulated = disk.open(None);
         for (term, step) in (1..).zip(&steps) {
             if matches!(step, Step::Reopen) {
                 real.close().unwrap();
@@ -234,11 +235,13 @@ async fn backlog_commands_are_stripped_and_restored_for_apply() {
     };
     for (count, size, waiting_bytes) in [(40, 1 << 20, 0), (2_000, 100, 0), (40, 100, 4_000)] {
         let (mut store, _) = parts(Disk::default().open(None));
-        let written = Vec::from_iter((0..count).map(|index| {
-            let body = Body::Command(vec![index as u8; size].into());
-            entry(Record { id: Id { term: 1, node: 1, index }, body }).unwrap()
-        }));
-        let commands = Vec::from_iter(written.iter().map(command));
+        let written: Vec<_> = (0..count)
+            .map(|index| {
+                let body = Body::Command(vec![index as u8; size].into());
+                entry(Record { id: Id { term: 1, node: 1, index }, body }).unwrap()
+            })
+            .collect();
+        let commands: Vec<_> = written.iter().map(command).collect();
         RaftLogStorageExt::<C>::blocking_append(&mut store, written).await.unwrap();
         let stream = RaftLogReader::<C>::entries_stream(&mut store, 0..count).await;
         let backlog: Vec<Entry> = stream.try_collect().await.unwrap();

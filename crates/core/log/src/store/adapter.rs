@@ -326,7 +326,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         if self.unflushed_bytes.fetch_add(bytes, Ordering::Relaxed) > UNFLUSHED_BYTES_MAX {
             self.durably(|_| Ok(())).await?;
         }
-        let (fault, unflushed_bytes) = (self.fault.clone(), Arc::clone(&self.unflushed_bytes));
+        let fault = self.fault.clone();
+        let unflushed_bytes = Arc::clone(&self.unflushed_bytes);
         self.with_mut(|storage| {
             storage.append(records)?;
             storage.flush(Box::new(move |result| {

@@ -164,7 +164,9 @@ impl Fields<'_> {
         Some(match self.rest.try_get_u32().ok()? {
             VOTE => Change::Vote(self.vote()?),
             APPEND => {
-                let (id, mark, body) = (self.name()?, self.number()?, self.body()?);
+                let id = self.name()?;
+                let mark = self.number()?;
+                let body = self.body()?;
                 Change::Append { record: Record { id, body }, mark }
             }
             COMMIT => Change::Commit(self.name()?),
@@ -192,7 +194,8 @@ impl Fields<'_> {
     }
 
     fn name(&mut self) -> Option<Id> {
-        let (leader, index) = (self.number()?, self.number()?);
+        let leader = self.number()?;
+        let index = self.number()?;
         Some(Id { term: leader >> NODE_BITS, node: leader & NODE_MAX, index })
     }
 
@@ -201,7 +204,8 @@ impl Fields<'_> {
     }
 
     fn body(&mut self) -> Option<Body> {
-        let (kind, length) = (self.byte()?, self.rest.try_get_u32().ok()? as usize);
+        let kind = self.byte()?;
+        let length = self.rest.try_get_u32().ok()? as usize;
         let bytes = self.all.slice_ref(self.rest.split_off(..length)?);
         match kind {
             0 if length == 0 => Some(Body::Blank),

@@ -98,7 +98,8 @@ fn lock(path: &Path) -> Result<File, Error> {
 fn write_format(path: &Path, node: u64) -> Result<(), Error> {
     let salt = RandomState::new().build_hasher().finish();
     let text = format!("althing log\nversion {VERSION}\nnode {node}\nsalt {salt:016x}\n");
-    let (new, name) = (path.join("format.new"), path.join("format"));
+    let new = path.join("format.new");
+    let name = path.join("format");
     File::create(&new)
         .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
         .and_then(|()| fs::rename(&new, &name))

@@ -85,7 +85,8 @@ fn read_from_disk(file: &Path) -> io::Result<Bytes> {
 }
 
 fn walk(bytes: &Bytes) -> Whole {
-    let (mut changes, mut last) = (Changes::at(bytes, 0), None);
+    let mut changes = Changes::at(bytes, 0);
+    let mut last = None;
     for change in &mut changes {
         if let Change::Append { record, .. } = change {
             last = Some(record.id);

@@ -157,7 +157,8 @@ proptest! {
 
     #[test]
     fn both_implementations_can_continue_from_each_others_files(turns in vec(vec(any::<Step>(), 1..80), 4)) {
-        let (dir, mut model) = (tempfile::tempdir().unwrap(), Model::default());
+        let dir = tempfile::tempdir().unwrap();
+        let mut model = Model::default();
         for pair in turns.chunks(2) {
             our_turn(dir.path(), &mut model, &pair[0]);
             released_turn(dir.path(), &mut model, &pair[1]);

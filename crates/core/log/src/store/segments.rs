@@ -149,7 +149,8 @@ impl Storage for Segments {
 
     fn read_later(&self, range: Range<u64>, bytes_max: usize) -> Option<Later> {
         let Range { start, end } = self.held(range);
-        let (in_memory, files) = (self.recent.first(), Arc::clone(&self.files));
+        let in_memory = self.recent.first();
+        let files = Arc::clone(&self.files);
         let read = move || {
             let mut page = Page::new(bytes_max);
             files.read(start..end.min(in_memory), &mut page)?;
@@ -202,7 +203,7 @@ mod tests {
             ..LogConfig::new(dir.path(), 1)
         };
         let open = || Segments::open(Dir::create(dir.path(), 1).unwrap(), &config).map(Box::new);
-        let records = Vec::from_iter((0..40).map(|index| record(1, index, 300)));
+        let records: Vec<_> = (0..40).map(|index| record(1, index, 300)).collect();
         let mut log = open().unwrap();
         log.append(records.clone()).unwrap();
         log.close().unwrap();

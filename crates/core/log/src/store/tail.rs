@@ -40,7 +40,8 @@ impl Tail {
             None => create(&files.dir, 0)?,
         };
         let segment = newest.unwrap_or(0)..files.index().end;
-        let (buffer, unwritten) = (Vec::new(), Vec::new());
+        let buffer = Vec::new();
+        let unwritten = Vec::new();
         Ok(Self { files, mark, salt, segment_bytes_max, file, segment, buffer, unwritten })
     }
 
@@ -63,7 +64,8 @@ impl Tail {
     }
 
     fn encode(&mut self, change: Change) -> io::Result<()> {
-        let (start, buffered) = (self.segment.end, self.buffer.len());
+        let start = self.segment.end;
+        let buffered = self.buffer.len();
         change.encode(&mut self.buffer)?;
         self.segment.end += (self.buffer.len() - buffered) as u64;
         self.unwritten.push((change, start..self.segment.end));

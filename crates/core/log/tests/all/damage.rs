@@ -41,7 +41,8 @@ impl Machine {
         let live = dir.path().join("live");
         let config = LogConfig { segment_bytes_max, ..config(&live) };
         let log = toy::create(config, Toy::new()).await.unwrap();
-        let (acknowledged, batch) = (120, 40);
+        let acknowledged = 120;
+        let batch = 40;
         for i in 0..acknowledged {
             log.propose(value(i)).await.unwrap();
         }

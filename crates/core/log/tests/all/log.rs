@@ -14,7 +14,8 @@ async fn propose_concurrently(
     let all: Vec<usize> = range.collect();
     let mut handles = Vec::new();
     for chunk in all.chunks(all.len().div_ceil(tasks)) {
-        let (log, chunk) = (log.clone(), chunk.to_vec());
+        let log = log.clone();
+        let chunk = chunk.to_vec();
         handles.push(tokio::spawn(async move {
             let mut done = Vec::new();
             for i in chunk {
@@ -157,7 +158,8 @@ async fn paging_skips_no_entries() {
         [0, 1, 40_000, 70_000, 30_000, 30_000, 30_000, 200_000, 10, 64 << 10, (64 << 10) + 1, 5];
     log.propose_all(sizes.iter().map(|&size| Bytes::from(vec![1; size])).collect()).await.unwrap();
     for bytes_max in [0, 1, 65_536, 100_000, 150_001, usize::MAX] {
-        let (mut next, mut read) = (0, Vec::new());
+        let mut next = 0;
+        let mut read = Vec::new();
         loop {
             let page = log.read(next..u64::MAX, bytes_max).await.unwrap();
             let Some(last) = page.last() else { break };

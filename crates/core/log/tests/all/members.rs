@@ -109,7 +109,8 @@ async fn leadership_is_not_transferred_to_an_ineligible_node() {
     cluster.start(4, Begin::Join).await;
     let leader = cluster.leader_of(&[1, 2, 3]).await;
     cluster.node(leader).change_members(ids([1, 2, 3]), ids([4])).await.unwrap();
-    let (blocked, silent) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    let blocked = leader % 3 + 1;
+    let silent = (leader + 1) % 3 + 1;
     cluster.node(blocked).set_campaigns(false);
     cluster.isolate(silent, Link::Silent);
     tokio::time::sleep(Duration::from_secs(1)).await;
@@ -128,7 +129,8 @@ async fn a_blocked_node_never_leads() {
     let mut cluster = Cluster::of(3).await;
     for round in 0..4 {
         let leader = cluster.leader().await;
-        let (blocked, other) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+        let blocked = leader % 3 + 1;
+        let other = (leader + 1) % 3 + 1;
         cluster.node(blocked).set_campaigns(false);
         cluster.crash(leader, round).await;
         assert_eq!(cluster.leader().await, other);

@@ -94,7 +94,8 @@ async fn a_dead_peer_is_retried_with_backoff() {
         propose(&cluster.node(leader), i * 10..i * 10 + 10).await;
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let (calls, exchanges) = (attempts().0 - calls, attempts().1 - exchanges);
+    let calls = attempts().0 - calls;
+    let exchanges = attempts().1 - exchanges;
     // Ten seconds: heartbeats, and a handful of attempts to send entries.
     assert!(calls < 150, "{calls}");
     assert!((2..40).contains(&exchanges), "{exchanges}");

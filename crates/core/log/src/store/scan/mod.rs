@@ -52,7 +52,7 @@ fn scan_on(
     mut index: Index,
     threads: usize,
 ) -> io::Result<Result<Index, Damage>> {
-    let runs = Vec::from_iter(starts.chunks(starts.len().div_ceil(threads).max(1)));
+    let runs: Vec<_> = starts.chunks(starts.len().div_ceil(threads).max(1)).collect();
     thread::scope(|scope| {
         let mut scans = Vec::new();
         for &run in &runs {

@@ -141,7 +141,7 @@ fn saved_log(dir: &Path, seed: u8, segments: usize) -> (SavedIndex, Vec<u64>) {
 /// The results of every query that the log makes on an index.
 fn answers(found: Result<Index, Damage>) -> Result<impl PartialEq + std::fmt::Debug, Damage> {
     found.map(|mut index| {
-        let places = Vec::from_iter((0..64).map(|at| index.find(&(at..at + 1)).cloned()));
+        let places: Vec<_> = (0..64).map(|at| index.find(&(at..at + 1)).cloned()).collect();
         let first = index.first_within(20_000);
         let purged = Vec::from_iter(std::iter::from_fn(|| index.take_purged()));
         (index.state, index.end, places, first, purged)

@@ -84,7 +84,8 @@ impl Replica for Toy {
 
     async fn apply(&self, entries: Vec<Committed>) -> Result<Vec<u64>, Halt> {
         let mut inner = self.0.lock().unwrap();
-        let (mut responses, lenient) = (Vec::new(), inner.lenient);
+        let mut responses = Vec::new();
+        let lenient = inner.lenient;
         for entry in entries {
             if inner.halt_at == Some(entry.index) {
                 return Err(Halt(format!("entry {} does not agree with me", entry.index)));
@@ -164,7 +165,8 @@ pub async fn restore(config: LogConfig, toy: Arc<Toy>) -> Result<Log<Toy>, Error
 
 /// The membership whose only voter is `node`.
 pub async fn alone(node: u64) -> Vec<u8> {
-    let (dir, toy) = (tempfile::tempdir().unwrap(), Toy::new());
+    let dir = tempfile::tempdir().unwrap();
+    let toy = Toy::new();
     let log = create(LogConfig::new(dir.path(), node), toy.clone()).await.unwrap();
     log.shutdown().await.unwrap();
     toy.now().position.membership

@@ -204,7 +204,8 @@ impl<'a> EntryRun<'a> {
         instruction: &v1::Instruction,
     ) -> Result<v1::Outcome, Halt> {
         let sequence = batch.sequence + u64::from(position);
-        let (highest, now_us) = (session.highest, self.timestamp_us);
+        let highest = session.highest;
+        let now_us = self.timestamp_us;
         let asked =
             Asked { batch, highest, sequence, instruction, now_us, may_switch: self.may_switch };
         let verdict = self.verdict(&asked, position)?;
@@ -227,7 +228,8 @@ impl<'a> EntryRun<'a> {
     /// The verdict on an instruction. If the instruction may run, each of its grants is noted once.
     fn verdict(&mut self, asked: &Asked<'_>, position: u32) -> Result<Verdict, Halt> {
         let scope = self.scope.as_ref().ok_or_else(lost_scope)?;
-        let (first, all) = (self.granted.len(), &mut self.granted);
+        let first = self.granted.len();
+        let all = &mut self.granted;
         let verdict = self.machine.verdict(scope, &self.table, asked, |grant| {
             let one = Granted { position, grant };
             if !all[first..].contains(&one) {

@@ -105,7 +105,9 @@ impl Logs {
     pub(crate) fn into_lines(mut self, index: u64, program: &str) -> Vec<LogLine> {
         if self.dropped > 0 {
             let text = format!("{} lines dropped: the call logged too much", self.dropped);
-            let (program, actor, level) = (program.to_owned(), None, "warn");
+            let program = program.to_owned();
+            let actor = None;
+            let level = "warn";
             self.lines.push(LogLine { index, program, actor, level, text });
         }
         self.lines

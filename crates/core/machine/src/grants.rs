@@ -411,7 +411,8 @@ mod tests {
             (limits::KEY_BYTES_MAX, PATH_BYTES_SHOWN, "..."),
         ] {
             let need = RequiredGrant::new(program.as_str(), method.as_str()).at(vec![0xff; bytes]);
-            let (text, path) = (denial(subject, &need, true).message, "\\xff".repeat(shown));
+            let text = denial(subject, &need, true).message;
+            let path = "\\xff".repeat(shown);
             let remedy = format!("grant {subject} {program}/{method} --prefix '{path}{rest}'");
             assert!(text.ends_with(&remedy), "{text}");
         }

@@ -56,7 +56,8 @@ pub(crate) fn check_manager(
 }
 
 fn not_manager(author: &PublicKey, info: &v1::ProgramInfo) -> Error {
-    let (program, owner) = (&info.program, HEXLOWER.encode(&info.owner));
+    let program = &info.program;
+    let owner = HEXLOWER.encode(&info.owner);
     let (role, remedy) = match info.role.as_str() {
         "" => (String::new(), format!("althing rules {program} --owner {author}")),
         role => (format!(", members of role {role}"), format!("althing role add {role} {author}")),

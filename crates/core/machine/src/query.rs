@@ -107,10 +107,13 @@ impl Machine {
 
     /// Counts a program's keys up to a limit. Also returns whether uncounted keys remain.
     pub fn program_keys(&self, view: &View, program: &str) -> Result<(u64, bool), Halt> {
-        let (mut keys, mut bytes, mut last) = (0, 0, None::<Vec<u8>>);
+        let mut keys = 0;
+        let mut bytes = 0;
+        let mut last = None::<Vec<u8>>;
         loop {
             let start = last.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-            let (pairs, size) = (limits::SCAN_PAIRS_MAX, limits::SCAN_BYTES_MAX);
+            let pairs = limits::SCAN_PAIRS_MAX;
+            let size = limits::SCAN_BYTES_MAX;
             let page = view.scan(program, start, b"", pairs, size)?;
             keys += page.pairs.len();
             bytes += page.pairs.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();

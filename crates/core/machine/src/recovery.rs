@@ -68,7 +68,8 @@ impl Recovery {
     ) -> Result<(Self, Writes, Vec<String>), Halt> {
         let before = Self::of(view)?;
         let earlier = before.map(|before| [before.earlier, vec![before.index]].concat());
-        let (index, earlier) = (view.applied().index, earlier.unwrap_or_default());
+        let index = view.applied().index;
+        let earlier = earlier.unwrap_or_default();
         let mut scope = Scope::new(view.clone());
         let mut write = || -> Result<_, Fault> {
             let former = dismiss_others(&mut scope, sole)?;
@@ -153,7 +154,9 @@ fn take_over(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<String>, Fau
 }
 
 fn grant_to(operator: &PublicKey, program: &str, method: &str) -> v1::Grant {
-    let (subject, program, method) = (format!("key:{operator}"), program.into(), method.into());
+    let subject = format!("key:{operator}");
+    let program = program.into();
+    let method = method.into();
     v1::Grant { subject, program, method, ..v1::Grant::default() }
 }
 
@@ -185,7 +188,8 @@ fn disable_without_image(scope: &mut Scope, sole: SoleMember<'_>) -> Result<Vec<
     for mut info in programs::list(scope)? {
         let has_all = info.active.as_ref().is_none_or(|active| (sole.has_image)(&active.image));
         if !has_all && info.disabled.is_none() {
-            let (index, author) = (scope.applied().index, sole.operator.0.to_vec());
+            let index = scope.applied().index;
+            let author = sole.operator.0.to_vec();
             info.disabled = Some(v1::Disabled { index, author, removing: false });
             scope.put(programs::key(&info.program), info.encode_to_vec())?;
             disabled.push(info.program);

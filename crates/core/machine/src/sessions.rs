@@ -90,7 +90,8 @@ pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
 
 /// Records the outcome of `asked`, and returns that outcome.
 pub(crate) fn decide(writes: &mut Writes, asked: &Asked<'_>, outcome: v1::Outcome) -> v1::Outcome {
-    let (sequence, digest) = (asked.sequence, digest(asked.instruction));
+    let sequence = asked.sequence;
+    let digest = digest(asked.instruction);
     let record = v1::Decided { sequence, digest, outcome: Some(outcome) };
     writes.put(decided_key(asked), record.encode_to_vec());
     record.outcome.unwrap_or_default()

@@ -156,7 +156,8 @@ impl EntryRun<'_> {
         let upkeep = self.upkeep(scope, &mut logs);
         let mut tick = Tick { upkeep, budget, seed, program, events: Events::default(), fuel: 0 };
         let done = Fault::outcome(native.tick(&mut tick))?;
-        let (events, fuel) = (tick.events.list, tick.fuel);
+        let events = tick.events.list;
+        let fuel = tick.fuel;
         let outcome = match done {
             Ok(()) => {
                 self.after_instruction(scope, &mut logs, program, &events)?;

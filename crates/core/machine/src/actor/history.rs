@@ -150,7 +150,8 @@ pub(super) fn kept(
 ) -> Result<Result<Value, u64>, Halt> {
     let end = records::numbered(actor, step.step);
     let prefix = records::of_actor(actor);
-    let (end, order) = (Bound::Included(end.as_slice()), Order::Descending);
+    let end = Bound::Included(end.as_slice());
+    let order = Order::Descending;
     let range = Range { end, order, ..Range::of_prefix(&prefix) };
     let newest = scope.range(records::STATE, range, 1, usize::MAX)?.pairs.pop();
     let mut from = 1;

@@ -108,7 +108,8 @@ impl Actors<'_> {
     /// Deletes states and steps, up to the limits of one instruction. The inbox is empty and takes no mail.
     fn clear(&mut self, info: &v1::ActorInfo, removed: &mut v1::ActorRemoved) -> Result<(), Fault> {
         let prefix = records::of_actor(&info.actor);
-        let (mut keys, mut bytes) = (limits::REMOVE_KEYS_MAX, limits::REMOVE_BYTES_MAX);
+        let mut keys = limits::REMOVE_KEYS_MAX;
+        let mut bytes = limits::REMOVE_BYTES_MAX;
         for keyspace in [records::STATE, records::STEP] {
             if keys == 0 || bytes == 0 {
                 removed.more = true;

@@ -57,7 +57,8 @@ impl Mailbox {
     /// Checks that there is room to queue one more message of this size.
     fn check_room(&self, bytes: u64) -> Result<()> {
         let Self { info, share, queue } = self;
-        let (actor, program) = (&info.actor, &info.program);
+        let actor = &info.actor;
+        let program = &info.program;
         let full = |whose: String, waiting: u64| {
             Err(Error::exhausted(format!(
                 "messages for {whose}: {waiting} wait, which is the limit; send again once some are \
@@ -73,11 +74,14 @@ impl Mailbox {
         let thing = format_args!("message to actor {actor}");
         let remedy = "send again once some are delivered; `althing actor list` shows for whom they wait, \
                       and an actor of a program that is disabled gets none";
-        let (what, own, all) = ("messages that wait", share.waiting, queue.waiting);
+        let what = "messages that wait";
+        let own = share.waiting;
+        let all = queue.waiting;
         let room = Room { what, program, own, all, most: limits::ACTORS_WAITING_MAX };
         room.check(1, thing, remedy)?;
-        let (what, own, all) =
-            ("bytes of messages that wait", share.waiting_bytes, queue.waiting_bytes);
+        let what = "bytes of messages that wait";
+        let own = share.waiting_bytes;
+        let all = queue.waiting_bytes;
         let room = Room { what, program, own, all, most: limits::ACTORS_WAITING_BYTES_MAX };
         room.check(bytes, thing, remedy)
     }
@@ -153,7 +157,8 @@ impl Actors<'_> {
     }
 
     pub(super) fn mailbox(&self, info: v1::ActorInfo) -> Result<Mailbox, Halt> {
-        let (share, queue) = (self.share(&info.program)?, self.queue()?);
+        let share = self.share(&info.program)?;
+        let queue = self.queue()?;
         Ok(Mailbox { info, share, queue })
     }
 
@@ -220,7 +225,8 @@ impl Actors<'_> {
     ) -> Result<(), Fault> {
         let program = self.program_of(actor, &mail)?;
         self.make_room_for_letter(&program)?;
-        let (mut queue, mut share) = (self.queue()?, self.share(&program)?);
+        let mut queue = self.queue()?;
+        let mut share = self.share(&program)?;
         let letter = queue.next_letter;
         let record = v1::ActorLetter {
             letter,
@@ -249,7 +255,8 @@ impl Actors<'_> {
     }
 
     fn make_room_for_letter(&mut self, program: &str) -> Result<(), Fault> {
-        let (mut queue, mut share) = (self.queue()?, self.share(program)?);
+        let mut queue = self.queue()?;
+        let mut share = self.share(program)?;
         // The scans start at `first_letter`, to skip the deleted rows at the front.
         let number = if share.letters >= limits::PROGRAM_LETTERS_MAX {
             let start = records::numbered(program, share.first_letter);
@@ -279,10 +286,12 @@ impl Actors<'_> {
     }
 
     fn drop_letter(&mut self, letter: &v1::ActorLetter) -> Result<(), Fault> {
-        let (program, number) = (&letter.program, letter.letter);
+        let program = &letter.program;
+        let number = letter.letter;
         self.scope.delete(records::letter_key(number))?;
         self.scope.delete(records::letter_of_key(program, number))?;
-        let (mut queue, mut share) = (self.queue()?, self.share(program)?);
+        let mut queue = self.queue()?;
+        let mut share = self.share(program)?;
         queue.letters = queue.letters.saturating_sub(1);
         share.letters = share.letters.saturating_sub(1);
         if share.letters == 0 {

@@ -19,12 +19,14 @@ pub(super) struct News<'a> {
 
 impl<'a> News<'a> {
     pub(super) fn of_change(change: &'a Change) -> Self {
-        let (key, data) = (change.key.key(), change.new.as_deref());
+        let key = change.key.key();
+        let data = change.new.as_deref();
         Self { program: SYS, topic: KV, key, data }
     }
 
     pub(super) fn of_event(event: &'a v1::Event) -> Self {
-        let (program, topic) = (event.program.as_str(), event.topic.as_str());
+        let program = event.program.as_str();
+        let topic = event.topic.as_str();
         Self { program, topic, key: b"", data: Some(&event.data) }
     }
 

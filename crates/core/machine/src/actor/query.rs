@@ -244,7 +244,8 @@ impl Machine {
 }
 
 pub(super) fn no_step(info: &v1::ActorInfo, step: u64) -> Error {
-    let (actor, last) = (&info.actor, info.step);
+    let actor = &info.actor;
+    let last = info.step;
     Error::not_found(format!(
         "step {step} of actor {actor}: is not in its history, which has {last}; `althing actor \
          history {actor}` shows them"

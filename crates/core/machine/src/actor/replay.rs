@@ -116,7 +116,11 @@ impl Machine {
             return Err(Error::invalid(text).into());
         }
         let program = programs::find(view, &info.program)?.unwrap_or_default();
-        let (machine, image, step, runs, fuel) = (self, None, from, 0, 0);
+        let machine = self;
+        let image = None;
+        let step = from;
+        let runs = 0;
+        let fuel = 0;
         let mut replayer =
             Replayer { machine, scope, info, program, deadline, image, step, runs, fuel };
         let (chain, state) = replayer.start(from, state)?;
@@ -146,7 +150,8 @@ impl Replayer<'_> {
         mut chain: Hash,
         mut state: Value,
     ) -> Result<ActorReplay, Fault> {
-        let (from, to) = (*steps.start(), *steps.end());
+        let from = *steps.start();
+        let to = *steps.end();
         let mut replay = ActorReplay {
             steps: 0,
             difference: None,
@@ -255,7 +260,9 @@ impl Replayer<'_> {
     /// because the search jumps to the target of each rollback.
     fn path_to(&self, record: &v1::ActorStep) -> Result<(Value, Vec<u64>), Fault> {
         let actor = &self.info.actor;
-        let (mut record, mut path, mut fuel) = (record.clone(), Vec::new(), 0_u64);
+        let mut record = record.clone();
+        let mut path = Vec::new();
+        let mut fuel = 0_u64;
         loop {
             if let Ok(state) = history::kept(&self.scope, actor, &record)? {
                 return Ok((state, path));
@@ -324,7 +331,8 @@ impl Replayer<'_> {
     }
 
     fn image_is_gone(&self, record: &v1::ActorStep, hash: &Hash) -> Result<Error, Fault> {
-        let (actor, program) = (&self.info.actor, &self.info.program);
+        let actor = &self.info.actor;
+        let program = &self.info.program;
         let remedy = self.remedy()?;
         Ok(Error::not_found(format!(
             "component {hash}: ran step {} of actor {actor}, and is not kept any more: the realm keeps \
@@ -337,7 +345,9 @@ impl Replayer<'_> {
 
     /// The error for a rollback whose state takes too many steps or too much fuel to compute.
     fn is_far(&self) -> Result<Error, Fault> {
-        let (actor, step, remedy) = (&self.info.actor, self.step, self.remedy()?);
+        let actor = &self.info.actor;
+        let step = self.step;
+        let remedy = self.remedy()?;
         Ok(Error::not_found(format!(
             "state that came back in step {step} of actor {actor}: is not kept any more, and {} steps or \
              {} of fuel are not enough to compute it; so the step cannot be replayed; {remedy}",

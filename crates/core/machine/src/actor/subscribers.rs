@@ -180,7 +180,8 @@ mod tests {
     }
 
     fn topic(n: usize, prefix: &str) -> v1::ActorTopic {
-        let (program, topic) = ("sys".to_owned(), "kv".to_owned());
+        let program = "sys".to_owned();
+        let topic = "kv".to_owned();
         v1::ActorTopic { actor: format!("a/{n:02}"), program, topic, prefix: prefix.into() }
     }
 

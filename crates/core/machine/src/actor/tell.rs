@@ -299,7 +299,8 @@ impl Actors<'_> {
 
     fn mail_to(&self, to: &Subscriber, key: &[u8], message: Vec<u8>) -> v1::ActorMail {
         let v1::ActorTopic { program, topic, .. } = to.topic.clone();
-        let (author, key) = (to.author.0.to_vec(), key.to_vec());
+        let author = to.author.0.to_vec();
+        let key = key.to_vec();
         let sender = Sender::Topic(v1::ActorTopicOf { program, topic, author, key });
         self.mail(sender, message)
     }
@@ -314,7 +315,9 @@ mod tests {
     fn grants_are_checked_once_per_author_and_key_and_once_per_subscription() {
         let author = PublicKey([1; 32]);
         let subscriber = |n: usize| {
-            let (actor, program, topic) = (format!("a/{n}"), "sys".to_owned(), "kv".to_owned());
+            let actor = format!("a/{n}");
+            let program = "sys".to_owned();
+            let topic = "kv".to_owned();
             let topic = Some(v1::ActorTopic { actor, program, topic, prefix: Vec::new() });
             let subscription = v1::ActorSubscription { topic, author: vec![1; 32], index: 1 };
             Arc::new(Subscriber::new(&subscription).unwrap())

@@ -31,7 +31,8 @@ impl Actors<'_> {
     ) -> Result<(), Fault> {
         self.fire_timers()?;
         let mut queue = self.queue()?;
-        let (deliveries, fuel) = (budget.steps, budget.fuel);
+        let deliveries = budget.steps;
+        let fuel = budget.fuel;
         if queue.upgrading == 0 {
             return self.deliver(deliveries, fuel, seen);
         }

@@ -107,20 +107,25 @@ impl Actors<'_> {
             ))
             .into());
         }
-        let (queue, share) = (self.queue()?, self.share(program)?);
+        let queue = self.queue()?;
+        let share = self.share(program)?;
         let thing = format_args!("timer {name} of {actor}");
         let remedy = "`althing actor cancel` makes room";
-        let (what, own, all) = ("timers", share.timers, queue.timers);
+        let what = "timers";
+        let own = share.timers;
+        let all = queue.timers;
         let room = Room { what, program, own, all, most: limits::ACTOR_TIMERS_MAX };
         room.check(1, thing, remedy)?;
-        let (what, own, all) =
-            ("bytes of messages of timers", share.timer_bytes, queue.timer_bytes);
+        let what = "bytes of messages of timers";
+        let own = share.timer_bytes;
+        let all = queue.timer_bytes;
         let room = Room { what, program, own, all, most: limits::ACTOR_TIMERS_BYTES_MAX };
         Ok(room.check(*message_bytes, thing, remedy)?)
     }
 
     fn count_timer(&mut self, program: &str, timer: &v1::ActorTimer) -> Result<(), Fault> {
-        let (mut queue, mut share) = (self.queue()?, self.share(program)?);
+        let mut queue = self.queue()?;
+        let mut share = self.share(program)?;
         queue.timers += 1;
         queue.timer_bytes += timer.message_bytes;
         share.timers += 1;
@@ -166,7 +171,8 @@ impl Actors<'_> {
         self.scope.delete(records::timer_key(&timer.actor, &timer.timer))?;
         let program =
             self.info(&timer.actor)?.ok_or_else(|| records::missing("info", &timer.actor))?.program;
-        let (mut queue, mut share) = (self.queue()?, self.share(&program)?);
+        let mut queue = self.queue()?;
+        let mut share = self.share(&program)?;
         queue.timers = queue.timers.saturating_sub(1);
         queue.timer_bytes = queue.timer_bytes.saturating_sub(timer.message_bytes);
         share.timers = share.timers.saturating_sub(1);

@@ -90,7 +90,8 @@ impl Actors<'_> {
             self.count_subscription(&topic)?;
             self.scope.put(records::subscribed_key(&topic), *b"")?;
         }
-        let (author, index) = (author.0.to_vec(), self.at.index);
+        let author = author.0.to_vec();
+        let index = self.at.index;
         let subscription = v1::ActorSubscription { topic: Some(topic.clone()), author, index };
         self.put(records::topic_key(&topic), &subscription)?;
         let subscriber = Subscriber::new(&subscription)?;

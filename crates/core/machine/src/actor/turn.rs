@@ -34,7 +34,8 @@ impl Actors<'_> {
     ) -> Result<(Result<Next>, u64), Fault> {
         let state = records::state(self.scope, &info.actor, info.state_step)?
             .ok_or_else(|| records::missing("the state", &info.actor))?;
-        let (actor, limits) = (&info.actor, &running.limits);
+        let actor = &info.actor;
+        let limits = &running.limits;
         let turn = running.compiled.actor_turn(actor, &mail.message, &state, limits)?;
         let fuel = self.used(info, &turn);
         Ok((turn.result, fuel))
@@ -51,7 +52,8 @@ impl Actors<'_> {
         fuel: u64,
     ) -> Result<Handled, Fault> {
         let Next { state, sends } = next;
-        let (before, count) = ((mail.hops, mail.spent), sends.len());
+        let before = (mail.hops, mail.spent);
+        let count = sends.len();
         let state = Value::from(state);
         let happened = NewStep {
             kind: Kind::Mail(mail),
@@ -75,7 +77,8 @@ impl Actors<'_> {
         sent: &Sent,
         caused: &Result<(u32, u32), String>,
     ) -> Result<(), Fault> {
-        let (actor, program) = (from.actor.clone(), from.program.clone());
+        let actor = from.actor.clone();
+        let program = from.program.clone();
         let sender = Sender::Actor(v1::ActorOfProgram { actor, program });
         let nothing_left = (limits::ACTOR_HOPS_MAX, limits::ACTOR_CAUSED_MAX);
         let (hops, spent) = *caused.as_ref().unwrap_or(&nothing_left);
@@ -142,7 +145,8 @@ pub(super) fn out(sent: &Sent) -> v1::ActorOut {
 /// # Errors
 /// The reason why none of the messages may be sent.
 fn caused((hops, spent): (u32, u32), count: usize) -> Result<(u32, u32), String> {
-    let (hops_max, most) = (limits::ACTOR_HOPS_MAX, limits::ACTOR_CAUSED_MAX);
+    let hops_max = limits::ACTOR_HOPS_MAX;
+    let most = limits::ACTOR_CAUSED_MAX;
     if hops >= hops_max {
         return Err(format!(
             "{hops_max} messages came before it, each sent because of the last, which is the limit; \

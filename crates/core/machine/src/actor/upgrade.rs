@@ -203,14 +203,16 @@ impl Actors<'_> {
         let state = records::state(self.scope, &info.actor, info.state_step)?
             .ok_or_else(|| records::missing("the state", &info.actor))?;
         let from_version = from.manifest.as_ref().map_or("", |manifest| &manifest.version);
-        let (actor, limits) = (&info.actor, &next.limits);
+        let actor = &info.actor;
+        let limits = &next.limits;
         let turn = next.compiled.actor_migrate(actor, &state, from_version, limits)?;
         let fuel = self.used(info, &turn);
         let state = match turn.result {
             Ok(next) => next.state,
             Err(error) => return Ok(Err(error)),
         };
-        let (from_version, from_image) = (from_version.to_owned(), from.image.clone());
+        let from_version = from_version.to_owned();
+        let from_image = from.image.clone();
         let migrated = Some(v1::ActorMigrated { from_version, from_image });
         let shadow = v1::ActorShadow { generation, state, fuel, migrated };
         self.put(records::shadow_key(actor), &shadow)?;
@@ -294,7 +296,8 @@ impl Actors<'_> {
 }
 
 fn check_settled(of: &v1::ActorProgram) -> Result<()> {
-    let (program, actors) = (&of.program, of.actors);
+    let program = &of.program;
+    let actors = of.actors;
     if let Some(upgrade) = &of.upgrade {
         return Err(Error::conflict(format!(
             "program {program}: is being upgraded since entry {}, {} of its {actors} actors are \

@@ -81,7 +81,8 @@ impl Zone {
 
     /// The latest time that the wall clock has shown up to `now`.
     pub(super) fn highest_wall(&self, now: i64) -> i64 {
-        let (mut at, mut highest) = (now - 2 * OFFSET_SECONDS_MAX, i64::MIN);
+        let mut at = now - 2 * OFFSET_SECONDS_MAX;
+        let mut highest = i64::MIN;
         while at <= now {
             let span = self.span(at);
             highest = highest.max(now.min(span.end - 1) + span.offset);

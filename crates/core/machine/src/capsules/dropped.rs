@@ -50,7 +50,8 @@ impl AtPath {
             let held = held_in_row(key.keyspace(), row).filter(|held| !is_reserved(&held.path))?;
             return Some(Self { path: held.path, value: held.record, create: 0, modify: 0 });
         }
-        let (path, pair) = (str::from_utf8(key.key()).ok()?, decode_pair(row).ok()?);
+        let path = str::from_utf8(key.key()).ok()?;
+        let pair = decode_pair(row).ok()?;
         let is_record = split(pair.value).is_some() && !is_reserved(path);
         (is_record || attached(path).is_some()).then(|| Self {
             path: path.to_owned(),
@@ -75,7 +76,7 @@ pub(crate) fn note(scope: &mut Scope, key: &Key, old: Option<Value>) {
 impl Dropped {
     /// None if no record was dropped in `scope`.
     pub(crate) fn of(scope: &Scope, time_us: u64) -> Option<Self> {
-        let mut old = Vec::from_iter(scope.aside().filter_map(|(key, row)| AtPath::of(key, row)));
+        let mut old: Vec<_> = scope.aside().filter_map(|(key, row)| AtPath::of(key, row)).collect();
         let paths =
             BTreeSet::from_iter(old.iter().filter(|it| it.is_record()).map(|it| it.path.clone()));
         if paths.is_empty() {

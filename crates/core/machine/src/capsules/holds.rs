@@ -46,7 +46,8 @@ pub fn held_by(view: &View, program: &str, id: &Hash) -> Result<Option<Capsule>,
 /// A page of the held capsules whose numbers are above `after`, with these numbers. An empty page is the end.
 pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
     let after = after.to_be_bytes();
-    let (pairs, bytes) = (limits::SCAN_PAIRS_MAX, limits::SCAN_BYTES_MAX);
+    let pairs = limits::SCAN_PAIRS_MAX;
+    let bytes = limits::SCAN_BYTES_MAX;
     let page = view.scan(HELD, Bound::Excluded(&after[..]), b"", pairs, bytes)?;
     let numbered = page.pairs.iter().map(|(key, row)| {
         let v1::HeldCapsule { path, record } = decode_stored(HELD, row)?;

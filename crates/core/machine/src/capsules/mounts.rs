@@ -151,7 +151,8 @@ impl Inside {
         let need = RequiredGrant::new(SYS, "get").at(path.as_str());
         table.allow(Subject::Program(&program), &need, call.context.timestamp_us)?;
 
-        let (mut records, mut deleted) = (BTreeMap::new(), Vec::new());
+        let mut records = BTreeMap::new();
+        let mut deleted = Vec::new();
         for (path, record) in self.writes {
             match record {
                 Some(record) => drop(records.insert(path, record)),
@@ -164,7 +165,8 @@ impl Inside {
         let instruction = v1::Instruction::new(program, METHOD, args.into_bytes());
         instruction.check()?;
 
-        let (savepoint, events) = (call.scope.savepoint(), call.events.mark());
+        let savepoint = call.scope.savepoint();
+        let events = call.events.mark();
         let output = contract::call(call, &instruction, CallCapsules::Records(records));
         let succeeded = output.and_then(|output| Ok(answer(&instruction.program_id, &output)?));
         match succeeded {

@@ -126,8 +126,8 @@ impl ContractHost {
 
     fn check_grant(&self, method: &str, path: &str) -> Result<(), Fault> {
         let table = self.contracts.grants.get(&self.work.scope)?;
-        let (subject, need) =
-            (Subject::Program(&self.call.program), RequiredGrant::new(SYS, method));
+        let subject = Subject::Program(&self.call.program);
+        let need = RequiredGrant::new(SYS, method);
         Ok(table.allow(subject, &need.at(path), self.context.timestamp_us)?)
     }
 

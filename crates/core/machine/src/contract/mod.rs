@@ -97,7 +97,8 @@ impl<'a> Run<'a> {
 
 impl Contracts {
     pub(crate) fn new(images: Arc<dyn Images>, contents: Option<Arc<dyn Contents>>) -> Self {
-        let (grants, topics) = (GrantCache::default(), TopicCache::default());
+        let grants = GrantCache::default();
+        let topics = TopicCache::default();
         Self { images, contents, grants, topics }
     }
 

@@ -107,7 +107,8 @@ impl ContractHost {
         }
         let scope = &self.work.scope;
         let table = self.contracts.grants.get(scope)?;
-        let (subject, now_us) = (Subject::Program(&self.call.program), self.context.timestamp_us);
+        let subject = Subject::Program(&self.call.program);
+        let now_us = self.context.timestamp_us;
         let mut granted = None;
         for need in &needs {
             granted = Some(table.granting(subject, need, now_us)?.clone());

@@ -135,7 +135,8 @@ impl Streams for ContractHost {
         // Each nested call has a seed of its own.
         let seed = Hash::of(&[WRITER_DOMAIN, &self.context.seed, &handle.to_be_bytes()].concat());
         let path = format!("{WRITTEN}{}/{seed}", self.call.program);
-        let (index, timestamp_us) = (self.context.index, self.context.timestamp_us);
+        let index = self.context.index;
+        let timestamp_us = self.context.timestamp_us;
         let new = NewCapsule { path: path.clone(), key, seed: seed.0, index, timestamp_us };
         let writer = self.contents().and_then(|contents| contents.create(new)).map_err(halt)?;
         self.handles.writers.insert(handle, Writing { writer, path, size: 0 });

@@ -106,7 +106,8 @@ fn check_author(editor: &Editor<'_>, job: &v1::Job, written: &[Vec<u8>]) -> Resu
 }
 
 fn check_places(job: &v1::Job, txn: &v1::Txn) -> Result<(), Fault> {
-    let (id, places) = (job.id, &spec_of(job)?.places);
+    let id = job.id;
+    let places = &spec_of(job)?.places;
     for op in &txn.success {
         let (Some(Op::Put(v1::Put { key, .. })) | Some(Op::Delete(v1::Delete { key }))) = &op.op
         else {

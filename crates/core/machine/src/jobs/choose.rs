@@ -196,7 +196,9 @@ impl JobTables<'_> {
             }
         }
         let turn = lanes::claims(&self.totals()?);
-        let (mut chosen, mut bytes, mut passed_bytes) = (Vec::new(), 0, 0);
+        let mut chosen = Vec::new();
+        let mut bytes = 0;
+        let mut passed_bytes = 0;
         let mut has_suspect = claim.has_suspect;
         while chosen.len() < claim.jobs_max as usize
             && let Some(mut front) = fronts.take_best()

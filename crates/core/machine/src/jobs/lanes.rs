@@ -23,7 +23,8 @@ pub(super) fn join(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fau
     // A new author is last in line. Otherwise authors with one job at a time would starve the others.
     let newcomer = v1::JobAuthor { load: None, turn: claims(&totals) };
     let mut author = editor.get(AUTHOR, &job.author)?.unwrap_or(newcomer);
-    let (own, all) = (author.load.get_or_insert_default(), totals.load.get_or_insert_default());
+    let own = author.load.get_or_insert_default();
+    let all = totals.load.get_or_insert_default();
     let (mut key, mut lane) = lane_of(editor, job, &spec_of(job)?.places)?;
     if lane.open == 0 && own.lanes >= LANES_BY_PLACE_MAX {
         (key, lane) = lane_of(editor, job, &[])?;

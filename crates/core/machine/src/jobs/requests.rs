@@ -15,7 +15,8 @@ pub(super) fn request(
     args: v1::JobRequest,
 ) -> Result<v1::JobStatus, Fault> {
     let v1::JobRequest { spec, idempotency_key, after, start, group } = args;
-    let (author, start_us) = (author.0.to_vec(), time_of(start, editor.now_us));
+    let author = author.0.to_vec();
+    let start_us = time_of(start, editor.now_us);
     let job =
         v1::Job { author, spec, idempotency_key, group, after, start_us, ..Default::default() };
     if !job.idempotency_key.is_empty()

@@ -20,7 +20,8 @@ const SWEEP_JOBS: u64 = 128;
 
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     let tables = JobTables::of(view);
-    let (totals, rules) = (tables.totals()?, tables.rules()?);
+    let totals = tables.totals()?;
+    let rules = tables.rules()?;
     let after = |us: u64| Due::at(us.saturating_add(SWEEP_WAIT_US), now_us);
     let sweeps = by_end(&totals, &rules).map(|finished_jobs| match finished_jobs.excess {
         0 => after(finished_jobs.oldest_us.saturating_add(rules.keep_us)),
@@ -100,8 +101,9 @@ fn by_end(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = 
 
 /// Deletes one old job, or raises the floor of a final state.
 fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
-    let (mut totals, rules, now_us) =
-        (editor.tables().totals()?, editor.tables().rules()?, editor.now_us);
+    let mut totals = editor.tables().totals()?;
+    let rules = editor.tables().rules()?;
+    let now_us = editor.now_us;
     let is_old = |ended_us: u64| ended_us.saturating_add(rules.keep_us) <= now_us;
     let is_due = |finished: &FinishedJobs| finished.excess > 0 || is_old(finished.oldest_us);
     let due = by_end(&totals, &rules).find(is_due);

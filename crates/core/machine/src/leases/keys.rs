@@ -25,7 +25,8 @@ pub(super) fn bind(
     mut named: v1::NamedLease,
     txn: v1::Txn,
 ) -> Result<v1::TxnResult, Fault> {
-    let (success, failure) = (txn::put_keys(&txn.success), txn::put_keys(&txn.failure));
+    let success = txn::put_keys(&txn.success);
+    let failure = txn::put_keys(&txn.failure);
     let result = txn::run(call, txn)?;
     let editor = &mut call.editor();
     for key in if result.succeeded { success } else { failure } {

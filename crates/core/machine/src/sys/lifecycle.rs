@@ -66,7 +66,8 @@ pub(super) fn disable(call: &mut Call<'_>, program: &str) -> Result<v1::ProgramI
     if let Some(disabled) = &info.disabled {
         return Err(programs::not_running(program, disabled).into());
     }
-    let (index, author) = (call.context.index, call.context.author.0.to_vec());
+    let index = call.context.index;
+    let author = call.context.author.0.to_vec();
     info.disabled = Some(v1::Disabled { index, author, removing: false });
     save(call, &info)?;
     call.emit("program.disabled", program.as_bytes())?;
@@ -96,7 +97,8 @@ pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, 
         .into());
     };
     call.actors().forget_program(program)?;
-    let (pairs, bytes) = (limits::REMOVE_KEYS_MAX, limits::REMOVE_BYTES_MAX);
+    let pairs = limits::REMOVE_KEYS_MAX;
+    let bytes = limits::REMOVE_BYTES_MAX;
     let page = call.scope.scan(program, Bound::Unbounded, b"", pairs, bytes)?;
     for (key, _) in &page.pairs {
         call.scope.delete(Key::new(program, key))?;

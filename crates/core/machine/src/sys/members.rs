@@ -82,7 +82,8 @@ pub(super) fn invite(call: &mut Call<'_>, args: &v1::MemberInvite) -> Result<Vec
         .into());
     }
     let v1::MemberInvite { role, expires_us, .. } = *args;
-    let (index, author) = (call.context.index, call.context.author.0.to_vec());
+    let index = call.context.index;
+    let author = call.context.author.0.to_vec();
     let invite = v1::Invite { role, expires_us, index, author };
     call.scope.put(invite_key(&args.invite), invite.encode_to_vec())?;
     Ok(Vec::new())
@@ -183,7 +184,8 @@ fn accept(state: &impl Read, invite: &[u8], now_us: u64) -> Result<v1::MemberRol
 }
 
 fn check_retry(known: &v1::Member, invite: &[u8]) -> Result<()> {
-    let (id, key) = (known.id, HEXLOWER.encode(&known.key));
+    let id = known.id;
+    let key = HEXLOWER.encode(&known.key);
     if !known.is_current() {
         return Err(Error::conflict(format!(
             "key {key}: was member {id} until entry {}, and a key that was removed never comes \

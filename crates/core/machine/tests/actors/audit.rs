@@ -196,7 +196,9 @@ impl<'a> Records<'a> {
     }
 
     fn subscriptions(&self) {
-        let (mut topics, mut subscribed, mut kv) = (Keys::new(), Keys::new(), 0);
+        let mut topics = Keys::new();
+        let mut subscribed = Keys::new();
+        let mut kv = 0;
         for (_, subscription) in records::<v1::ActorSubscription>(self.world, "actor.topic") {
             let v1::ActorTopic { actor, program, topic, prefix } = subscription.topic.unwrap();
             let prefix = std::str::from_utf8(&prefix).unwrap();

@@ -122,7 +122,8 @@ impl Bank {
     }
 
     pub fn steps(&self, id: &str) -> Vec<v1::ActorStep> {
-        let (machine, view) = (&self.world.machine, self.world.view());
+        let machine = &self.world.machine;
+        let view = self.world.view();
         let mut steps: Vec<v1::ActorStep> = Vec::new();
         loop {
             let after = steps.last().map(|step| step.step);
@@ -157,7 +158,8 @@ impl Bank {
         to: Option<u64>,
         state: Option<&[u8]>,
     ) -> Result<ActorReplay, Error> {
-        let (view, deadline) = (self.world.view(), Deadline::after_ms(60_000));
+        let view = self.world.view();
+        let deadline = Deadline::after_ms(60_000);
         let state = state.map(Vec::from);
         match self.world.machine.actor_replay(&view, id, from, to, state, deadline) {
             Ok(replay) => Ok(replay),

@@ -31,7 +31,8 @@ fn share(bank: &Bank, program: &str) -> v1::ActorShare {
 
 /// Overwrites the counts of waiting mail, for `PROGRAM` and for the realm.
 fn set_waiting(bank: &mut Bank, change: impl FnOnce(&mut v1::ActorShare, &mut v1::ActorQueue)) {
-    let (mut share, mut queue) = (share(bank, PROGRAM), bank.queue());
+    let mut share = share(bank, PROGRAM);
+    let mut queue = bank.queue();
     change(&mut share, &mut queue);
     let mut writes = Writes::new();
     writes.put(Key::new("actor.share", PROGRAM.as_bytes()), share.encode_to_vec());
@@ -83,7 +84,8 @@ fn a_program_that_uses_more_fuel_waits_longer() {
     let fuel = 10 * limits::ACTOR_TURN_FUEL;
     let image = bank.world.upload(&account());
     let manifest = Some(v1::Manifest { fuel_max: fuel, ..v1::Manifest::default() });
-    let (program, image) = ("slow".to_owned(), image.0.to_vec());
+    let program = "slow".to_owned();
+    let image = image.0.to_vec();
     let stage =
         v1::Stage { program: program.clone(), image: image.clone(), manifest, signature: None };
     output(&bank.one(sys::stage(&stage)));
@@ -168,7 +170,8 @@ fn busy_upgrade() -> Bank {
     let image = bank.world.upload(&account());
     let fuel_max = limits::DELIVERIES_FUEL_MAX + 1;
     let manifest = Some(v1::Manifest { fuel_max, ..v1::Manifest::default() });
-    let (program, image) = (OTHER.to_owned(), image.0.to_vec());
+    let program = OTHER.to_owned();
+    let image = image.0.to_vec();
     let stage =
         v1::Stage { program: program.clone(), image: image.clone(), manifest, signature: None };
     output(&bank.one(sys::stage(&stage)));

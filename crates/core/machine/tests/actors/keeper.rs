@@ -72,7 +72,8 @@ pub fn done(world: &mut World, instruction: v1::Instruction) -> Vec<u8> {
 pub fn state(world: &World, actor: &str) -> String {
     let found = world.machine.actor_state(&world.view(), actor, None).unwrap();
     let text = String::from_utf8(found.state.unwrap().to_vec()).unwrap();
-    let (info, hash) = (found.info, Hash::of(text.as_bytes()).0);
+    let info = found.info;
+    let hash = Hash::of(text.as_bytes()).0;
     assert_eq!((&found.hash[..], &info.state_hash[..]), (&hash[..], &hash[..]), "{actor}");
     assert_eq!(info.state_bytes, text.len() as u64, "{actor}");
     text

@@ -176,7 +176,8 @@ fn a_large_actor_is_removed_in_parts() {
 
     // Queries and calls report that the actor is being removed.
     let back = v1::ActorRollback { actor: "a".into(), to: 1, state: None };
-    let (machine, view) = (&bank.world.machine, bank.world.view());
+    let machine = &bank.world.machine;
+    let view = bank.world.view();
     let outcome = |fault: Fault| match fault {
         Fault::Outcome(error) => error,
         Fault::Halt(halt) => panic!("{halt}"),

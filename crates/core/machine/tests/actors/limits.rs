@@ -122,7 +122,9 @@ fn notification_bytes_per_entry_are_limited() {
     let spawns = ids.iter().map(|id| actor::spawn(id, PROGRAM)).collect();
     run(&mut world, spawns).iter().for_each(|outcome| drop(output(outcome)));
     let subscribe = |id: &String| {
-        let (program, topic, prefix) = ("sys".into(), "kv".into(), b"/k".to_vec());
+        let program = "sys".into();
+        let topic = "kv".into();
+        let prefix = b"/k".to_vec();
         actor::subscribe(&v1::ActorTopic { actor: id.clone(), program, topic, prefix })
     };
     run(&mut world, ids.iter().map(subscribe).collect());
@@ -133,7 +135,8 @@ fn notification_bytes_per_entry_are_limited() {
     run(&mut world, puts).iter().for_each(|outcome| drop(output(outcome)));
     let messages = records::<v1::ActorMail>(&world, "actor.inbox");
     let bytes = messages.iter().map(|(_, mail)| mail.message.len());
-    let (told, one) = (bytes.clone().sum::<usize>(), bytes.max().unwrap());
+    let told = bytes.clone().sum::<usize>();
+    let one = bytes.max().unwrap();
     let most = limits::ENTRY_TOPIC_BYTES_MAX;
     assert!(told <= most && told + one > most, "{told}");
     // Each subscription that missed a notification has one dead letter.

@@ -25,7 +25,8 @@ fn actor_programs_cannot_be_called_directly() {
     let envelope = bank.world.envelope(&founder(), session, 1, vec![call]);
     assert_eq!(bank.world.admit(&envelope).unwrap_err(), error, "the intake says the same");
     let deadline = Deadline::after_ms(60_000);
-    let (view, author) = (bank.world.view(), key(1).public());
+    let view = bank.world.view();
+    let author = key(1).public();
     let asked = bank.world.machine.query(view, author, PROGRAM, "state", b"", deadline);
     let Err(Fault::Outcome(asked)) = asked else { panic!("wants an outcome") };
     assert_eq!(asked, error);

@@ -157,7 +157,8 @@ impl<'a> Run<'a> {
         }
         let authors = [founder(), second].map(|key| (world.open(&key), key));
         let authors = authors.map(|(session, key)| (key, session, 1)).into();
-        let (money, results) = (0, Vec::new());
+        let money = 0;
+        let results = Vec::new();
         let mut run =
             Self { world, versions, forgets, authors, grant: None, upgrades: 0, money, results };
         let mut setup: Vec<v1::Instruction> =
@@ -176,7 +177,8 @@ impl<'a> Run<'a> {
     }
 
     fn activate(&self, program: &str, version: usize) -> Vec<v1::Instruction> {
-        let (program, image) = (program.to_owned(), self.versions.hashes[version]);
+        let program = program.to_owned();
+        let image = self.versions.hashes[version];
         let staged = stage(&program, image, &version.to_string());
         vec![staged, sys::activate(&v1::Activate { program, image: image.0.to_vec() })]
     }
@@ -237,7 +239,8 @@ impl<'a> Run<'a> {
     }
 
     fn instructions(&mut self, op: &Op) -> Vec<v1::Instruction> {
-        let (now_us, timer) = (self.world.now_us, |n: &usize| format!("t{n}"));
+        let now_us = self.world.now_us;
+        let timer = |n: &usize| format!("t{n}");
         let actor = |id: &usize| IDS[*id].0.to_owned();
         vec![match op {
             Op::Spawn(id) => actor::spawn(IDS[*id].0, IDS[*id].1),
@@ -246,13 +249,18 @@ impl<'a> Run<'a> {
             Op::Retry(id, letter) => actor::retry(actor(id), *letter),
             Op::Stop(id) => actor::stop(actor(id)),
             Op::SendAt(id, n, us, text) => {
-                let (actor, timer, at_us, message) =
-                    (actor(id), timer(n), now_us + us, quoted(text));
+                let actor = actor(id);
+                let timer = timer(n);
+                let at_us = now_us + us;
+                let message = quoted(text);
                 actor::send_at(&v1::ActorSendAt { actor, timer, at_us, message })
             }
             Op::SendEvery(id, n, period_us, text) => {
-                let (actor, timer, message) = (actor(id), timer(n), quoted(text));
-                let (first_us, period_us) = (0, *period_us);
+                let actor = actor(id);
+                let timer = timer(n);
+                let message = quoted(text);
+                let first_us = 0;
+                let period_us = *period_us;
                 actor::send_every(&v1::ActorSendEvery {
                     actor,
                     timer,
@@ -348,7 +356,8 @@ impl<'a> Run<'a> {
         let queue = self.world.machine.actor_queue(&self.world.view()).unwrap();
         assert_eq!((queue.waiting, queue.ready, queue.upgrading), (0, 0, 0), "comes to rest");
         for (_, info) in records::<v1::ActorInfo>(&self.world, "actor.info") {
-            let (view, deadline) = (self.world.view(), Deadline::after_ms(60_000));
+            let view = self.world.view();
+            let deadline = Deadline::after_ms(60_000);
             let machine = &self.world.machine;
             let replay = machine.actor_replay(&view, &info.actor, 1, None, None, deadline).unwrap();
             assert_eq!((replay.difference, replay.next), (None, None), "{}", info.actor);
@@ -359,7 +368,9 @@ impl<'a> Run<'a> {
 
 fn topic_of(id: usize, topic: usize) -> v1::ActorTopic {
     let (program, topic, prefix) = TOPICS[topic];
-    let (program, topic, prefix) = (program.into(), topic.into(), prefix.into());
+    let program = program.into();
+    let topic = topic.into();
+    let prefix = prefix.into();
     v1::ActorTopic { actor: IDS[id].0.into(), program, topic, prefix }
 }
 
@@ -374,7 +385,8 @@ fn carried(mail: &v1::ActorMail) -> i64 {
 
 /// Compares the results of one long-lived machine with those of a fresh machine for each entry.
 fn check(versions: &Versions, entries: &[Entry]) {
-    let (mut run, mut twin) = (Run::new(versions, false), Run::new(versions, true));
+    let mut run = Run::new(versions, false);
+    let mut twin = Run::new(versions, true);
     for entry in entries {
         run.entry(entry);
         twin.entry(entry);

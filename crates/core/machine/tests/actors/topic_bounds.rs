@@ -194,7 +194,8 @@ fn with_filler(puts: u32, ids: &[String], programs: &[&str]) -> World {
     for program in programs {
         output(&activate(&mut world, program, "1", &KEEPER.component()));
     }
-    let (program, image) = ("filler".to_owned(), world.upload(&filler(puts)).0.to_vec());
+    let program = "filler".to_owned();
+    let image = world.upload(&filler(puts)).0.to_vec();
     let manifest = v1::Manifest { fuel_max: limits::FUEL_MAX, ..v1::Manifest::default() };
     let manifest = Some(manifest);
     let stage =
@@ -246,7 +247,8 @@ fn ending_all_subscriptions_stays_within_the_write_limit() {
     let change = puts((0..EACH).map(|n| format!("{}/1", prefix(n))));
     let applied = entry(&mut world, &founder(), &[fill(), change]);
     applied.result.outcomes.iter().for_each(|outcome| drop(output(outcome)));
-    let (bytes, room) = (applied.writes.bytes(), limits::SCOPE_WRITES_BYTES_MAX);
+    let bytes = applied.writes.bytes();
+    let room = limits::SCOPE_WRITES_BYTES_MAX;
     assert!(bytes > room && bytes <= room + limits::ENTRY_NOTES_BYTES_MAX, "{bytes}");
     let left = queue(&world).subscriptions;
     assert!(left > 0 && left < limits::ACTOR_SUBSCRIPTIONS_MAX, "{left}");

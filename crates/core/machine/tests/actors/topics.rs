@@ -10,7 +10,9 @@ use crate::{
 use althing_protocol::{Kind, actor, limits, sys, v1};
 
 pub fn topic(actor: &str, program: &str, topic: &str, prefix: &str) -> v1::ActorTopic {
-    let (actor, program, topic) = (actor.into(), program.into(), topic.into());
+    let actor = actor.into();
+    let program = program.into();
+    let topic = topic.into();
     v1::ActorTopic { actor, program, topic, prefix: prefix.into() }
 }
 

@@ -160,7 +160,8 @@ fn actors_migrate_in_bounded_batches_and_switch_in_one_tick() {
     }
     // Queries give the same answers before and after the sweep.
     let of = |world: &World| {
-        let (machine, view) = (&world.machine, world.view());
+        let machine = &world.machine;
+        let view = world.view();
         let replay =
             machine.actor_replay(&view, "a/000", 1, None, None, Deadline::after_ms(60_000));
         let listed = |program| machine.actor_list(&view, program, "a/000", None, 1).unwrap().items;

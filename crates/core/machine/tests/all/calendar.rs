@@ -34,7 +34,7 @@ const YEARS: std::ops::Range<i64> = 1_740_000_000..3_600_000_000;
 fn fires(cron: &str, zone: &str, times: &str) {
     let calendar = Calendar::parse(cron, zone).unwrap();
     let us = |time| DateTime::parse_from_str(time, "%F %R%#z").unwrap().timestamp_micros() as u64;
-    for pair in Vec::from_iter(times.split(", ")).windows(2) {
+    for pair in times.split(", ").collect::<Vec<_>>().windows(2) {
         for from in [us(pair[0]), us(pair[1]) - 1] {
             assert_eq!(calendar.next_after(from), Some(us(pair[1])), "{pair:?}");
         }

@@ -15,7 +15,8 @@ fn counter() -> Vec<u8> {
 
 fn stage(program: &str, image: Hash) -> v1::Instruction {
     let manifest = Some(v1::Manifest { version: "1".into(), ..v1::Manifest::default() });
-    let (program, image) = (program.into(), image.0.to_vec());
+    let program = program.into();
+    let image = image.0.to_vec();
     sys::stage(&v1::Stage { program, image, manifest, signature: None })
 }
 

@@ -12,7 +12,8 @@ fn world(programs: &[&str]) -> World {
     let image = world.upload(&relay()).0.to_vec();
     for program in programs {
         let manifest = Some(v1::Manifest { version: "1".into(), ..v1::Manifest::default() });
-        let (program, staged) = ((*program).to_owned(), image.clone());
+        let program = (*program).to_owned();
+        let staged = image.clone();
         let stage =
             v1::Stage { program: program.clone(), image: staged, manifest, signature: None };
         output(&world.run(&founder(), sys::stage(&stage)));

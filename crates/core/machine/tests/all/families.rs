@@ -125,7 +125,8 @@ fn a_method_of_a_family_needs_its_grant() {
 #[test]
 fn the_families_with_due_work_share_a_tick() {
     let mut world = world(2, &["timer", "clock", "later"]);
-    let (soon, steps) = (world.now_us + 1_000, limits::TICK_DELIVERIES_MAX);
+    let soon = world.now_us + 1_000;
+    let steps = limits::TICK_DELIVERIES_MAX;
     let due = |world: &World| world.machine.due(&world.view(), world.now_us).unwrap();
     for (id, at_us) in [("later", soon + 1), ("timer", soon), ("clock", soon)] {
         output(&world.run(&founder(), set(id, at_us)));

@@ -8,7 +8,8 @@ use althing_state::Key;
 #[test]
 fn only_the_desktop_writes_processed_photos() {
     let mut world = World::new();
-    let (desktop, phone) = (key(2), key(3));
+    let desktop = key(2);
+    let phone = key(3);
     world.grant(grant(&phone, "sys", "*", ""));
     world.grant(v1::Grant {
         exclusive: true,

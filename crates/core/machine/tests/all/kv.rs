@@ -51,7 +51,8 @@ fn legacy_operations_give_the_same_result() {
     let signature: [u8; 64] = secret.sign(&message).into();
     let legacy = v1::Envelope { body, signature: signature.to_vec() };
     let modern = new.envelope(&founder(), sessions.0, 1, vec![sys::put("/a", "1")]);
-    let (legacy, modern) = (old.apply_all(&legacy), new.apply_all(&modern));
+    let legacy = old.apply_all(&legacy);
+    let modern = new.apply_all(&modern);
     assert_eq!(legacy.result, modern.result);
     assert_eq!(legacy.writes.digest(), modern.writes.digest());
 }

@@ -19,7 +19,8 @@ fn token(world: &World, n: u8) -> JoinToken {
 }
 
 fn invitation(world: &World, n: u8, role: v1::MemberRole) -> v1::Instruction {
-    let (invite, expires_us) = (key(n).public().0.to_vec(), world.now_us + LIFETIME_US);
+    let invite = key(n).public().0.to_vec();
+    let expires_us = world.now_us + LIFETIME_US;
     sys::member_invite(&v1::MemberInvite { invite, role: role.into(), expires_us })
 }
 
@@ -148,7 +149,8 @@ fn only_members_can_submit_join_requests() {
 #[test]
 fn joining_requires_an_invitation() {
     let mut world = World::new();
-    let (first, founder) = (first_node(), founder());
+    let first = first_node();
+    let founder = founder();
     let good = invite(&mut world, 100, VOTER);
     let good = join(&good, &key(2));
     let unknown = join(&token(&world, 101), &key(2));

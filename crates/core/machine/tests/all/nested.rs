@@ -28,7 +28,8 @@ fn world(programs: &[&str]) -> World {
 fn deploy(world: &mut World, program: &str, image: althing_protocol::Hash, fuel_max: u64) {
     let manifest = Some(v1::Manifest { version: "1".into(), fuel_max, ..v1::Manifest::default() });
     let image = image.0.to_vec();
-    let (id, staged) = (program.to_owned(), image.clone());
+    let id = program.to_owned();
+    let staged = image.clone();
     let stage = sys::stage(&v1::Stage { program: id.clone(), image, manifest, signature: None });
     output(&world.run(&founder(), stage));
     output(&world.run(&founder(), sys::activate(&v1::Activate { program: id, image: staged })));
@@ -123,7 +124,9 @@ fn the_calling_program_needs_the_grant_regardless_of_the_author() {
     let error = ask(&world, "a", &to('q', "b", b"w")).unwrap_err();
     assert!(error.message.contains("program a lacks a grant for b/run"), "{error}");
 
-    let (subject, program, method) = ("program:a".into(), "b".into(), "run".into());
+    let subject = "program:a".into();
+    let program = "b".into();
+    let method = "run".into();
     let id = world.grant(v1::Grant { subject, program, method, ..v1::Grant::default() });
     assert_eq!(text(&mut world, "a", &to('c', "b", b"w")), "pa");
     assert_eq!(ask(&world, "a", &to('q', "b", b"w")).unwrap(), b"pa");
@@ -261,7 +264,8 @@ fn calling_an_uncallable_program_reports_why() {
     let mut world = world(&["a", "b"]);
     let image = world.upload(&relay());
     let manifest = Some(v1::Manifest { version: "1".into(), ..v1::Manifest::default() });
-    let (program, image) = ("staged".to_owned(), image.0.to_vec());
+    let program = "staged".to_owned();
+    let image = image.0.to_vec();
     let stage = sys::stage(&v1::Stage { program, image, manifest, signature: None });
     output(&world.run(&founder(), stage));
     output(&world.run(&founder(), sys::disable("b")));

@@ -108,10 +108,12 @@ fn refused(
 #[test]
 fn a_program_belongs_to_its_creator() {
     let mut world = World::new();
-    let (owner, other) = (manager(&mut world, 2), manager(&mut world, 3));
+    let owner = manager(&mut world, 2);
+    let other = manager(&mut world, 3);
     let image = deploy(&mut world, &owner, 1);
     assert_eq!(info(&world).owner, owner.public().0);
-    let (owner_hex, other_hex) = (owner.public().to_string(), other.public().to_string());
+    let owner_hex = owner.public().to_string();
+    let other_hex = other.public().to_string();
     for instruction in [
         stage(image),
         activate(image),
@@ -147,7 +149,8 @@ fn an_owner_needs_the_grant_as_well() {
 #[test]
 fn members_of_a_programs_role_can_manage_it() {
     let mut world = World::new();
-    let (owner, member) = (manager(&mut world, 2), manager(&mut world, 3));
+    let owner = manager(&mut world, 2);
+    let member = manager(&mut world, 3);
     deploy(&mut world, &owner, 1);
     let deployer = v1::ProgramRules { role: Some("deployer".into()), ..rules() };
     output(&world.run(&owner, sys::program_rules(&deployer)));
@@ -279,7 +282,8 @@ fn a_disabled_program_refuses_calls_and_queries() {
     output(&world.run(&founder(), call()));
     let disabled = world.run(&owner, sys::disable("p"));
     assert_eq!(disabled.events[0].topic, "program.disabled");
-    let (hex, entry) = (owner.public().to_string(), format!("entry {}", disabled.index));
+    let hex = owner.public().to_string();
+    let entry = format!("entry {}", disabled.index);
     let words = [hex.as_str(), entry.as_str(), "althing enable p"];
     refused(&mut world, &founder(), call(), Kind::Conflict, &words);
     let again = failure(&world.run(&owner, sys::disable("p")));
@@ -304,7 +308,8 @@ fn staging_needs_a_publishers_signature() {
     let mut world = World::new();
     let owner = manager(&mut world, 2);
     let one = deploy(&mut world, &owner, 1);
-    let (publisher, stranger) = (key(7), key(8));
+    let publisher = key(7);
+    let stranger = key(8);
     output(&world.run(&owner, publishers(&[&publisher])));
     let image = upload(&world, 2);
     let claim = ImageClaim { program: "p", image: &image, version: "1" };
@@ -351,7 +356,8 @@ fn refused_at_apply(
 #[test]
 fn a_removed_publishers_image_cannot_be_activated() {
     let mut world = World::new();
-    let (gone, publisher) = (key(7), key(8));
+    let gone = key(7);
+    let publisher = key(8);
     deploy(&mut world, &founder(), 1);
     output(&world.run(&founder(), publishers(&[&gone, &publisher])));
     let image = upload(&world, 2);
@@ -428,7 +434,8 @@ fn removing_large_values_respects_the_byte_limit() {
 #[test]
 fn a_new_program_with_the_same_name_starts_fresh() {
     let mut world = World::new();
-    let (owner, next) = (manager(&mut world, 2), manager(&mut world, 3));
+    let owner = manager(&mut world, 2);
+    let next = manager(&mut world, 3);
     deploy(&mut world, &owner, 1);
     deploy(&mut world, &owner, 2);
     output(&world.run(&owner, publishers(&[&owner])));

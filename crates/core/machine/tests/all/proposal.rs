@@ -25,7 +25,8 @@ fn with_program() -> World {
 fn prepared_calls_list_their_prerequisites_and_get_their_own_entry() {
     use Prerequisite::{ImageHere, ImageOnQuorum, MembersRun, QuorumWithout};
     let world = with_program();
-    let (here, on_quorum) = (|n| ImageHere(Hash([n; 32])), |n| ImageOnQuorum(Hash([n; 32])));
+    let here = |n| ImageHere(Hash([n; 32]));
+    let on_quorum = |n| ImageOnQuorum(Hash([n; 32]));
     let back = |image| sys::rollback(&v1::Rollback { program: "p".into(), image });
     let role = |role: Option<v1::MemberRole>| {
         sys::member_set(&v1::MemberSet { id: 3, role: role.map(Into::into), ..Default::default() })

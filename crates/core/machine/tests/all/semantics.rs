@@ -80,7 +80,8 @@ fn without_the_field_the_method_is_unknown_whatever_its_args_and_author() {
 #[test]
 fn a_non_switch_envelope_with_the_semantics_field_does_not_run() {
     let mut world = World::founded_at(1);
-    let (put, to) = (sys::put("/a", "b"), |to| sys::semantics(to, false));
+    let put = sys::put("/a", "b");
+    let to = |to| sys::semantics(to, false);
     for instructions in [vec![put.clone()], vec![to(2), put], vec![to(3)]] {
         let envelope = world.first_envelope(&founder(), instructions);
         assert_eq!(failure(&world.apply_with_field(&envelope, 2)).kind, Kind::Invalid);
@@ -115,7 +116,8 @@ fn a_machine_halts_at_an_entry_or_state_with_a_newer_version() {
 fn a_node_that_receives_results_follows_only_successful_switches() {
     for (to, follows) in [(2, true), (1, false)] {
         let mut world = World::founded_at(1);
-        let (entry, view) = (entry(switch(&mut world, to), 2), world.view());
+        let entry = entry(switch(&mut world, to), 2);
+        let view = world.view();
         let mut told = world.machine.apply(view.clone(), next(&world, &entry)).unwrap();
         told.writes = Writes::new();
         world.machine.follow_switch(&view, &entry, &mut told).unwrap();

@@ -116,7 +116,8 @@ impl World {
         sequence: u64,
         instructions: Vec<v1::Instruction>,
     ) -> v1::Envelope {
-        let (realm, author) = (self.realm, key.public());
+        let realm = self.realm;
+        let author = key.public();
         sign(key, Batch { realm, author, session, sequence, instructions })
     }
 

@@ -17,7 +17,8 @@ use prost::Message;
 fn a_hold_outlives_its_path_and_each_hold_needs_a_release() {
     let mut realm = Realm::new();
     let id = realm.put("/in/a", 70);
-    let (short, hash) = (&id[..6], id.parse::<Hash>().unwrap());
+    let short = &id[..6];
+    let hash = id.parse::<Hash>().unwrap();
     let answer = realm.plain("s/in/a h/in/a h^");
     assert_eq!(answer, format!("{short}:70:0 {short}:70:1 {short}:70:2"));
     assert_eq!(realm.holdings("p"), (1, 70));

@@ -60,7 +60,8 @@ struct Realm {
 
 impl Realm {
     fn new() -> Self {
-        let (mut world, node) = (World::new(), Arc::<Alphabet>::default());
+        let mut world = World::new();
+        let node = Arc::<Alphabet>::default();
         let machine = Machine::new(world.realm, Arc::clone(&world.images) as _, Vec::new());
         world.machine = machine.with_contents(Arc::clone(&node) as _);
         let mut realm = Self { world, node };
@@ -74,7 +75,8 @@ impl Realm {
     }
 
     fn deploy(&mut self, program: &str, component: &[u8], version: &str) {
-        let (program, image) = (program.to_owned(), self.world.upload(component).0.to_vec());
+        let program = program.to_owned();
+        let image = self.world.upload(component).0.to_vec();
         let manifest = Some(v1::Manifest { version: version.into(), ..Default::default() });
         let stage =
             v1::Stage { program: program.clone(), image: image.clone(), manifest, signature: None };
@@ -135,7 +137,8 @@ impl Realm {
     }
 
     fn ask(&self, words: &str) -> String {
-        let (view, deadline) = (self.world.view(), Deadline::after_ms(60_000));
+        let view = self.world.view();
+        let deadline = Deadline::after_ms(60_000);
         match self.world.machine.query(
             view,
             founder().public(),

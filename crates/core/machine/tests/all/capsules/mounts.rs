@@ -133,7 +133,8 @@ fn a_mounts_name_and_value_must_be_program_ids() {
     for (name, program) in [(".althing", "p"), ("a/b", "p"), ("", "p"), ("c", "No id")] {
         output(&realm.run(sys::put(format!("{}{name}", capsules::MOUNTS), program)));
     }
-    let (view, mount) = (realm.world.view(), Mount { path: "/m".into(), program: "keeper".into() });
+    let view = realm.world.view();
+    let mount = Mount { path: "/m".into(), program: "keeper".into() };
     assert_eq!(mount_of(&view, "/m/a").unwrap().as_ref(), Some(&mount));
     assert_eq!(mounts(&view).unwrap(), [mount]);
     for path in ["/m", "/mm/a", "m/a", "/m/a/.vdfs/entry", "/.althing/a", "/a/b/c", "//a", "/c/a"] {

@@ -112,7 +112,8 @@ fn a_worker_shutdown_uses_no_attempt_and_keeps_checkpoint_and_log() {
     let mut world = house();
     world.ask(&asking(v1::JobSpec { attempts: 1, ..work() }));
     let held = world.claim(&desktop(), 1)[0];
-    let (log, checkpoint) = ("€".repeat(4_000), Some(b"half".to_vec()));
+    let log = "€".repeat(4_000);
+    let checkpoint = Some(b"half".to_vec());
     let report = v1::JobProgress { held: Some(held), advance: None, log, checkpoint };
     for _ in 0..2 {
         world.pass(TTL - SECOND);

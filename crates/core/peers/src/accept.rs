@@ -40,7 +40,8 @@ pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor:
                     refused(&shared, from, &Refusal::HandshakeLimiter);
                     continue;
                 };
-                let (shared, acceptor) = (shared.clone(), acceptor.clone());
+                let shared = shared.clone();
+                let acceptor = acceptor.clone();
                 shared.clone().tasks.spawn(async move {
                     let places = [of_all, of_source];
                     if let Err(refusal) = receive(&shared, &acceptor, tcp, from, places).await {
@@ -107,7 +108,8 @@ async fn receive(
     let source = from.into();
     let mut made = None;
     let make = |traffic| {
-        let (pulse, over) = (stream.get_ref().0.pulse.clone(), shared.stop.child_token());
+        let pulse = stream.get_ref().0.pulse.clone();
+        let over = shared.stop.child_token();
         let (link, opens) = Link::new(peer.clone(), boot, Some(source), pulse, traffic, over);
         made = Some((link.clone(), opens));
         link

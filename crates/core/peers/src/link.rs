@@ -165,7 +165,8 @@ impl Link {
         lost: impl FnOnce(&str),
     ) {
         let (first, first_stream) = oneshot::channel();
-        let (outlet, dialled) = (Outlet::new(tls), self.dialled());
+        let outlet = Outlet::new(tls);
+        let dialled = self.dialled();
         let (waiting, first) = if dialled { (Some(first), None) } else { (None, Some(first)) };
         let connection = multiplex(outlet.clone(), dialled, growth);
         let mut driver = Driver { connection, outlet, opens, waiting, first, opened };
@@ -188,7 +189,8 @@ impl Link {
     async fn watch(&self, idle_max: impl Fn() -> Duration) -> String {
         let mut ticks = interval(limits::PING_INTERVAL / 2);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut used, mut frames) = (Instant::now(), 0);
+        let mut used = Instant::now();
+        let mut frames = 0;
         loop {
             ticks.tick().await;
             if self.pulse.silence() > limits::SILENCE_MAX {

@@ -50,7 +50,8 @@ struct Resources {
 impl Pipe {
     pub(crate) fn new(link: Arc<Link>, channel: Channel) -> Self {
         let Channel { reader, writer, slot } = channel;
-        let (sending, receiving) = (link.over.child_token(), link.over.child_token());
+        let sending = link.over.child_token();
+        let receiving = link.over.child_token();
         let resources = Arc::new(Resources { link, _slot: slot });
         let sender = PipeSender {
             writer,

@@ -114,7 +114,8 @@ mod tests {
     #[tokio::test]
     async fn bytes_buffered_by_tls_do_not_count_as_progress() {
         let identity = |seed| Identity::new(&SecretKey::from_seed(&[seed; 32])).unwrap();
-        let (here, there) = (identity(1), identity(2));
+        let here = identity(1);
+        let there = identity(2);
         let (near, far) = tokio::io::duplex(4 << 10);
         let near = Watched::new(near);
         let pulse = near.pulse.clone();
@@ -123,7 +124,8 @@ mod tests {
             connector.connect(tls::server_name(), near),
             there.acceptor().unwrap().accept(far)
         );
-        let (mut near, mut far) = (near.unwrap(), far.unwrap());
+        let mut near = near.unwrap();
+        let mut far = far.unwrap();
         let stuck = || pulse.stuck.lock().is_some();
         assert!(!stuck());
         // More than the pipe below TLS holds, and less than TLS buffers.

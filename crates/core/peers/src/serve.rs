@@ -39,7 +39,8 @@ pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Cha
     };
     let Header { realm, kind, .. } = header;
     if let Err(refusal) = shared.handler.admits(&link.key, &realm, kind) {
-        let (key, kind) = (link.key, kind.0);
+        let key = link.key;
+        let kind = kind.0;
         let what =
             format!("refused a message of kind {kind} to realm {realm} from node {key}: {refusal}");
         match refusal.kind {

@@ -69,7 +69,8 @@ impl Shared {
 
     /// Runs a connection until it ends.
     pub(crate) async fn drive(self: &Arc<Self>, link: Arc<Link>, stream: TlsStream, opens: Opens) {
-        let (key, address) = (link.key, link.address.as_str());
+        let key = link.key;
+        let address = link.address.as_str();
         let uninvited = || link.uninvited(&*self.handler);
         let log = |what: &str| match uninvited() {
             // Outsiders must not be able to flood the log.

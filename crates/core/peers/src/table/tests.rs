@@ -46,7 +46,8 @@ fn source(n: usize) -> Source {
 
 /// A connection that came from `source`, or was dialled.
 fn link(key: PublicKey, boot: u64, source: Option<Source>, traffic: Arc<Traffic>) -> Arc<Link> {
-    let (pulse, over) = (Arc::new(Pulse::new()), CancellationToken::new());
+    let pulse = Arc::new(Pulse::new());
+    let over = CancellationToken::new();
     Link::new(peer(key), boot, source, pulse, traffic, over).0
 }
 
@@ -85,7 +86,8 @@ fn play(order: &[Step]) -> (Option<bool>, Option<bool>) {
     let mut tables = [Table::new(SMALL), Table::new(LARGE)];
     let keys = [SMALL, LARGE];
     let dials = [dial(&mut tables[0], LARGE), dial(&mut tables[1], SMALL)];
-    let (mut greeted, mut verdicts) = ([false; 2], [None, None]);
+    let mut greeted = [false; 2];
+    let mut verdicts = [None, None];
     for step in order {
         match step {
             Step::Greet { small } => {
@@ -118,14 +120,16 @@ fn play(order: &[Step]) -> (Option<bool>, Option<bool>) {
 #[test]
 fn simultaneous_dials_leave_one_connection_in_every_order() {
     let side = |small| [Step::Greet { small }, Step::Arrive { small }, Step::Answer { small }];
-    let (small, large) = (side(true), side(false));
+    let small = side(true);
+    let large = side(false);
     let mut seen = [false; 2];
     // All ways to shuffle three steps of one side into three of the other.
     for mask in 0u32..64 {
         if mask.count_ones() != 3 {
             continue;
         }
-        let (mut a, mut b) = (small.iter(), large.iter());
+        let mut a = small.iter();
+        let mut b = large.iter();
         let order: Vec<_> = (0..6)
             .map(|bit| if mask >> bit & 1 == 1 { a.next() } else { b.next() })
             .map(|step| step.unwrap().clone())
@@ -153,7 +157,8 @@ fn the_first_of_two_machines_with_the_same_key_stays_connected() {
 
 #[test]
 fn strangers_do_not_fill_the_table() {
-    let (mut table, key) = (Table::new(SMALL), |n: usize| PublicKey([n as u8 + 10; 32]));
+    let mut table = Table::new(SMALL);
+    let key = |n: usize| PublicKey([n as u8 + 10; 32]);
     let mut come = |key, n| accept_by(&RejectAll, &mut table, key, 7, source(n));
     for n in 0..limits::STRANGER_CONNECTIONS_MAX {
         assert_eq!(come(key(n), n), Verdict::Welcome);
@@ -173,7 +178,8 @@ fn strangers_do_not_fill_the_table() {
 
 #[test]
 fn one_source_cannot_take_all_stranger_slots() {
-    let (mut table, key) = (Table::new(SMALL), |n: usize| PublicKey([n as u8 + 10; 32]));
+    let mut table = Table::new(SMALL);
+    let key = |n: usize| PublicKey([n as u8 + 10; 32]);
     let mut come = |who: &dyn Handler, n, from| accept_by(who, &mut table, key(n), 7, source(from));
     for n in 0..limits::STRANGER_CONNECTIONS_PER_SOURCE_MAX {
         assert_eq!(come(&RejectAll, n, 0), Verdict::Welcome);

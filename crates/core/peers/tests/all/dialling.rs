@@ -14,7 +14,8 @@ use tokio::net::TcpListener;
 async fn simultaneous_dials_leave_one_connection() {
     for round in 0..20 {
         let (one, other) = Node::pair().await;
-        let (to_one, to_other) = (one.peer(), other.peer());
+        let to_one = one.peer();
+        let to_other = other.peer();
         let there = futures::future::join_all((0..8).map(|_| one.echo(&to_other)));
         let back = futures::future::join_all((0..8).map(|_| other.echo(&to_one)));
         tokio::join!(there, back);
@@ -38,7 +39,8 @@ async fn an_address_that_rejects_connections_is_dialled_with_backoff() {
             drop(tcp);
         }
     });
-    let (began, mut asked) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut asked = 0;
     while began.elapsed() < Duration::from_secs(4) {
         let all = (0..16).map(|_| node.ask(&peer, ECHO, Duration::from_millis(30)));
         for answer in futures::future::join_all(all).await {

@@ -32,7 +32,8 @@ async fn a_key_that_is_not_proven_is_refused() {
 
 #[tokio::test]
 async fn a_stranger_can_only_send_the_allowed_kinds() {
-    let (node, stranger) = (Node::start(1).await, Node::start(2).await);
+    let node = Node::start(1).await;
+    let stranger = Node::start(2).await;
     assert!(stranger.ask(&node.peer(), JOIN, SOON).await.is_ok());
     let refusal = ["denied", &stranger.key.public().to_string(), "join first"];
     check_error(stranger.ask(&node.peer(), ECHO, SOON).await, &refusal);
@@ -46,7 +47,8 @@ async fn a_stranger_can_only_send_the_allowed_kinds() {
 
 #[tokio::test]
 async fn a_stranger_cannot_make_a_node_buffer_much() {
-    let (node, stranger) = (Node::start(1).await, Node::start(2).await);
+    let node = Node::start(1).await;
+    let stranger = Node::start(2).await;
     let join = async |len: usize| {
         let body = Bytes::from(vec![7; len]);
         stranger.peers.call(&node.peer(), &REALM, JOIN, body, SOON).await.map(|echo| echo.len())

@@ -52,7 +52,9 @@ async fn check_partition(there: bool, back: bool) {
         let began = Instant::now();
         // The body exceeds a stream's window, so the send blocks. The call has its own task, so that no other future
         // can wake it.
-        let (peers, far, body) = (one.peers.clone(), far.clone(), Bytes::from(vec![0; 1 << 20]));
+        let peers = one.peers.clone();
+        let far = far.clone();
+        let body = Bytes::from(vec![0; 1 << 20]);
         let stuck = async move { peers.call(&far, &REALM, ECHO, body, SOON).await };
         (tokio::spawn(stuck).await.unwrap(), began)
     };

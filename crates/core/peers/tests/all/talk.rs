@@ -18,7 +18,8 @@ async fn both_sides_use_the_one_connection() {
 
 #[tokio::test]
 async fn a_non_listening_node_is_reached_over_its_outgoing_connection() {
-    let (one, other) = (Node::start_on(1, None).await, Node::start(2).await);
+    let one = Node::start_on(1, None).await;
+    let other = Node::start(2).await;
     one.knows(&other);
     other.knows(&one);
     one.echo(&other.peer()).await;
@@ -121,7 +122,8 @@ async fn traffic_is_counted_per_peer() {
 async fn shutdown_ends_running_work() {
     let (one, other) = Node::pair().await;
     let mut pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
-    let (peer, call) = (other.peer(), async { one.ask(&other.peer(), GATED, SOON).await });
+    let peer = other.peer();
+    let call = async { one.ask(&other.peer(), GATED, SOON).await };
     let stop = async {
         eventually("both run", || other.does.running.load(SeqCst) == 2).await;
         other.peers.shutdown().await;
@@ -138,7 +140,8 @@ async fn shutdown_ends_running_work() {
 async fn dropping_the_last_clone_closes_all_connections() {
     let (one, other) = Node::pair().await;
     one.echo(&other.peer()).await;
-    let (clone, address) = (other.peers.clone(), other.peer().address);
+    let clone = other.peers.clone();
+    let address = other.peer().address;
     drop(other);
     assert_eq!(one.connections().len(), 1);
     drop(clone);

@@ -26,7 +26,8 @@ async fn room_most(member: bool) -> usize {
     tokio::time::sleep(Duration::from_secs(1)).await;
     let pong = [&[0, PING, 0, 2, 0, 0, 0, 0], &ping.to_be_bytes()[..]].concat();
     tls.write_all(&pong).await.unwrap();
-    let (mut room, mut most) = (WINDOW_BYTES, WINDOW_BYTES);
+    let mut room = WINDOW_BYTES;
+    let mut most = WINDOW_BYTES;
     for round in 0..8 {
         let bytes = vec![0; room.min(WINDOW_BYTES)];
         tls.write_all(&raw::piece(1, round == 0, &bytes)).await.unwrap();

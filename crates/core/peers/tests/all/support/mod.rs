@@ -106,7 +106,8 @@ impl Handler for TestHandler {
         kind: Kind,
         body: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, Error>> {
-        let (running, gate) = (self.run(), self.gate.clone());
+        let running = self.run();
+        let gate = self.gate.clone();
         Box::pin(async move {
             let _running = running;
             match kind {
@@ -122,7 +123,8 @@ impl Handler for TestHandler {
     }
 
     fn pipe(&self, _: PublicKey, _: RealmId, kind: Kind, mut pipe: Pipe) -> BoxFuture<'static, ()> {
-        let (running, gate) = (self.run(), self.gate.clone());
+        let running = self.run();
+        let gate = self.gate.clone();
         Box::pin(async move {
             let _running = running;
             match kind {
@@ -167,7 +169,8 @@ impl Node {
 
     /// Two nodes that treat each other as members.
     pub(crate) async fn pair() -> (Self, Self) {
-        let (one, other) = (Self::start(1).await, Self::start(2).await);
+        let one = Self::start(1).await;
+        let other = Self::start(2).await;
         one.knows(&other);
         other.knows(&one);
         (one, other)

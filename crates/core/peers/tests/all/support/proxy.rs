@@ -24,7 +24,8 @@ impl Proxy {
                 let light = light.clone();
                 tokio::spawn(async move {
                     let Ok(far) = TcpStream::connect(target).await else { return };
-                    let (near, far) = (split(near), split(far));
+                    let near = split(near);
+                    let far = split(far);
                     tokio::spawn(forward(near.0, far.1, light.clone(), 0));
                     forward(far.0, near.1, light, 1).await;
                 });

@@ -195,7 +195,8 @@ pub(crate) async fn next_piece(tls: &mut TlsStream<TcpStream>) -> (u8, u32, u32)
     let mut head = [0; 12];
     tls.read_exact(&mut head).await.unwrap();
     let [.., s3, s2, s1, s0, n3, n2, n1, n0] = head;
-    let (kind, stream) = (head[1], u32::from_be_bytes([s3, s2, s1, s0]));
+    let kind = head[1];
+    let stream = u32::from_be_bytes([s3, s2, s1, s0]);
     let number = u32::from_be_bytes([n3, n2, n1, n0]);
     if kind == 0 {
         tls.read_exact(&mut vec![0; number as usize]).await.unwrap();

@@ -9,7 +9,8 @@ impl Realm {
     ///
     /// A node that lacks a leader, an image or disk space has a known reason to wait. A restart would not help it.
     pub fn backlog_behind(&self) -> Result<Option<u64>> {
-        let (status, log) = (self.status()?, self.log.metrics());
+        let status = self.status()?;
+        let log = self.log.metrics();
         // A leader is also responsible for the commit, so its last entry counts.
         let due = if log.leads { log.last } else { log.committed };
         // The installation of a large snapshot takes long, and moves no index until it is done.

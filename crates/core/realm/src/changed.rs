@@ -135,7 +135,8 @@ mod tests {
             target: Some(Target::Modify(0)),
         };
         let ops = |ops: Vec<Op>| ops.into_iter().map(|op| v1::Op { op: Some(op) }).collect();
-        let (success, failure) = (ops(success), ops(failure));
+        let success = ops(success);
+        let failure = ops(failure);
         sys::txn(&v1::Txn { conditions: vec![condition], success, failure })
     }
 
@@ -146,7 +147,8 @@ mod tests {
         let put = |key: &str| Op::Put(v1::Put { key: key.into(), value: b"v".into() });
         let delete = |key: &str| Op::Delete(v1::Delete { key: key.into() });
         let swap = |key: &str| {
-            let (key, expected) = (key.into(), Some(Expected::Absent(true)));
+            let key = key.into();
+            let expected = Some(Expected::Absent(true));
             sys::compare_and_swap(&v1::CompareAndSwap { key, expected, new_value: b"w".into() })
         };
         let batches = [

@@ -72,7 +72,8 @@ impl Disk {
         if !self.is_low() {
             return Ok(());
         }
-        let (dir, mark) = (self.dir.display(), self.low_water_bytes);
+        let dir = self.dir.display();
+        let mark = self.low_water_bytes;
         if !cluster.successors().is_empty() {
             return Err(Error::unavailable(format!(
                 "disk under {dir}: less than {mark} bytes are free, so this node is handing over the leadership; \

@@ -228,7 +228,8 @@ struct Replay {
 
 impl Replay {
     fn new(realm: &Realm, base: &Base, scratch: &Scratch) -> Result<Self> {
-        let (core, path) = (&realm.core, scratch.0.join("state.redb"));
+        let core = &realm.core;
+        let path = scratch.0.join("state.redb");
         let store = match &base.snapshot {
             None => {
                 let genesis = core.store.genesis();

@@ -34,7 +34,8 @@ where
     F: Future<Output = Result<Option<Fingerprint>>>,
 {
     // Entries before `next` agree or are unknown; `found` and all later ones differ.
-    let (mut next, mut end) = (*range.start(), range.end().saturating_add(1));
+    let mut next = *range.start();
+    let mut end = range.end().saturating_add(1);
     let mut found: Option<Difference> = None;
     let mut agreed = None;
     while next < end {

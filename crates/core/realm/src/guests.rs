@@ -98,9 +98,12 @@ impl Realm {
     /// # Errors
     /// Those of `query:program.query.v1`.
     pub fn query(&self, view: &View, program: &str, method: &str, args: &[u8]) -> Result<Vec<u8>> {
-        let (core, view) = (Arc::clone(&self.core), view.clone());
+        let core = Arc::clone(&self.core);
+        let view = view.clone();
         let node = core.cluster.identity.as_ref().map_or(PublicKey([0; 32]), |me| me.key.public());
-        let (program, method, args) = (program.to_owned(), method.to_owned(), args.to_vec());
+        let program = program.to_owned();
+        let method = method.to_owned();
+        let args = args.to_vec();
         self.run_guest(move |deadline| {
             let method = (program.as_str(), method.as_str());
             Ok(core.execution.query(&core.machine, view, node, method, &args, deadline)?.0)

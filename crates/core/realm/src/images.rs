@@ -91,7 +91,9 @@ pub enum ImageState {
 
 impl NodeImages {
     pub(crate) fn new(blobs: Arc<Blobs>, engine: Engine, kept: KeptImages) -> Self {
-        let (image_cache, changed, claims) = (Mutex::default(), Condvar::new(), Arc::default());
+        let image_cache = Mutex::default();
+        let changed = Condvar::new();
+        let claims = Arc::default();
         let (source, descriptions) = Default::default();
         Self { blobs, engine, image_cache, changed, source, claims, kept, descriptions }
     }

@@ -77,7 +77,8 @@ fn counts(tables: &JobTables<'_>) -> Result<BTreeMap<PublicKey, u64>, Fault> {
 
 /// No index has all open jobs of an author, so this function walks the open jobs of the realm.
 fn ids(tables: &JobTables<'_>, author: &PublicKey) -> Result<Vec<u64>, Fault> {
-    let (count, mut ids) = (counts(tables)?.get(author).copied().unwrap_or(0), Vec::new());
+    let count = counts(tables)?.get(author).copied().unwrap_or(0);
+    let mut ids = Vec::new();
     for state in OPEN.map(Listed::State) {
         let mut cursor: Option<Vec<u8>> = None;
         while (ids.len() as u64) < count {

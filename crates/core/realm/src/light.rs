@@ -140,7 +140,8 @@ impl Light {
         if !at.is_verified && result.outcomes.iter().any(did) {
             check_signature(at.entry).map_err(halt)?;
         }
-        let (entry, term) = (Some(bytes.clone()), view.applied().term);
+        let entry = Some(bytes.clone());
+        let term = view.applied().term;
         let entry = LogEntry { index: at.index, term, entry, result: Some(told) };
         let mut writes = Writes::new();
         for changed in changed_keys(&entry).map_err(halt)? {
@@ -154,7 +155,8 @@ impl Light {
                     let old = view.get(&key).map_err(|error| Halt::new(error.to_string()))?;
                     let create =
                         old.map(|old| decode_pair(&old).map(|old| old.create)).transpose()?;
-                    let (create, modify) = (create.unwrap_or(at.index), at.index);
+                    let create = create.unwrap_or(at.index);
+                    let modify = at.index;
                     writes.put(key, encode_pair(&Pair { create, modify, value: &value }));
                 }
             }

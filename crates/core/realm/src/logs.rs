@@ -129,7 +129,8 @@ mod tests {
         };
         logs.extend((0..10).map(|n| line(if n % 2 == 0 { "a" } else { "b" }, n)).collect());
         let numbers = |program: &str, spawned, after| {
-            let (program, actor) = (program.to_owned(), "b".to_owned());
+            let program = program.to_owned();
+            let actor = "b".to_owned();
             let info = v1::ActorInfo { program, actor, spawned, ..v1::ActorInfo::default() };
             let lines = logs.read_actor(&info, after, 3);
             lines.into_iter().map(|line| line.number).collect::<Vec<_>>()

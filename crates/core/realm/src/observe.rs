@@ -214,7 +214,8 @@ impl Opening {
         let core = &self.core;
         core.observer.fetch_results.set(results).ok();
         core.cluster.guide.set(guide).ok();
-        let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
+        let blobs = Arc::clone(&core.blobs);
+        let runtime = tokio::runtime::Handle::current();
         let claims = Arc::clone(&core.execution.images.claims);
         core.execution.images.set_source(Box::new(move |hash, _| {
             let _claim = runtime.block_on(claims.claim(hash));

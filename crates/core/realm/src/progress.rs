@@ -29,7 +29,8 @@ pub(crate) struct ApplyProgress {
 
 impl ApplyProgress {
     pub(crate) fn new(applied: u64) -> Self {
-        let (applied, replayed_to) = (watch::Sender::new(applied), AtomicU64::new(u64::MAX));
+        let applied = watch::Sender::new(applied);
+        let replayed_to = AtomicU64::new(u64::MAX);
         Self { applied, replayed_to, ..Self::default() }
     }
 

@@ -154,11 +154,13 @@ mod tests {
         let threads = queries.start().unwrap();
         let (go, went) = mpsc::channel::<()>();
         let (begun, began) = mpsc::channel();
-        let (first, went) = (Arc::clone(&queries), Arc::new(Mutex::new(went)));
+        let first = Arc::clone(&queries);
+        let went = Arc::new(Mutex::new(went));
         runtime.spawn(async move {
             // A thread that is slow to wake may let a short deadline pass before it begins.
             loop {
-                let (begun, went) = (begun.clone(), Arc::clone(&went));
+                let begun = begun.clone();
+                let went = Arc::clone(&went);
                 let block = move |_| {
                     begun.send(()).unwrap();
                     let _ = went.lock().recv();

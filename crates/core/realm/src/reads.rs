@@ -120,14 +120,17 @@ impl Realm {
         }
         let items = self.log.read(from..end, bytes_max).await?;
         let attach = move || {
-            let (mut entries, mut result_bytes) = (Vec::new(), 0);
+            let mut entries = Vec::new();
+            let mut result_bytes = 0;
             for item in items {
                 let result = match item.bytes {
                     Some(_) => view.result(item.index).map_err(internal)?,
                     None => None,
                 };
                 result_bytes += result.as_ref().map_or(0, |result| result.len());
-                let (index, term, entry) = (item.index, item.term, item.bytes);
+                let index = item.index;
+                let term = item.term;
+                let entry = item.bytes;
                 entries.push(LogEntry { index, term, entry, result });
                 if result_bytes > RESULTS_BYTES_MAX {
                     break;
@@ -182,7 +185,8 @@ mod tests {
             }
         });
         // The metrics lag only for a moment, so the reader must not sleep.
-        let (applied, mut seen) = (realm.applied(), 0);
+        let applied = realm.applied();
+        let mut seen = 0;
         while !writing.is_finished() {
             let index = *applied.borrow();
             if std::mem::replace(&mut seen, index) < index {

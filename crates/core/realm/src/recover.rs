@@ -123,7 +123,9 @@ pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered
     // If the log begins after the state, `log verify` starts with these chains.
     store.checkpoint_put(&applied.checkpoint(state_hash)).map_err(internal)?;
     let at = rewrite_log(dir, member, &position(&applied))?;
-    let (index, term, node) = (at.index, at.term, at.node);
+    let index = at.index;
+    let term = at.term;
+    let node = at.node;
     let placed = Applied { index, term, node, membership: at.membership.into(), ..applied };
 
     let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;

@@ -73,7 +73,8 @@ impl Realm {
         replaced: Option<&Path>,
         owner: Option<Owner>,
     ) -> Result<Restoration> {
-        let (file, replaced) = (file.to_owned(), replaced.map(Path::to_owned));
+        let file = file.to_owned();
+        let replaced = replaced.map(Path::to_owned);
         blocking(move || restore_state(&options, &file, replaced.as_deref(), owner)).await
     }
 

@@ -163,7 +163,8 @@ impl Realm {
     /// `unavailable` when the log is closed.
     pub fn status(&self) -> Result<Status> {
         let core = &self.core;
-        let (log, standing) = (self.log.metrics(), self.log.standing());
+        let log = self.log.metrics();
+        let standing = self.log.standing();
         let view = core.store.view();
         let applied = view.applied();
         let [instructions, failures, fuel] = core.progress.counts();

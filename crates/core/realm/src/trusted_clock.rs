@@ -286,7 +286,8 @@ mod tests {
     #[test]
     fn a_leap_delays_what_a_slow_clock_has_dated_and_nothing_that_came_later() {
         for days in [2, 40] {
-            let (mut trusted, now_us) = (Trusted::at(100 * DAY_US), (100 + days) * DAY_US);
+            let mut trusted = Trusted::at(100 * DAY_US);
+            let now_us = (100 + days) * DAY_US;
             trusted.advance(Duration::ZERO, now_us, &[now_us], &mut Some(7));
             let clock = AgeClock { now_us, leaps: trusted.leaps };
             assert_eq!(clock.delay_us(7, 99 * DAY_US), days * DAY_US);

@@ -96,7 +96,9 @@ mod tests {
     /// A blank entry at the next index.
     fn next(follower: &Follower) -> Committed {
         let at = follower.replica.applied();
-        let (index, term, node) = (at.index + 1, at.term, at.node);
+        let index = at.index + 1;
+        let term = at.term;
+        let node = at.node;
         Committed { index, term, node, bytes: None, membership: None }
     }
 
@@ -152,7 +154,8 @@ mod tests {
     async fn a_member_replays_without_a_check_only_the_entries_that_it_found_good() {
         let dir = TempDir::new().unwrap();
         realm(dir.path()).await.shutdown().await.unwrap();
-        let (state, copy) = (dir.path().join("state.redb"), dir.path().join("copy"));
+        let state = dir.path().join("state.redb");
+        let copy = dir.path().join("copy");
         std::fs::copy(&state, &copy).unwrap();
         let begin = async || {
             std::fs::copy(&copy, &state).unwrap();

@@ -64,7 +64,8 @@ impl ReadCheck {
         let ((table, now_us), key) = (realm.grants()?, caller.key);
         let is_exempt = authority.exempts(caller, &asked);
         let reads_log = table.allows(&key, &RequiredGrant::new(SYS, "log_read"), now_us);
-        let (joins, undivided) = (Joins::UNKNOWN, None);
+        let joins = Joins::UNKNOWN;
+        let undivided = None;
         Ok(Self { table, now_us, key, asked, is_exempt, reads_log, joins, undivided }.surveyed())
     }
 
@@ -93,7 +94,8 @@ impl ReadCheck {
 
     /// Checks access to an item that entry `index` wrote or deleted at `path`.
     pub fn past(&self, path: impl AsRef<[u8]>, index: u64) -> Option<Clearance> {
-        let (path, is_later) = (path.as_ref(), |since| index > since);
+        let path = path.as_ref();
+        let is_later = |since| index > since;
         if !self.reads_log && !self.is_exempt && path.starts_with(NODE_RECORDS_PREFIX) {
             return None;
         }

@@ -40,7 +40,9 @@ pub(super) fn pack(core: &Core, author: &PublicKey, calls: Vec<Call>) -> VecDequ
     let view = core.store.view();
     let weights = core.intake.shares.weigh(author, calls.iter().map(|call| &call.instructions[0]));
     let mut batches = VecDeque::<MergedCalls>::new();
-    let (mut written, mut bytes, mut work) = (HashSet::new(), 0, 0.0);
+    let mut written = HashSet::new();
+    let mut bytes = 0;
+    let mut work = 0.0;
     for (call, weight) in calls.into_iter().zip(weights) {
         let (keys, size) = match call.instructions.as_slice() {
             // If the state cannot be read, the intake says so.
@@ -96,7 +98,8 @@ impl MergedCalls {
 
 /// Sends each call its outcome. A call that failed in an entry that may have been full is retried alone.
 fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<MergedCalls> {
-    let (mut again, mut fuel_before) = (Vec::new(), 0);
+    let mut again = Vec::new();
+    let mut fuel_before = 0;
     for (call, outcome) in calls.into_iter().zip(outcomes) {
         if matches!(outcome.result, Some(v1::outcome::Result::Output(_))) {
             fuel_before += outcome.fuel;

@@ -143,7 +143,9 @@ impl Author {
 
     /// Later calls do not wait for this merged batch, because the leader may compile an image for it first.
     fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, merged_calls: MergedCalls) {
-        let (author, core, key) = (Arc::clone(self), Arc::clone(core), key.clone());
+        let author = Arc::clone(self);
+        let core = Arc::clone(core);
+        let key = key.clone();
         let mut sending = async move { author.send(&core, &key, merged_calls, None).await }.boxed();
         // The first poll takes the merged batch to the intake, ahead of the later calls.
         if unconstrained(&mut sending).now_or_never().is_none() {

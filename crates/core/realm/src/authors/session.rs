@@ -160,7 +160,8 @@ mod tests {
     #[tokio::test]
     async fn quick_envelopes_move_to_a_new_session_before_a_slow_one_leaves_the_window() {
         let dir = tempfile::tempdir().unwrap();
-        let (realm, signer) = (realm(dir.path()).await, Signer::default());
+        let realm = realm(dir.path()).await;
+        let signer = Signer::default();
         let take = async |count| signer.take(&realm.core, &key(1), count).await.unwrap();
         let (of_slow, _) = take(1).await;
         let (session, numbers) = take(limits::SESSION_WINDOW - 1).await;

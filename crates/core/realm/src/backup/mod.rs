@@ -67,7 +67,8 @@ impl Moment<'_> {
     /// # Errors
     /// When the disk or `out` fails; `unavailable` when the log is cut meanwhile.
     pub fn write_log(&self, mut out: impl Write) -> Result<()> {
-        let (store, last) = (&self.realm.core.store, self.view().applied().index);
+        let store = &self.realm.core.store;
+        let last = self.view().applied().index;
         let purged: Option<Id> = self.realm.log.purged()?;
         let mut checkpoints = Vec::new();
         for index in store.checkpoints().map_err(internal)? {
@@ -92,7 +93,8 @@ impl Moment<'_> {
 
     /// At least one entry from `next` on.
     fn page(&self, next: u64, last: u64) -> Result<Vec<Record>> {
-        let (log, until) = (&self.realm.log, Instant::now() + COMMIT_WAIT);
+        let log = &self.realm.log;
+        let until = Instant::now() + COMMIT_WAIT;
         loop {
             let range = next..(last + 1).min(next + PAGE_ENTRIES);
             let page = self.runtime.block_on(log.records(range, PAGE_BYTES))?;

@@ -66,7 +66,8 @@ impl Rebuild {
             self.store.past_put(&past).map_err(failed(&self.dir))?;
             log.append(page.iter().map(Stored::record).collect())?;
         }
-        let (index, chains) = (applied.index, [applied.entry_chain, applied.result_chain]);
+        let index = applied.index;
+        let chains = [applied.entry_chain, applied.result_chain];
         if walk.next.checked_sub(1) != Some(index) || walk.chains != chains {
             return Err(damaged(&format!("its chains do not lead to the state at entry {index}")));
         }
@@ -112,7 +113,8 @@ fn failed<E: std::fmt::Display>(dir: &Path) -> impl Fn(E) -> Error {
 }
 
 fn read_page(input: &mut impl Read) -> Result<Vec<Stored>> {
-    let (mut page, mut bytes) = (Vec::new(), 0);
+    let mut page = Vec::new();
+    let mut bytes = 0;
     while (page.len() as u64) < PAGE_ENTRIES
         && bytes < PAGE_BYTES
         && let Some(stored) = records::read::<Stored>(input)?
@@ -125,14 +127,16 @@ fn read_page(input: &mut impl Read) -> Result<Vec<Stored>> {
 
 fn entry(stored: &Stored) -> LogEntry {
     let id = stored.record().id;
-    let (entry, result) = (stored.command.clone(), stored.result.clone());
+    let entry = stored.command.clone();
+    let result = stored.result.clone();
     LogEntry { index: id.index, term: id.term, entry, result }
 }
 
 /// The results of `page`, each with the chains after it.
 fn past([mut entry_chain, mut result_chain]: [Hash; 2], page: &[Stored]) -> Vec<Past> {
     let past = |stored: &Stored| {
-        let (index, result) = (stored.record().id.index, stored.result.clone()?);
+        let index = stored.record().id.index;
+        let result = stored.result.clone()?;
         entry_chain = next_entry_chain(&entry_chain, index, stored.command.as_ref()?);
         result_chain = next_result_chain(&result_chain, index, &result);
         let chains = Fingerprint { entry_chain, result_chain };
@@ -154,9 +158,12 @@ mod tests {
         let realm = realm(&dir.path().join("source")).await;
         // The value fills several raw blocks of the snapshot.
         run(&realm, sys::put("/key", vec![7; 300_000])).await;
-        let (source, runtime) = (Arc::clone(&realm), tokio::runtime::Handle::current());
+        let source = Arc::clone(&realm);
+        let runtime = tokio::runtime::Handle::current();
         let check = move || {
-            let (moment, mut state, mut log) = (source.moment(runtime), Vec::new(), Vec::new());
+            let moment = source.moment(runtime);
+            let mut state = Vec::new();
+            let mut log = Vec::new();
             moment.write_state(&mut state).unwrap();
             moment.write_log(&mut log).unwrap();
             let rebuild = |name: &str, log: &[u8]| {

@@ -130,7 +130,8 @@ mod tests {
 
     #[test]
     fn a_message_that_is_cut_or_too_long_is_refused() {
-        let (mut bytes, start) = (Vec::new(), Start::new(3, Some(Id::default()), &[]));
+        let mut bytes = Vec::new();
+        let start = Start::new(3, Some(Id::default()), &[]);
         write(&mut bytes, &start).unwrap();
         assert_eq!(read(&mut &bytes[..]), Ok(Some(start)));
         for length in 1..bytes.len() {

@@ -73,7 +73,8 @@ fn words(off_us: i64) -> String {
 fn off_by(mut offsets_us: Vec<i64>, quorum: usize) -> Option<i64> {
     offsets_us.sort_unstable();
     let agree = offsets_us.windows(quorum.max(1)).find(|group| {
-        let (first, last) = (group[0], group[group.len() - 1]);
+        let first = group[0];
+        let last = group[group.len() - 1];
         last.saturating_sub(first) <= DIFFERENCE_US_MAX
             && (first > DIFFERENCE_US_MAX || last < -DIFFERENCE_US_MAX)
     })?;
@@ -147,7 +148,8 @@ impl Cluster {
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| poll_offset(self, *id)).collect();
-        let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
+        let mut offsets_us = Vec::new();
+        let quorum = quorum(voters);
         let is_confirmed =
             |offsets_us: &[i64]| offsets_us.iter().any(|us| *us >= -DIFFERENCE_US_MAX);
         while (may_be_off(&offsets_us, asked.len(), quorum) || !is_confirmed(&offsets_us))

@@ -68,7 +68,8 @@ pub(crate) fn judge(
     sender: u64,
     answers: impl IntoIterator<Item = (u64, Result<Chains>)>,
 ) -> Result<()> {
-    let (mut agree, mut differ) = (vec![sender], Vec::new());
+    let mut agree = vec![sender];
+    let mut differ = Vec::new();
     for (id, answer) in answers {
         let known = answer.and_then(|chains| match chains.is_wrong {
             true => Ok(None),
@@ -156,7 +157,8 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
         let kept = match compare_with(core, id, found.checkpoint).await {
             Ok(Some(difference)) => Arc::clone(realm).keep_difference(&difference, peer).await?,
             Ok(None) => {
-                let (kept, dir) = (found.agreeing(peer), core.options.dir.clone());
+                let kept = found.agreeing(peer);
+                let dir = core.options.dir.clone();
                 let keep = kept.clone();
                 blocking(move || keep.keep(&dir)).await?;
                 kept

@@ -263,7 +263,8 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 /// Polls `members` concurrently. Returns the errors of those that did not answer.
 async fn poll(core: &Arc<Core>, members: Vec<u64>) -> Vec<Error> {
-    let (cluster, own) = (&core.cluster, core.progress.applied());
+    let cluster = &core.cluster;
+    let own = core.progress.applied();
     let answers = join_all(members.iter().map(|id| ask(core, *id))).await;
     let applied = answers.iter().map(|answer| Some(answer.as_ref().ok()?.health.applied));
     cluster.polls.note(members.into_iter().zip(applied), own);
@@ -288,12 +289,14 @@ pub(super) async fn of(cluster: &Cluster, id: u64, wait: Duration) -> Result<Hea
 
 /// Polls member `id` and records its health.
 pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<HealthReport> {
-    let (begun, before_us) = (Instant::now(), now_us());
+    let begun = Instant::now();
+    let before_us = now_us();
     let health = of(cluster, id, ANSWER_WAIT).await?;
     cluster.links.hints.receive(&health.hints);
     cluster.elections.answered(id, begun.elapsed());
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
-    let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
+    let theirs = health.now_us;
+    let ours = before_us.saturating_add(half_us);
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);
     let heard = HealthReport { health, offset_us, at: Instant::now() };
     cluster.pulse.heard.lock().insert(id, heard.clone());

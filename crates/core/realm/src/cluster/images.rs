@@ -84,7 +84,8 @@ async fn fetch_out_of_turn(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
-    let (fresh, mut others) = (core.cluster.pulse.fresh(), core.cluster.others());
+    let fresh = core.cluster.pulse.fresh();
+    let mut others = core.cluster.others();
     others.sort_by_key(|id| !fresh.contains_key(id));
     let mut asked = 0_u32;
     for id in others {
@@ -109,7 +110,8 @@ pub(crate) fn fetch_images(core: &Arc<Core>) {
         return;
     }
     // Weak, because the core owns `images`, which keeps the closure.
-    let (weak, runtime) = (Arc::downgrade(core), tokio::runtime::Handle::current());
+    let weak = Arc::downgrade(core);
+    let runtime = tokio::runtime::Handle::current();
     core.execution.images.set_source(Box::new(move |hash, lane| {
         let core = weak.upgrade().ok_or_else(|| internal("the realm has ended"))?;
         match lane {

@@ -75,7 +75,8 @@ async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
     let mut lost: Option<Error> = None;
     for contact in &token.contacts {
         let peer = Peer { key: contact.key, address: contact.address.clone() };
-        let (key, body) = (&identity.key, body.clone());
+        let key = &identity.key;
+        let body = body.clone();
         match call_once(key, &peer, &token.realm, kind::JOIN, body, JOIN_WAIT).await {
             Ok(answer) => return decode("answer to a join", &answer).map_err(internal),
             Err(error) if error.kind == Kind::Unavailable => {

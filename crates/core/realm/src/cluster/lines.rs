@@ -110,7 +110,8 @@ impl Lines {
     }
 
     fn note(&self, node: &v1::Member, says: Option<String>, is_former: bool) {
-        let (member, address) = (node.id, node.address.clone());
+        let member = node.id;
+        let address = node.address.clone();
         let mut others = self.others();
         if others.get(&node.key).is_none_or(|(known, _)| known.says != says) {
             let says = says.as_deref();
@@ -143,7 +144,8 @@ impl Realm {
     /// The nodes that run with another history of this realm, as far as this node has met them lately.
     pub fn other_histories(&self) -> Vec<OtherHistory> {
         let cluster = &self.core.cluster;
-        let mut others = Vec::from_iter(cluster.lines.others().values().map(|(it, _)| it.clone()));
+        let mut others: Vec<_> =
+            cluster.lines.others().values().map(|(it, _)| it.clone()).collect();
         // The other side of a fork refuses this node in the same way, and is shown among the members.
         others.retain(|other| other.is_former || cluster.history.fork(other.member).is_none());
         others

@@ -155,7 +155,9 @@ impl Cluster {
     /// The unadjusted report, for this node's own decisions.
     pub(crate) fn live_here(&self, own: Option<Health>) -> Result<Live> {
         let log = self.log()?;
-        let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
+        let standing = log.standing();
+        let progress = log.progress();
+        let last = log.last()?.unwrap_or(0);
         let heard = self.pulse.heard();
         let member = |id: u64| {
             let in_log = match &standing.members {
@@ -177,7 +179,8 @@ impl Cluster {
                     fork: None,
                 };
             }
-            let (said, progress) = (heard.get(&id), progress.get(&id));
+            let said = heard.get(&id);
+            let progress = progress.get(&id);
             let times = [said.map(|said| said.ms_ago()), progress.and_then(|p| p.heard_ms_ago)];
             LiveMember {
                 in_log: in_log.into(),

@@ -179,7 +179,8 @@ impl Cluster {
         let lines = lines::Lines::default();
         lines.set_own(Recovery::of(&store.view()).map_err(internal)?);
         let links = Links::new(realm, directory, Outbox::open(&options.dir)?);
-        let (identity, history) = (options.identity.clone(), History::open(&options.dir)?);
+        let identity = options.identity.clone();
+        let history = History::open(&options.dir)?;
         Ok(Self { me, identity, links, history, lines, ..Self::default() })
     }
 

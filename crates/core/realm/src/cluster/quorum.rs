@@ -80,7 +80,8 @@ mod tests {
     #[test]
     fn a_quorum_of_the_remaining_voters_must_respond() {
         use InLog::{Learner, Voter};
-        let (up, down) = (Some(10), Some(60_000));
+        let up = Some(10);
+        let down = Some(60_000);
         let three = [(2, Voter, up), (3, Voter, down)];
         let cases = [
             (set([1, 2, 3]), set([3]), &three[..], None),

@@ -87,7 +87,8 @@ impl Cluster {
         }
         self.history.check_current()?;
         self.check_clock_verdict()?;
-        let (readiness, asked) = (&self.readiness, PassedCheck::now(term));
+        let readiness = &self.readiness;
+        let asked = PassedCheck::now(term);
         if readiness.is_taken(&asked) {
             return Ok(());
         }

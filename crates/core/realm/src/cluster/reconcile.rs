@@ -52,7 +52,8 @@ async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
     let standing = log.standing();
     let mut members = core.members()?;
     members.retain(v1::Member::is_current);
-    let (mut progress, me) = (log.progress(), core.cluster.me);
+    let mut progress = log.progress();
+    let me = core.cluster.me;
     let last = log.last()?.unwrap_or(0);
     for member in members.iter().filter(|member| is_candidate(member, &standing)) {
         if is_near(&progress, member.id, last) && !able.contains(&member.id) {
@@ -80,7 +81,9 @@ fn is_candidate(member: &v1::Member, standing: &Leadership) -> bool {
 /// until it meets the switch, and stops there. With a vote, that node could cost the realm its majority.
 async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
     let log = core.cluster.log()?;
-    let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
+    let standing = log.standing();
+    let progress = log.progress();
+    let last = log.last()?.unwrap_or(0);
     let members = core.members()?;
     let mut able = BTreeSet::new();
     for member in members {
@@ -253,7 +256,8 @@ mod tests {
             &'a [(u64, Progress)],
             Option<(Vec<u64>, Vec<u64>)>,
         );
-        let (voter, down) = (|id| (id, Voter), |id| (id, at(far, 9_000)));
+        let voter = |id| (id, Voter);
+        let down = |id| (id, at(far, 9_000));
         let up = |id| (id, at(far, 1));
         let cases: [Case<'_>; 11] = [
             (&[1], &[], &[(1, Voter)], &[], None),

@@ -30,7 +30,8 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     core.stop.check()?;
     let members = core.members()?;
     let file = offer_state(core).await?;
-    let (genesis, offer) = (core.store.genesis().to_vec(), file.offer().encode());
+    let genesis = core.store.genesis().to_vec();
+    let offer = file.offer().encode();
     Ok(Seed { genesis, offer, members }.encode_to_vec().into())
 }
 

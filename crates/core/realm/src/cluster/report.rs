@@ -126,7 +126,8 @@ mod tests {
         let count = BATCH_PAYLOADS_MAX.min(SESSION_WINDOW as usize / 2);
         let waiting: Vec<_> = (0..SESSION_WINDOW as usize / 2 / count)
             .map(|_| {
-                let (realm, stage) = (Arc::clone(&realm), vec![sys::stage(&stage); count]);
+                let realm = Arc::clone(&realm);
+                let stage = vec![sys::stage(&stage); count];
                 tokio::spawn(async move { realm.submit_as(&key(1), stage).await })
             })
             .collect();

@@ -111,7 +111,8 @@ pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<(
     if told.as_of <= members_known(core) || !core.cluster.links.directory().differs(&told) {
         return Ok(());
     }
-    let (store, told) = (core.store.clone(), told.encode_to_vec());
+    let store = core.store.clone();
+    let told = told.encode_to_vec();
     blocking(move || store.meta_put(super::TOLD, &told).map_err(internal)).await?;
     core.cluster.members_changed.send_replace(());
     Ok(())

@@ -32,7 +32,8 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     pipe.send(outgoing.offer().encode().into()).await?;
     let have = next(&mut pipe, FRAME_WAIT).await?;
     let have = <[u8; 8]>::try_from(&have[..]).map_err(|_| malformed("an invalid byte count"))?;
-    let (mut at, end) = (u64::from_le_bytes(have), outgoing.offer().bytes);
+    let mut at = u64::from_le_bytes(have);
+    let end = outgoing.offer().bytes;
     tracing::info!(bytes = end, from = at, "sending a snapshot");
     while at < end {
         let chunk = blocking_with(outgoing, move |file| file.chunk(at, CHUNK_BYTES_MAX)).await?;
@@ -77,7 +78,8 @@ async fn receive_file(
     let _one = core.cluster.receiving.try_lock().map_err(|_| {
         Error::conflict("a snapshot is already being received; try again when it is done")
     })?;
-    let (bytes, applied) = (offer.bytes, offer.applied.clone());
+    let bytes = offer.bytes;
+    let applied = offer.applied.clone();
     let index = applied.index;
     let free = core.disk.free_bytes().unwrap_or(u64::MAX);
     let open =

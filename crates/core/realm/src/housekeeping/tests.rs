@@ -75,7 +75,8 @@ async fn an_owner_outside_the_realm_keeps_its_blobs() {
     let dir = tempfile::tempdir().unwrap();
     let options = Options { state_flush_idle_ms: 1, ..options(&dir.path().join("realm")) };
     testing::realm(&options.dir).await.shutdown().await.unwrap();
-    let (opening, late) = (Opening::begin(options).await.unwrap(), Arc::default());
+    let opening = Opening::begin(options).await.unwrap();
+    let late = Arc::default();
     opening.blobs().add_owner("late", Arc::<Late>::downgrade(&late));
     let realm = opening.finish().await.unwrap();
     let [held, _stray] = [b"a", b"b"].map(|bytes| realm.blobs().put(bytes).unwrap());

@@ -86,7 +86,8 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
         Identity { key: key(200), listen: None, address: String::new(), labels: Vec::new() };
     let options = Options { identity: Some(identity), ..options(dir.path()) };
     fs::remove_dir_all(dir.path().join("cache")).unwrap();
-    let (blobs, away) = (dir.path().join("blobs"), dir.path().join("away"));
+    let blobs = dir.path().join("blobs");
+    let away = dir.path().join("away");
     fs::rename(&blobs, &away).unwrap();
     let realm = Realm::open(options.clone()).await.unwrap();
     let increment = || v1::Instruction::new("p", "increment", br#"{"by": 2}"#.to_vec());

@@ -114,7 +114,8 @@ impl Opening {
         others.retain(|member| member.is_current() && member.id != core.cluster.me);
         let answers = cluster::probe(&key, &core.id, &others).await?;
         let answering = check_lost(&core, &others, answers)?;
-        let (owner, snapshot) = (Owner { node: key.public(), operator }, snapshot.to_owned());
+        let owner = Owner { node: key.public(), operator };
+        let snapshot = snapshot.to_owned();
         crate::blocking(move || {
             let last_us = core.store.durable().timestamp_us;
             let recovered = alone(&core.options.dir, &core.store, owner)?;
@@ -185,7 +186,8 @@ fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
         return Err(internal("a thread of the realm panicked"));
     }
     flushed.map_err(Error::unavailable)?;
-    let (last, first) = (rest.close()?, core.store.durable().index + 1);
+    let last = rest.close()?;
+    let first = core.store.durable().index + 1;
     Ok(fed?.map(|why| Stuck { first, last, why }))
 }
 
@@ -199,7 +201,8 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
         }
         let (done, mut answer) = oneshot::channel();
         work.send(Work::Entries(page, done)).map_err(|_| ended())?;
-        let (mut went_on, mut stuck) = (Instant::now(), None);
+        let mut went_on = Instant::now();
+        let mut stuck = None;
         loop {
             match answer.try_recv() {
                 Ok(Ok(_)) => break,

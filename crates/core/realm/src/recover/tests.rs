@@ -75,7 +75,8 @@ async fn a_survivor_runs_its_whole_log_up_to_an_entry_that_needs_a_lost_image() 
 /// A backup holds a log that is longer than its state.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_that_is_restored_twice_gives_two_lines_that_refuse_each_other() {
-    let (dir, backup) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let dir = TempDir::new().unwrap();
+    let backup = TempDir::new().unwrap();
     let realm = found(dir.path()).await;
     put(&realm, "kept", 3).await;
     let (realm, state) = restart(realm, options(dir.path(), 1)).await;

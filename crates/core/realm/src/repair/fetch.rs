@@ -123,7 +123,8 @@ impl<'a> Source<'a> {
 
     /// Fetches the file, from where an earlier try ended.
     pub(super) async fn fetch(&self, progress: impl Fn(u64, u64) + Send) -> Result<SnapshotFile> {
-        let (genesis, offer) = (self.genesis.clone(), self.offer.clone());
+        let genesis = self.genesis.clone();
+        let offer = self.offer.clone();
         download(self.peers, &self.peer, self.own.dir.clone(), genesis, offer, progress).await
     }
 }
@@ -133,7 +134,8 @@ pub(crate) async fn fetch_state(core: &Core, member: u64) -> Result<SnapshotFile
     let (peers, peer) = core.cluster.links.to(member)?;
     let answer = peers.call(&peer, &core.id, kind::SEED, Bytes::new(), OFFER_WAIT).await?;
     let offer = Offer::decode(&decode::<Seed>("offer of a state", &answer)?.offer)?;
-    let (dir, genesis) = (core.options.dir.clone(), core.store.genesis().to_vec());
+    let dir = core.options.dir.clone();
+    let genesis = core.store.genesis().to_vec();
     download(&peers, &peer, dir, genesis, offer, |_, _| {}).await
 }
 
@@ -145,7 +147,9 @@ async fn download(
     offer: Offer,
     progress: impl Fn(u64, u64) + Send,
 ) -> Result<SnapshotFile> {
-    let (realm, file, bytes) = (realm_id(&genesis), offer.file_hash.0.to_vec(), offer.bytes);
+    let realm = realm_id(&genesis);
+    let file = offer.file_hash.0.to_vec();
+    let bytes = offer.bytes;
     let free = crate::disk::free_bytes(&dir).unwrap_or(u64::MAX);
     let mut receiver = blocking(move || Receiver::open(&dir, &genesis, offer, free)).await?;
     while !receiver.is_complete() {

@@ -87,7 +87,8 @@ impl Realm {
     ) -> Result<Repaired> {
         let identity = options.identity.as_ref();
         let identity = identity.ok_or_else(|| internal("cannot repair: this node has no key"))?;
-        let (dir, key) = (options.dir.clone(), identity.key.public());
+        let dir = options.dir.clone();
+        let key = identity.key.public();
         let own = Arc::new(blocking(move || Own::inspect(&dir, &key)).await?);
         let peers = althing_peers::Peers::caller(&identity.key).await?;
         let repaired = async {
@@ -96,7 +97,8 @@ impl Realm {
             let mut previous = None;
             if !is_dry_run {
                 let file = source.fetch(progress).await?;
-                let (genesis, offer) = (source.genesis.clone(), source.offer.clone());
+                let genesis = source.genesis.clone();
+                let offer = source.offer.clone();
                 let replace = move |own: &Own| own.replace(&file, &genesis, &offer);
                 previous = Some(blocking_with(&own, replace).await?);
             }
@@ -166,7 +168,8 @@ impl Own {
         if evidence.exists() {
             fs::copy(&evidence, Divergence::path(&previous)).map_err(at)?;
         }
-        let (state, old) = (state_path(&self.dir), state_path(&previous));
+        let state = state_path(&self.dir);
+        let old = state_path(&previous);
         let sync = |dir: &Path| File::open(dir).and_then(|dir| dir.sync_all()).map_err(at);
         if state.exists() {
             fs::hard_link(&state, &old).map_err(at)?;

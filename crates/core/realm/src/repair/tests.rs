@@ -43,7 +43,8 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
 /// Both nodes come to the same state, by the same entries.
 async fn same(realm: &Realm, other: &Realm) {
     until("the same entry", async || applied(realm) == applied(other)).await;
-    let (view, others) = (realm.core.store.view(), other.core.store.view());
+    let view = realm.core.store.view();
+    let others = other.core.store.view();
     assert_eq!(view.applied(), others.applied());
     assert_eq!(view.state_hash().unwrap(), others.state_hash().unwrap());
 }

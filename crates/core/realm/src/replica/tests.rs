@@ -11,7 +11,8 @@ use tempfile::TempDir;
 
 /// Returns a realm, and the directory of another node that has an older state of it.
 async fn parted(dir: &TempDir) -> (Arc<Realm>, std::path::PathBuf) {
-    let (first, second) = (dir.path().join("first"), dir.path().join("second"));
+    let first = dir.path().join("first");
+    let second = dir.path().join("second");
     let realm = realm(&first).await;
     put(&realm, "before", 5).await;
     realm.shutdown().await.unwrap();
@@ -42,7 +43,8 @@ async fn carry(from: &Realm, to: &Path) -> SnapshotFile {
 }
 
 fn same_state(core: &Core, other: &Core) {
-    let (view, others) = (core.store.view(), other.store.view());
+    let view = core.store.view();
+    let others = other.store.view();
     assert_eq!(view.applied(), others.applied());
     assert_eq!(view.state_hash().unwrap(), others.state_hash().unwrap());
 }
@@ -132,7 +134,8 @@ async fn the_log_starts_after_an_installed_snapshot() {
 async fn the_log_after_an_offered_snapshot_is_kept() {
     let dir = TempDir::new().unwrap();
     let (first, _) = parted(&dir).await;
-    let (core, work) = (Arc::clone(&first.core), ArcSwapOption::from_pointee(no_work()));
+    let core = Arc::clone(&first.core);
+    let work = ArcSwapOption::from_pointee(no_work());
     let replica =
         LogReplica { core, applier: Default::default(), work, staged: mpsc::channel(1).0 };
     let file = replica.snapshot_file().await.unwrap();

@@ -147,7 +147,8 @@ impl Outgoing {
         let mut out = snapshot::Hashing::new(BufWriter::new(temp.as_file()));
         let header = snapshot::write(view, &mut out)
             .map_err(|error| Error::unavailable(format!("snapshot {}: {error}", path.display())))?;
-        let (file_hash, bytes) = (out.hash(), out.count());
+        let file_hash = out.hash();
+        let bytes = out.count();
         drop(out);
         let offer =
             Offer { applied: header.applied, state_hash: header.state_hash, file_hash, bytes };

@@ -82,7 +82,8 @@ async fn a_state_that_is_older_than_the_log_is_replayed_and_newer_is_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_state_of_another_realm() {
-    let (dir, other) = (written().await, written().await);
+    let dir = written().await;
+    let other = written().await;
     fs::copy(realm_dir(&other).join("state.redb"), realm_dir(&dir).join("state.redb")).unwrap();
     refused(&dir, &["holds realm", "this state belongs to realm"]).await;
 }

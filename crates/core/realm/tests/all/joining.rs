@@ -54,7 +54,8 @@ async fn join_at(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_uninvited_join_leaves_no_entry() {
-    let (world, dir) = (world().await, tempfile::tempdir().unwrap());
+    let world = world().await;
+    let dir = tempfile::tempdir().unwrap();
     world.realm.announced().await;
     invite(&world, &key(50)).await;
     let index = || world.realm.status().unwrap().index;
@@ -70,7 +71,8 @@ async fn an_uninvited_join_leaves_no_entry() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refusal_is_not_certain_once_a_member_was_lost() {
-    let (world, dir) = (world().await, tempfile::tempdir().unwrap());
+    let world = world().await;
+    let dir = tempfile::tempdir().unwrap();
     let nobody = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     // The lost contact may have admitted the machine, and the other contact may not know yet.
     let lost = Contact { address: nobody.to_string(), key: key(201).public() };

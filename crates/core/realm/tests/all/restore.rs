@@ -6,7 +6,8 @@ use althing_realm::{Freshness, Owner, Realm};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_only_voter_is_restored_whatever_its_member_id() {
-    let (dir, again) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let again = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
     until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;

@@ -16,7 +16,8 @@ fn call(program: &str) -> v1::Instruction {
 
 /// A realm with a slow program and a quick one, and a second author who has used both.
 async fn house() -> (World, SecretKey) {
-    let (world, neighbour) = (World::new().await, key(2));
+    let world = World::new().await;
+    let neighbour = key(2);
     world.deploy("slow", &contract(SLOW, DONE)).await;
     world.deploy("quick", &contract(DONE, DONE)).await;
     for program in ["sys", "slow", "quick"] {
@@ -67,7 +68,7 @@ async fn the_envelopes_of_one_author_keep_their_order() {
         world.realm.submit(world.envelope(&neighbour, session, sequence, vec![instruction]))
     });
     let outcomes = futures::future::try_join_all(envelopes).await.unwrap();
-    let indices = Vec::from_iter(outcomes.iter().map(|outcomes| outcomes[0].index));
+    let indices: Vec<_> = outcomes.iter().map(|outcomes| outcomes[0].index).collect();
     assert!(indices.is_sorted(), "{indices:?}");
 }
 

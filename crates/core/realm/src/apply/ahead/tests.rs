@@ -21,7 +21,8 @@ struct Behind {
 impl Behind {
     async fn new() -> Self {
         let dir = TempDir::new().unwrap();
-        let (first, second) = (dir.path().join("first"), dir.path().join("second"));
+        let first = dir.path().join("first");
+        let second = dir.path().join("second");
         let realm = realm(&first).await;
         let image = Hash::of(&component(0));
         realm.blobs().put(&component(0)).unwrap();
@@ -36,7 +37,8 @@ impl Behind {
         let node = Follower::open(&second);
         node.core.execution.images.here(&image).unwrap();
         let mut missed = entries(&realm, node.core.progress.applied() + 1).await;
-        let (call, expected) = (missed.pop().unwrap(), realm.core.store.view().applied().clone());
+        let call = missed.pop().unwrap();
+        let expected = realm.core.store.view().applied().clone();
         node.apply(missed).await;
         realm.shutdown().await.unwrap();
         Self { node, call, expected, _dir: dir }

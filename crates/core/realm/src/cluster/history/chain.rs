@@ -116,7 +116,8 @@ impl<'a> Chain<'a> {
     /// Extends the state's chain of entries through the log.
     fn unapplied(&self, index: u64) -> Result<Option<Point>> {
         let applied = self.view.applied();
-        let (mut chain, mut next) = (applied.entry_chain, applied.index + 1);
+        let mut chain = applied.entry_chain;
+        let mut next = applied.index + 1;
         loop {
             let page = self.log.page(next..index.saturating_add(1))?;
             if page.first().is_none_or(|first| first.id.index != next) {

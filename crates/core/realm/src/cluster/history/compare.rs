@@ -94,7 +94,8 @@ pub(super) struct Account {
 impl Account {
     pub(super) fn own(core: &Core, log: &RealmLog) -> Result<Self> {
         let view = core.store.view();
-        let (applied, last) = (id_of(view.applied()), log.state()?.last);
+        let applied = id_of(view.applied());
+        let last = log.state()?.last;
         // An entry may be applied before it is flushed, and a flushed entry of another leader may yet be replaced.
         let held = applied.zip(log.flushed()).filter(|(one, other)| have_one_leader(*one, *other));
         let held = held.map_or(0, |(applied, flushed)| applied.index.min(flushed.index));
@@ -133,7 +134,8 @@ pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<B
         message::read("question about the history", body)?;
     let log = core.cluster.log()?;
     let confirms_setback = hear(core, from, our_mark, reached(core, &log)?).await;
-    let (account, seen) = (Account::own(core, &log)?, remembered(core, &log, from));
+    let account = Account::own(core, &log)?;
+    let seen = remembered(core, &log, from);
     let index = index.min(account.side.last);
     let point = with_chain(core, move |chain| chain.point(index)).await?;
     let known = core.cluster.history.memory.get().forks.get(&from).copied();
@@ -157,7 +159,8 @@ pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<B
 pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>> {
     // Boxed: this must not enlarge the future of each Raft message.
     async move {
-        let (log, history) = (core.cluster.log()?, &core.cluster.history);
+        let log = core.cluster.log()?;
+        let history = &core.cluster.history;
         let matched = log.progress().get(&member).and_then(|progress| progress.matched);
         let compared = match examine(core, &log, member).await {
             // An older release does not support this request.
@@ -249,7 +252,8 @@ async fn contradicted_write(core: &Arc<Core>, log: &RealmLog, member: u64) -> Re
 
 /// Bisects the entries before `differs`. Old ones may be unknown, so the true answer may be a later entry.
 async fn last_shared(core: &Arc<Core>, member: u64, mut differs: u64) -> Result<u64> {
-    let (mut shared, mut next) = (0, 0_u64);
+    let mut shared = 0;
+    let mut next = 0_u64;
     while next < differs {
         let middle = next.midpoint(differs);
         match compare_at(core, member, middle).await? {

@@ -223,7 +223,8 @@ pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     }
     let committed = log.state()?.committed.map_or(0, |id| id.index);
     core.cluster.history.committed_at_start.store(committed, Ordering::Relaxed);
-    let (nonce, reached) = (rand::random(), log.last()?.unwrap_or(0));
+    let nonce = rand::random();
+    let reached = log.last()?.unwrap_or(0);
     let undecided = committed.max(core.progress.applied()) + 1..reached + 1;
     let log = log.clone();
     let tail = blocking_with(core, move |core| Tail::read(core, &log, undecided)).await?;
@@ -272,7 +273,8 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
 
 /// All members increment their counter on the hour, so that their disks can idle in between.
 async fn count_hour(core: &Arc<Core>) -> Result<()> {
-    let (history, hour) = (&core.cluster.history, now_us() / HOUR_US);
+    let history = &core.cluster.history;
+    let hour = now_us() / HOUR_US;
     if history.hour.swap(hour, Ordering::Relaxed) == hour || core.cluster.others().is_empty() {
         return Ok(());
     }

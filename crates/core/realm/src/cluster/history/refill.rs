@@ -42,7 +42,8 @@ struct Page {
 
 /// Answers with the entry that `body` names, if it is kept, and some that directly follow it.
 pub(crate) async fn entries(core: &Core, body: &[u8]) -> Result<Bytes> {
-    let (log, first) = (core.cluster.log()?, number("request for entries", body)?);
+    let log = core.cluster.log()?;
+    let first = number("request for entries", body)?;
     let next = first.saturating_add(1);
     let mut records = log.written(first..next, PAGE_BYTES).await?;
     if !records.is_empty() || log.first_kept()? == next {
@@ -69,7 +70,8 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
     let Some(target) = newest.account.last.filter(|last| !is_level(last)) else { return Ok(()) };
 
     let member = newest.account.side.member;
-    let (runtime, config) = (Handle::current(), config.clone());
+    let runtime = Handle::current();
+    let config = config.clone();
     let fetch = move |replica: &LogReplica| {
         Refill { replica, config, runtime, member, target }.run(&newest)
     };
@@ -78,7 +80,8 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
 
 /// None if the member is off, or of an older release.
 async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
-    let (links, begun) = (&core.cluster.links, Instant::now());
+    let links = &core.cluster.links;
+    let begun = Instant::now();
     let only_dials = links.directory().peer(member)?.address.is_empty();
     loop {
         let error = match ask(core, member, Question::default()).await {

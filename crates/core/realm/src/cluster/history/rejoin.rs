@@ -45,7 +45,8 @@ impl History {
 
 /// Clears this node's rollback status once it has caught up. Runs after each poll.
 pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
-    let (cluster, history) = (&core.cluster, &core.cluster.history);
+    let cluster = &core.cluster;
+    let history = &core.cluster.history;
     let Some(setback) = history.memory.get().past.setback else { return Ok(()) };
     let log = cluster.log()?;
     let own = Account::own(core, &log)?;
@@ -84,7 +85,7 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option
         PeerStatus::Told(account) => Some(&**account),
         _ => None,
     });
-    let accounts = Vec::from_iter(accounts.chain([own]));
+    let accounts: Vec<_> = accounts.chain([own]).collect();
     // The voters may have changed since the copy was made.
     let voters = &accounts.iter().max_by_key(|account| account.last)?.voters;
 

@@ -60,7 +60,8 @@ fn read(core: &Core, log: &dyn Records, entries: RangeInclusive<u64>) -> Result<
     let mut spans = Vec::new();
     while next <= end {
         let first = id_at(next)?;
-        let (mut last, mut beyond) = (next, end + 1);
+        let mut last = next;
+        let mut beyond = end + 1;
         while last + 1 < beyond {
             let middle = last.midpoint(beyond);
             if have_one_leader(id_at(middle)?, first) {

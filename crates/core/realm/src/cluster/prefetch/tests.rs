@@ -25,7 +25,8 @@ fn lose(node: &Realm, hash: &Hash) {
 }
 
 fn remove_blob(node: &Realm, hash: &Hash) {
-    let (dir, name) = (&node.core.options.dir, hash.to_string());
+    let dir = &node.core.options.dir;
+    let name = hash.to_string();
     fs::remove_file(dir.join("blobs/whole").join(&name[..2]).join(&name)).unwrap();
 }
 
@@ -99,7 +100,8 @@ impl Bulk for Stalled {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
     let (three, _, old) = deployed().await;
-    let (node, active) = (&three.third, Hash::of(&component(2)));
+    let node = &three.third;
+    let active = Hash::of(&component(2));
     until("the end of compiling", async || node.core.execution.images.counts().1 == 0).await;
     // A transfer holds the lock and never ends. Both images queue behind it.
     let turn = node.core.cluster.fetching.lock().await;

@@ -8,9 +8,11 @@ async fn an_interrupted_transfer_clears_its_progress() {
     let realm = realm(&dir.path().join("realm")).await;
     put(&realm, "a", 3).await;
     let sent = crate::transfer::offer_state(&realm.core).await.unwrap();
-    let (to, genesis) = (dir.path().join("to"), realm.core.store.genesis());
+    let to = dir.path().join("to");
+    let genesis = realm.core.store.genesis();
     let receiver = || Receiver::open(&to, &genesis, sent.offer().clone(), u64::MAX).unwrap();
-    let (bytes, received) = (sent.offer().bytes, watch::Sender::new(None));
+    let bytes = sent.offer().bytes;
+    let received = watch::Sender::new(None);
     let part = || Ok(sent.chunk(0, 9).unwrap());
     let cut = || Err(Error::unavailable("the sender has gone"));
 

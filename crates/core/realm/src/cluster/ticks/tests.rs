@@ -64,12 +64,15 @@ async fn spawn(realm: &Realm) {
 }
 
 fn at(at_us: u64, message: &str) -> v1::Instruction {
-    let (actor, timer, message) = ("a".into(), "t".into(), message.into());
+    let actor = "a".into();
+    let timer = "t".into();
+    let message = message.into();
     actor::send_at(&v1::ActorSendAt { actor, timer, at_us, message })
 }
 
 fn every(period_us: u64) -> v1::Instruction {
-    let (actor, timer) = ("a".into(), "t".into());
+    let actor = "a".into();
+    let timer = "t".into();
     let message = b"1".to_vec();
     actor::send_every(&v1::ActorSendEvery { actor, timer, first_us: 0, period_us, message })
 }
@@ -91,7 +94,8 @@ fn active(realm: &Realm) -> Vec<u8> {
 /// The number of ticks in a node's log, and the topics of their events.
 async fn ticks(realm: &Realm) -> (usize, Vec<String>) {
     let entries = realm.entries(1, 10_000, usize::MAX).await.unwrap();
-    let (mut count, mut topics) = (0, Vec::new());
+    let mut count = 0;
+    let mut topics = Vec::new();
     for item in entries {
         let Some(bytes) = item.entry else { continue };
         let entry: v1::Entry = decode("entry", &bytes).unwrap();
@@ -150,7 +154,8 @@ async fn ticks_get_through_beside_a_steady_load() {
     spawn(&realm).await;
     let is_over = Arc::new(AtomicBool::new(false));
     let load = |n: u8| {
-        let (realm, is_over) = (Arc::clone(&realm), Arc::clone(&is_over));
+        let realm = Arc::clone(&realm);
+        let is_over = Arc::clone(&is_over);
         tokio::spawn(async move {
             while !is_over.load(Ordering::Relaxed) {
                 run(&realm, sys::put(format!("/{n}"), "1")).await;

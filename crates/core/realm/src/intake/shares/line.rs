@@ -119,8 +119,11 @@ mod tests {
     /// apply works, and the longest wait that a write finds at apply.
     fn under_load(commit: Duration) -> (f64, Duration) {
         const CALLS: u32 = 20_000;
-        let (mut line, start) = (Line::default(), Instant::now());
-        let (mut now, mut sequence, mut proposed) = (start, 0, VecDeque::new());
+        let mut line = Line::default();
+        let start = Instant::now();
+        let mut now = start;
+        let mut sequence = 0;
+        let mut proposed = VecDeque::new();
         let mut longest_wait = Duration::ZERO;
         for call in 0..CALLS {
             while line.has_room() {

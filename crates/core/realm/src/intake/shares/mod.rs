@@ -81,7 +81,8 @@ impl Shares {
         let State { costs, turns, line, is_closed: false } = &mut *state else { return Vec::new() };
         let mut admitted = Vec::with_capacity(arrivals.len());
         for arrival in arrivals {
-            let (author, cost) = (arrival.batch.author, costs.of_batch(&arrival.batch));
+            let author = arrival.batch.author;
+            let cost = costs.of_batch(&arrival.batch);
             if !turns.has(&author) && (cost.is_zero() || is_node(&author)) {
                 line.make_way();
                 admitted.push(self.enter(line, arrival, cost));

@@ -56,7 +56,8 @@ pub async fn join_as(realm: &Realm, options: Options, role: v1::MemberRole) -> A
     })
     .await;
     let members = realm.members().unwrap();
-    let (first, id) = (&members[0], members.len() as u64 + 1);
+    let first = &members[0];
+    let id = members.len() as u64 + 1;
     let secret = key(200 + id as u8);
     let invite = v1::MemberInvite {
         invite: secret.public().0.to_vec(),

@@ -146,7 +146,8 @@ impl Compilation {
             .into());
         }
         let spare_bytes = free_bytes.saturating_sub(roomy_bytes);
-        let (functions, progress) = (Arc::<Functions>::default(), Arc::<Progress>::default());
+        let functions = Arc::<Functions>::default();
+        let progress = Arc::<Progress>::default();
         let engine = self.engine(&functions).map_err(io::Error::other)?;
         // The compiled functions are in memory twice while they are written.
         let has_room = spare_bytes > 2 * KEPT_BYTES_MAX as u64;

@@ -56,7 +56,8 @@ impl Compiler {
 
     /// A compiler whose engine has the first layout that this system has the address space for.
     pub(crate) fn with(options: &EngineOptions) -> Result<Self, Halt> {
-        let (functions, mut failed) = (Arc::default(), String::new());
+        let functions = Arc::default();
+        let mut failed = String::new();
         for layout in config::layouts(options) {
             let config = config::config(options, layout, &functions);
             match config.and_then(|config| wasmtime::Engine::new(&config)) {

@@ -259,7 +259,8 @@ mod tests {
     fn the_engine_config_matches_the_recorded_one() {
         // The engine keeps its compiler's settings in a map without an order.
         let config = format!("{:#?}\n", semantics());
-        let (open, close) = ("settings: {\n", "            },\n            flags");
+        let open = "settings: {\n";
+        let close = "            },\n            flags";
         let (head, tail) = config.split_once(open).unwrap();
         let (settings, tail) = tail.split_once(close).unwrap();
         let mut settings: Vec<&str> = settings.split_inclusive("),\n").collect();

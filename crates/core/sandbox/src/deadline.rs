@@ -107,7 +107,8 @@ impl Queries {
             ticker.unpark();
             return Ok(());
         }
-        let (engine, shared) = (self.engine.clone(), Arc::clone(&self.shared));
+        let engine = self.engine.clone();
+        let shared = Arc::clone(&self.shared);
         let made = thread::Builder::new()
             .name("althing-ticker".into())
             .stack_size(256 << 10)

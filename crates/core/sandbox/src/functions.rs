@@ -92,7 +92,8 @@ impl Functions {
         let changed = cache.and_then(Cache::functions_changed);
         let known = cache.and_then(Cache::functions).map(|records| parse(&records));
         progress.begin(total);
-        let (progress, known) = (Arc::clone(progress), known.unwrap_or_default());
+        let progress = Arc::clone(progress);
+        let known = known.unwrap_or_default();
         *self.run() = Run { progress, is_kept: cache.is_some(), known };
         let compiled = compile();
         let mut run = std::mem::take(&mut *self.run());
@@ -219,8 +220,10 @@ mod tests {
     fn two_compilations_that_overlap_both_keep_their_functions() {
         let dir = tempfile::tempdir().unwrap();
         let cache = Cache::open(dir.path(), &wasmtime::Engine::default()).unwrap();
-        let (guest, progress) = (module(KEPT_FUNCTIONS_MIN), Arc::default());
-        let (outer, inner) = (Functions::default(), Functions::default());
+        let guest = module(KEPT_FUNCTIONS_MIN);
+        let progress = Arc::default();
+        let outer = Functions::default();
+        let inner = Functions::default();
         outer.during(&guest, Some(&cache), &progress, || {
             outer.insert(&[1; KEY_BYTES], vec![1]);
             inner

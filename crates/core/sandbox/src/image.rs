@@ -194,7 +194,8 @@ impl Linked {
         store: &mut Store<State>,
         fuel: u64,
     ) -> Result<Instance, Stop> {
-        let (min, max) = (self.memory_bytes_min, store.data().memory_bytes_max);
+        let min = self.memory_bytes_min;
+        let max = store.data().memory_bytes_max;
         if min > max {
             let text = format!(
                 "needs {min} bytes of memory to start, and may have {max}; raise memory_bytes_max \

@@ -197,7 +197,8 @@ mod tests {
 
     #[test]
     fn a_spare_instance_is_fresh_and_uses_the_calls_limits() {
-        let (without, with) = (image(POOL_SLOTS_MIN - 1), image(POOL_SLOTS_MIN));
+        let without = image(POOL_SLOTS_MIN - 1);
+        let with = image(POOL_SLOTS_MIN);
         assert!(without.linked().spares.is_none());
         assert_eq!(look(&without, 3).output.unwrap(), [3, 0, 0, 0, 0]);
         assert_eq!(look(&without, 2).output.unwrap(), [1, 0, 0, 0, 0]);

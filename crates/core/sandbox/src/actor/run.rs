@@ -143,8 +143,10 @@ impl Started<'_> {
 
     /// Runs the message contract.
     pub(super) fn takes_message(&mut self, message: &[u8], state: &[u8]) -> Result<(), End> {
-        let (message, state) = (self.text("message", message)?, self.text("state", state)?);
-        let (function, bytes) = (&self.run.exports.message_contract, message.len() + state.len());
+        let message = self.text("message", message)?;
+        let state = self.text("state", state)?;
+        let function = &self.run.exports.message_contract;
+        let bytes = message.len() + state.len();
         let takes = self.call("message-contract", function, (message, state), bytes)?;
         self.unless_refused(takes, "message contract refused the message")
     }
@@ -158,8 +160,10 @@ impl Started<'_> {
     }
 
     pub(super) fn handle(&mut self, message: &[u8], state: &[u8]) -> Result<Vec<u8>, End> {
-        let (message, state) = (self.text("message", message)?, self.text("state", state)?);
-        let (function, bytes) = (&self.run.exports.handle, message.len() + state.len());
+        let message = self.text("message", message)?;
+        let state = self.text("state", state)?;
+        let function = &self.run.exports.handle;
+        let bytes = message.len() + state.len();
         self.store.data_mut().may_change = true;
         let next: Result<String, End> = self.call("handle", function, (message, state), bytes);
         self.store.data_mut().may_change = false;
@@ -261,7 +265,8 @@ impl Started<'_> {
 
     /// The last line that this function logged.
     fn said(&mut self) -> Option<String> {
-        let (before, now) = (self.before, self.logged());
+        let before = self.before;
+        let now = self.logged();
         if now.dropped > before.dropped {
             return Some("(a line that its log had no room for)".to_owned());
         }

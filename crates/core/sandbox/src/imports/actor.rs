@@ -24,7 +24,8 @@ pub(super) fn define(host: &mut LinkerInstance<'_, State>) -> Result<()> {
 
 /// Whether `component` imports `send`. A compiler leaves out the imports that a program does not call.
 pub(crate) fn has_send(component: &Component) -> bool {
-    let (engine, ty) = (component.engine(), component.component_type());
+    let engine = component.engine();
+    let ty = component.component_type();
     match ty.get_import(engine, NAME).map(|import| import.ty) {
         Some(ComponentItem::ComponentInstance(host)) => host.get_export(engine, "send").is_some(),
         _ => false,

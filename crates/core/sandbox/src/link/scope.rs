@@ -185,7 +185,7 @@ impl<'a> Scope<'a> {
             let index = self.outside(import.sort, *item);
             args.entry(import.module).or_default().push((import.name, import.sort, index));
         }
-        let args = Vec::from_iter(args.into_iter().map(|(name, it)| (name, self.bundle(it))));
+        let args: Vec<_> = args.into_iter().map(|(name, it)| (name, self.bundle(it))).collect();
         self.write(&RawSection { id: ComponentSectionId::CoreModule.into(), data: module.bytes });
         self.written_modules += 1;
         self.instantiate(LINKED_MODULE + self.written_modules, args)
@@ -196,7 +196,7 @@ impl<'a> Scope<'a> {
             return instance;
         }
         let imports = self.merger.imports().to_vec();
-        let names = Vec::from_iter((0..imports.len()).map(|number| number.to_string()));
+        let names: Vec<_> = (0..imports.len()).map(|number| number.to_string()).collect();
         let functions = names.iter().zip(imports).map(|(name, it)| (&**name, Sort::Function, it));
         let outside = self.bundle(functions.collect());
         let instance = self.instantiate(LINKED_MODULE, vec![(OUTSIDE, outside)]);
@@ -248,7 +248,8 @@ impl<'a> Scope<'a> {
         if let Some(index) = self.aliases.get(&(sort, number)) {
             return *index;
         }
-        let (instance, name) = (self.linked_instance(), self.merger.export(sort, number));
+        let instance = self.linked_instance();
+        let name = self.merger.export(sort, number);
         let index = self.write_alias(instance, &name, sort);
         self.aliases.insert((sort, number), index);
         index

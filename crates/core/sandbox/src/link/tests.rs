@@ -90,7 +90,8 @@ struct Ran {
 
 fn run(component: &[u8]) -> Ran {
     let engine = engine();
-    let (mut store, mut linker) = (store(&engine), Linker::new(&engine));
+    let mut store = store(&engine);
+    let mut linker = Linker::new(&engine);
     let length =
         |_: wasmtime::StoreContextMut<'_, ()>, (text,): (String,)| Ok((text.len() as u32,));
     linker.root().func_wrap("length", length).unwrap();
@@ -240,9 +241,10 @@ fn exercise(store: &mut Store<()>, instance: Instance, names: &[String]) -> Vec<
 
 /// The linked module of the two, and its names for the exports of the second.
 fn merged(first: &[u8], second: &[u8]) -> Linked<(Vec<u8>, Vec<String>)> {
-    let (mut merger, second) = (Merger::default(), Outline::of(second)?);
+    let mut merger = Merger::default();
+    let second = Outline::of(second)?;
     let offered = merger.add(&Outline::of(first)?, &[])?;
-    let imported = Vec::from_iter(second.imports.iter().map(|import| offered[import.name]));
+    let imported: Vec<_> = second.imports.iter().map(|import| offered[import.name]).collect();
     let exports = merger.add(&second, &imported)?;
     let names = second.exports.iter().map(|export| match exports[export.name] {
         Item::Inside(number) => merger.export(export.sort, number),
@@ -255,7 +257,8 @@ fn merged(first: &[u8], second: &[u8]) -> Linked<(Vec<u8>, Vec<String>)> {
 #[test]
 fn random_modules_behave_the_same_after_merging() {
     let engine = engine();
-    let (mut imports, mut returns) = (0, 0);
+    let mut imports = 0;
+    let mut returns = 0;
     for seed in 0..PAIRS {
         let first = random(&format!("first {seed}"), None);
         let offering = Module::new(&engine, &first).unwrap();
@@ -266,7 +269,8 @@ fn random_modules_behave_the_same_after_merging() {
             linked => linked.unwrap(),
         };
 
-        let (mut apart, mut together) = (store(&engine), store(&engine));
+        let mut apart = store(&engine);
+        let mut together = store(&engine);
         let built = Instance::new(&mut apart, &offering, &[]).and_then(|first| {
             let mut linker = wasmtime::Linker::new(&engine);
             linker.instance(&mut apart, "first", first)?.instantiate(&mut apart, &importing)

@@ -268,7 +268,8 @@ impl ReencodeComponent for Meter {
     ) -> Rewritten {
         self.scopes.push(Scope::new(self.stacks.budget(self.components)));
         self.components += 1;
-        let (inner, whole) = (subcomponent, whole_component);
+        let inner = subcomponent;
+        let whole = whole_component;
         let rewritten =
             component_utils::parse_component_subcomponent(self, component, parser, inner, whole);
         self.scopes.pop();

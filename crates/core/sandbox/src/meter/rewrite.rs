@@ -134,7 +134,8 @@ pub(super) fn function(
     let plan = meter.module.as_mut().ok_or_else(unplanned)?;
     let Body { ty, cost, is_leaf, .. } = plan.bodies.next().ok_or_else(unplanned)?;
     let block = plan.block(ty);
-    let (left, overflow) = (plan.imported_globals, plan.imported_functions);
+    let left = plan.imported_globals;
+    let overflow = plan.imported_functions;
 
     let mut function = utils::new_function_with_parsed_locals(meter, body)?;
     let mut code_of = function.instructions();

@@ -51,7 +51,8 @@ impl Stacks {
             let payload = payload?;
             match (payload, frames.last_mut()) {
                 (Payload::Version { encoding: Encoding::Component, .. }, _) => {
-                    let (own, made) = (Code::default(), Code::default());
+                    let own = Code::default();
+                    let made = Code::default();
                     frames.push(Frame { at: stacks.code.len(), components: vec![], own, made });
                     stacks.code.push(0);
                 }

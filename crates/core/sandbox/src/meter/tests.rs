@@ -153,7 +153,8 @@ fn random(seed: u32) -> Vec<u8> {
 #[test]
 fn metering_preserves_the_results_of_random_code() {
     let engine = engine();
-    let (mut calls, mut returned) = (0, 0);
+    let mut calls = 0;
+    let mut returned = 0;
     for seed in 0..MODULES {
         let module = random(seed);
         let Ok(mut plain) = Running::plain(&engine, &module) else {
@@ -170,7 +171,8 @@ fn metering_preserves_the_results_of_random_code() {
             .collect();
         for name in exports {
             let before = metered.left();
-            let (expected, found) = (plain.call(&name), metered.call(&name));
+            let expected = plain.call(&name);
+            let found = metered.call(&name);
             let out_of_fuel = "Some(OutOfFuel)";
             if expected == out_of_fuel || found == out_of_fuel {
                 break;

@@ -149,7 +149,8 @@ fn optional_interfaces_are_checked() {
 #[test]
 fn a_component_is_of_one_kind() {
     let with = |also: &str| refused(&format!("{} {also}", exports(9, None)));
-    let (apply, query) = ("(export \"apply\" (func $text))", "(export \"query\" (func $text))");
+    let apply = "(export \"apply\" (func $text))";
+    let query = "(export \"query\" (func $text))";
     let words = "component: exports all functions of a contract and all of an actor; it is one or the \
                  other: leave the exports of one of them out";
     assert_eq!(with(&format!("{apply} {query}")), words);

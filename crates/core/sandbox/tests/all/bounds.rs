@@ -30,7 +30,8 @@ fn times(count: impl TryInto<usize>, piece: &str) -> String {
 
 #[test]
 fn parameters_and_results() {
-    let (params, results) = (limits::PARAMS_MAX, limits::RESULTS_MAX);
+    let params = limits::PARAMS_MAX;
+    let results = limits::RESULTS_MAX;
     fits(&format!(
         "(func (param {}) (result {}) unreachable)",
         times(params, "i64 "),

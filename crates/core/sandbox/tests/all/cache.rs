@@ -83,7 +83,8 @@ fn a_damaged_image_is_compiled_again() {
 fn an_image_under_the_wrong_name_is_not_used() {
     let dir = tempfile::tempdir().unwrap();
     let engine = engine(dir.path());
-    let (one, two) = (guest(1), guest(2));
+    let one = guest(1);
+    let two = guest(2);
     load(&engine, &one);
     let first = entries(dir.path()).remove(0);
     load(&engine, &two);

@@ -56,7 +56,8 @@ fn the_epoch_never_stops_a_call_without_a_deadline() {
     assert!(quiet.0.message.contains("fuel"), "{}", quiet.0);
     let stop = Arc::new(AtomicBool::new(false));
     let ticking = {
-        let (engine, stop) = (engine.wasmtime().clone(), Arc::clone(&stop));
+        let engine = engine.wasmtime().clone();
+        let stop = Arc::clone(&stop);
         thread::spawn(move || {
             let mut ticks = 0_u64;
             while !stop.load(Ordering::Relaxed) {
@@ -112,7 +113,8 @@ fn a_thread_holds_all_nested_stacks() {
             format!("(call $dive (i32.const {depth})) (call $ok (i32.const 512) (i32.const 0))");
         image(items, &body)
     };
-    let (too_deep, deep) = (dive(300_000), dive(100_000));
+    let too_deep = dive(300_000);
+    let deep = dive(100_000);
     assert_eq!(fails(&too_deep, apply(b"")).0.kind, Kind::GuestFailed);
     let nested_depth = althing_protocol::limits::CALL_DEPTH_MAX - 1;
     let run = move || {

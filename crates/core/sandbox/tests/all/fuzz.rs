@@ -137,12 +137,14 @@ fn mutated(whole: &[u8], random: &[u8]) -> Vec<u8> {
         2 => mutant.truncate(below(whole.len())),
         // Deletes a range.
         3 => {
-            let (at, len) = (below(whole.len()), below(64));
+            let at = below(whole.len());
+            let len = below(64);
             mutant.drain(at..(at + len).min(whole.len()));
         }
         // Duplicates a range.
         _ => {
-            let (at, len) = (below(whole.len()), below(64));
+            let at = below(whole.len());
+            let len = below(64);
             let piece = whole[at..(at + len).min(whole.len())].to_vec();
             mutant.splice(at..at, piece);
         }

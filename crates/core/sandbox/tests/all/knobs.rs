@@ -211,7 +211,7 @@ fn nothing_in_the_workspace_switches_async_components_on() {
     let features: Vec<_> =
         engine["features"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
     assert!(features.contains(&"cranelift"), "{features:?}");
-    let with_async = Vec::from_iter(features.into_iter().filter(|it| it.contains("async")));
+    let with_async: Vec<_> = features.into_iter().filter(|it| it.contains("async")).collect();
     assert_eq!(with_async, ["async"]);
 }
 

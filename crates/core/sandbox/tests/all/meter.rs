@@ -32,7 +32,8 @@ fn reaches(image: &Image, depth: u32) -> bool {
 
 /// The deepest recursion that does not overflow.
 fn depth(image: &Image) -> u32 {
-    let (mut reached, mut missed) = (0, limits::STACK_BUDGET);
+    let mut reached = 0;
+    let mut missed = limits::STACK_BUDGET;
     while missed - reached > 1 {
         let middle = reached + (missed - reached) / 2;
         if reaches(image, middle) {

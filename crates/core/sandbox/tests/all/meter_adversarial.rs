@@ -149,7 +149,8 @@ fn many_operands() {
 #[test]
 fn many_parameters_and_results() {
     for ty in ["i32", "v128"] {
-        let (params, results) = (format!("{ty} ").repeat(64), format!("{ty} ").repeat(16));
+        let params = format!("{ty} ").repeat(64);
+        let results = format!("{ty} ").repeat(16);
         let gets: String = (0..64).map(|k| format!(" local.get {k}")).collect();
         let loads: String = (0..64).map(|k| format!(" ({ty}.load (i32.const {k}))")).collect();
         let drops = "drop ".repeat(16);

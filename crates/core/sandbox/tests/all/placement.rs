@@ -25,7 +25,8 @@ fn label(name: &str, value: &str) -> Label {
 fn facts(path: &str, size: u64) -> Facts {
     let labels = || vec![label("room", "cellar"), label("disk", "ssd")];
     let node = |id| Node { id, labels: labels(), free_bytes: 1 << 40, is_absent: id == 3 };
-    let (path, content_type) = (path.to_owned(), String::new());
+    let path = path.to_owned();
+    let content_type = String::new();
     let capsule = Capsule { path, size, content_type, labels: vec![], reads_a_day: 0 };
     Facts { capsule, nodes: (1..=7).map(node).collect(), args: vec![label("disk", "ssd")] }
 }

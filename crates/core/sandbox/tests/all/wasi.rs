@@ -170,7 +170,8 @@ fn randomness_is_derived_from_the_seed() {
 
 #[test]
 fn lines_go_to_the_log() {
-    let (info, warn) = (Level::Info, Level::Warn);
+    let info = Level::Info;
+    let warn = Level::Warn;
     let check = |body: &str, expected: &[(Level, &str)]| {
         let (lines, finished) = logs(body);
         let expected: Vec<_> = expected.iter().map(|(level, l)| (*level, (*l).into())).collect();

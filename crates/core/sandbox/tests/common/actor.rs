@@ -96,7 +96,7 @@ impl Guest<'_> {
     /// The component of an actor that does not import `send`.
     pub fn component_without_send(&self) -> Vec<u8> {
         let module = self.module();
-        let lines = Vec::from_iter(module.lines().filter(|line| !line.contains(r#""send""#)));
+        let lines: Vec<_> = module.lines().filter(|line| !line.contains(r#""send""#)).collect();
         component_of("actor", &lines.join("\n"))
     }
 
@@ -107,7 +107,9 @@ impl Guest<'_> {
 
 /// Puts the single-quoted strings into the memory of `module`, from 2,048 on.
 fn texts(module: &str) -> String {
-    let (mut code, mut data, mut at) = (String::new(), String::new(), 2_048);
+    let mut code = String::new();
+    let mut data = String::new();
+    let mut at = 2_048;
     for (index, part) in module.split('\'').enumerate() {
         if index % 2 == 0 {
             code += part;

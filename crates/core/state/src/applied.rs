@@ -70,9 +70,13 @@ impl Applied {
     pub(crate) fn decode(mut bytes: &[u8]) -> Option<Self> {
         let mut number = || bytes.split_off(..8).and_then(|n| n.try_into().ok());
         let mut next = || number().map(u64::from_le_bytes);
-        let (index, term, node, timestamp_us) = (next()?, next()?, next()?, next()?);
+        let index = next()?;
+        let term = next()?;
+        let node = next()?;
+        let timestamp_us = next()?;
         let mut hash = || bytes.split_off(..32).and_then(|h| Hash::try_from(h).ok());
-        let (entry_chain, result_chain) = (hash()?, hash()?);
+        let entry_chain = hash()?;
+        let result_chain = hash()?;
         let membership = (bytes.len() <= MEMBERSHIP_BYTES_MAX).then(|| Arc::from(bytes))?;
         Some(Self { index, term, node, timestamp_us, entry_chain, result_chain, membership })
     }

@@ -124,7 +124,8 @@ mod tests {
 
     #[test]
     fn order_and_history_do_not_matter() {
-        let (a, b) = (Key::new("x", b"a"), Key::new("y", b"b"));
+        let a = Key::new("x", b"a");
+        let b = Key::new("y", b"b");
         let mut one = StateSum::empty();
         one.add(&a, b"1");
         one.change(&b, None, Some(b"2"));

@@ -48,7 +48,8 @@ impl Gaps {
     /// Takes `key` out of its range, because the key may be live now.
     pub(crate) fn split(&mut self, key: &[u8]) {
         let Some((start, end)) = self.around(key) else { return };
-        let (start, end) = (start.to_vec(), end.to_vec());
+        let start = start.to_vec();
+        let end = end.to_vec();
         self.0.remove(&start);
         let after = after(key);
         if start.as_slice() < key {

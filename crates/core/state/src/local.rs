@@ -14,7 +14,9 @@ fn decode_checkpoint(index: u64, row: &[u8]) -> Result<CheckpointValues> {
         let bytes = bytes.get(at..at + 32).and_then(|bytes| Hash::try_from(bytes).ok());
         bytes.ok_or_else(|| StateError::Corrupt(format!("checkpoint {index} is too short")))
     };
-    let (entry_chain, result_chain, state_hash) = (hash(0)?, hash(32)?, hash(64)?);
+    let entry_chain = hash(0)?;
+    let result_chain = hash(32)?;
+    let state_hash = hash(64)?;
     Ok(CheckpointValues { index, entry_chain, result_chain, state_hash })
 }
 

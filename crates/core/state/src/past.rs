@@ -22,7 +22,8 @@ impl Store {
     /// Stores results durably. Views see them once the store is reopened.
     pub fn past_put(&self, entries: &[Past]) -> Result<()> {
         self.write_local(|txn| {
-            let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);
+            let mut results = txn.open_table(RESULTS)?;
+            let mut notes = txn.open_table(NOTES)?;
             let mut row = Vec::new();
             for Past { index, chains, result, note } in entries {
                 let value = [&chains.entry_chain.0[..], &chains.result_chain.0, result].concat();

@@ -29,7 +29,8 @@ pub struct Range<'a> {
 impl<'a> Range<'a> {
     /// All keys with `prefix`, ascending.
     pub fn of_prefix(prefix: &'a [u8]) -> Self {
-        let (start, end) = (Bound::Unbounded, Bound::Unbounded);
+        let start = Bound::Unbounded;
+        let end = Bound::Unbounded;
         Self { prefix, start, end, order: Order::Ascending }
     }
 

@@ -49,7 +49,8 @@ impl Scope {
     /// A scope over `view` without writes.
     pub fn new(view: View) -> Self {
         let bytes_max = limits::SCOPE_WRITES_BYTES_MAX;
-        let (undo, aside) = (Vec::new(), Vec::new());
+        let undo = Vec::new();
+        let aside = Vec::new();
         Self { view, writes: Writes::new(), undo, gaps: RefCell::default(), bytes_max, aside }
     }
 

@@ -271,7 +271,8 @@ fn read_pairs<R: BufRead>(
     let mut frame = zstd::stream::read::Decoder::with_buffer(input)?.single_frame();
     frame.window_log_max(ZSTD_WINDOW_LOG_MAX)?;
     let mut last: Option<Key> = None;
-    let (pairs, semantics_key) = (header.pairs, Key::semantics());
+    let pairs = header.pairs;
+    let semantics_key = Key::semantics();
     let mut semantics = None;
     for _ in 0..pairs {
         let (key, value) = read_pair(&mut frame)?;
@@ -316,7 +317,8 @@ fn read_pair(frame: &mut impl Read) -> Result<(Key, Value)> {
 
 impl Header {
     fn expect(&self, sum: &StateSum) -> Result<()> {
-        let (computed, claimed) = (sum.hash(), self.state_hash);
+        let computed = sum.hash();
+        let claimed = self.state_hash;
         match computed == claimed {
             true => Ok(()),
             false => Err(SnapshotError::StateHash { computed, claimed }),

@@ -110,7 +110,8 @@ pub(crate) fn write_position(
 
 /// The semantics version in the pairs that `txn` commits.
 fn semantics(txn: &WriteTransaction) -> Result<u32> {
-    let (state, key) = (txn.open_table(STATE)?, Key::semantics());
+    let state = txn.open_table(STATE)?;
+    let key = Key::semantics();
     let row = state.get(key.as_bytes())?;
     let value = row.as_ref().map(|row| unseal("state", key.as_bytes(), row.value()));
     decode_semantics(value.transpose()?)

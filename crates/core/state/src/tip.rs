@@ -44,7 +44,8 @@ impl Tip {
         assert!(!shared.tip_taken.swap(true, Ordering::AcqRel), "the store has a tip already");
         let published = shared.published.load_full();
         let base = shared.base();
-        let (fresh, results) = (published.fresh.clone(), published.results.clone());
+        let fresh = published.fresh.clone();
+        let results = published.results.clone();
         let pairs: usize = fresh.iter().map(|(key, value)| weight(key, value.as_ref())).sum();
         let outcomes: usize = results.values().map(|kept| kept.bytes()).sum();
         let load = Load {
@@ -53,7 +54,8 @@ impl Tip {
             instructions: results.len() as u64,
         };
         let applied = Arc::clone(&published.applied);
-        let (recorded, unplaced) = (None, false);
+        let recorded = None;
+        let unplaced = false;
         Self { shared, base, fresh, results, applied, load, recorded, dropped: None, unplaced }
     }
 
@@ -126,7 +128,8 @@ impl Tip {
     /// # Panics
     /// When the position goes back, or is not that of the entry whose result was recorded.
     pub fn set_applied(&mut self, applied: Applied) {
-        let (from, to) = (self.applied.index, applied.index);
+        let from = self.applied.index;
+        let to = applied.index;
         assert!(to >= from, "applied index goes back from {from} to {to}");
         if let Some((index, result, note)) = self.recorded.take() {
             assert!(index == to, "entry {to} ends with the result of entry {index}");

@@ -301,7 +301,8 @@ impl View {
 
 impl fmt::Debug for View {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (index, generation) = (self.applied().index, self.generation());
+        let index = self.applied().index;
+        let generation = self.generation();
         write!(f, "View {{ index: {index}, generation: {generation} }}")
     }
 }

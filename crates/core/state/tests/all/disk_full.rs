@@ -13,7 +13,8 @@ fn a_flush_that_fails_loses_nothing_flushed_before() {
     let writes = Default::default();
     let store =
         Store::create_with_backend(disk.clone(), crate::common::GENESIS, writes, &options).unwrap();
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     crate::common::entry(&mut tip, &[(crate::common::key("before"), Some(b"kept".to_vec()))]);
     assert!(tip.freeze());
     let flushed = flusher.flush().unwrap().unwrap();

@@ -15,7 +15,8 @@ fn blank(tip: &mut althing_state::Tip) {
 #[test]
 fn fingerprints_are_read_from_every_layer() {
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     for index in 1..=9 {
         crate::common::entry(&mut tip, &[]);
         match index {
@@ -40,7 +41,8 @@ fn fingerprints_are_read_from_every_layer() {
 #[test]
 fn an_entry_without_a_result_does_not_advance_the_chains() {
     let store: Store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     blank(&mut tip);
     blank(&mut tip);
     crate::common::entry(&mut tip, &[]);
@@ -59,7 +61,8 @@ fn an_entry_without_a_result_does_not_advance_the_chains() {
 #[test]
 fn pruned_entries_have_no_fingerprint() {
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     for _ in 1..=6 {
         crate::common::entry(&mut tip, &[]);
     }

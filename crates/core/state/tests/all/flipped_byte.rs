@@ -16,14 +16,17 @@ fn make(path: &Path) -> (Model, Report) {
         writes.put(key, value);
     }
     let store = Store::create(path, crate::common::GENESIS, writes).unwrap();
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     for _ in 0..50 {
         crate::common::entry(&mut tip, &[]);
     }
     tip.freeze();
     flusher.flush().unwrap();
     let hash = Hash::of(b"checkpoint");
-    let (entry_chain, result_chain, state_hash) = (hash, hash, hash);
+    let entry_chain = hash;
+    let result_chain = hash;
+    let state_hash = hash;
     store
         .checkpoint_put(&CheckpointValues { index: 1, entry_chain, result_chain, state_hash })
         .unwrap();

@@ -46,7 +46,8 @@ fn scope() -> (Scope, BTreeMap<Vec<u8>, Vec<u8>>) {
     let backend = InMemoryBackend::new();
     let store =
         Store::create_with_backend(backend, crate::common::GENESIS, writes, &options).unwrap();
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let named = |n: u16| Key::new("test", &key(n));
     let disk: Vec<_> = (0..KEYS).step_by(3).map(|n| (named(n), Some(vec![1]))).collect();
     crate::common::entry(&mut tip, &disk);
@@ -94,7 +95,8 @@ fn check(steps: &[Step]) {
                 }
             }
             Step::Scan(after, before, rev, limit) => {
-                let (after, before) = (after.map(key), before.map(key));
+                let after = after.map(key);
+                let before = before.map(key);
                 let range = Range {
                     prefix: b"",
                     start: after.as_deref().map_or(Bound::Unbounded, Bound::Excluded),

@@ -29,7 +29,8 @@ fn views_are_consistent_while_all_threads_run() {
         ..Options::default()
     };
     let mut writes = althing_state::Writes::new();
-    let (a, b) = (crate::common::key("a"), crate::common::key("b"));
+    let a = crate::common::key("a");
+    let b = crate::common::key("b");
     writes.put(a.clone(), 1_000_u64.to_le_bytes());
     writes.put(b.clone(), 1_000_u64.to_le_bytes());
     let store = Store::create_with_backend(
@@ -39,7 +40,8 @@ fn views_are_consistent_while_all_threads_run() {
         &options,
     )
     .unwrap();
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let done = AtomicBool::new(false);
     let number = |value: Option<althing_state::Value>| {
         u64::from_le_bytes(value.unwrap().as_ref().try_into().unwrap())
@@ -49,7 +51,8 @@ fn views_are_consistent_while_all_threads_run() {
         threads.spawn(|| {
             for round in 0..3_000 {
                 let scope = Scope::new(tip.view());
-                let (from, to) = (number(scope.get(&a).unwrap()), number(scope.get(&b).unwrap()));
+                let from = number(scope.get(&a).unwrap());
+                let to = number(scope.get(&b).unwrap());
                 drop(scope);
                 let amount = round % (from + 1);
                 let own = crate::common::key(&format!("own {}", round % 7));
@@ -94,7 +97,8 @@ fn views_are_consistent_while_all_threads_run() {
 #[test]
 fn an_old_view_expires_and_the_newest_two_generations_do_not() {
     let store = crate::common::memory(Default::default());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let key = crate::common::key("k");
     let mut views = vec![store.view()];
     for i in 0..4_u8 {
@@ -125,7 +129,8 @@ fn the_policy_says_when_to_freeze_and_when_to_wait() {
     let store =
         Store::create_with_backend(backend, crate::common::GENESIS, Default::default(), &options)
             .unwrap();
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let write = |i: u64, length| (crate::common::key(&i.to_string()), Some(vec![0; length]));
 
     crate::common::entry(&mut tip, &[write(0, 1), write(1, 1)]);
@@ -174,7 +179,8 @@ fn result() -> Vec<u8> {
 fn get_often_stays_current_across_writes_and_flushes() {
     use crate::common;
     let store = common::memory(Default::default());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     // The second round has more keys than the store remembers.
     for count in [1, 300] {
         let keys: Vec<_> = (0..count).map(|n| common::key(&n.to_string())).collect();

@@ -42,7 +42,8 @@ fn checkpoints_and_blobs_survive_a_restart() {
 #[test]
 fn the_next_flush_prunes_results_below_the_floor() {
     let store = crate::common::memory(Default::default());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     for _ in 0..10 {
         crate::common::entry(&mut tip, &[]);
     }
@@ -64,7 +65,8 @@ fn the_next_flush_prunes_results_below_the_floor() {
 #[test]
 fn a_note_is_not_hashed_and_is_pruned_with_its_result() {
     let store = crate::common::memory(Default::default());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let hash = store.state_hash_durable();
     let noted = || (0..9).filter(|i| store.view().note(*i).unwrap().is_some()).collect::<Vec<_>>();
     assert!(noted().is_empty(), "a file without the table has no notes");

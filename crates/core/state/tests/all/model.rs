@@ -114,7 +114,8 @@ impl Pair {
             &options,
         );
         let store = store.unwrap();
-        let (tip, flusher) = (store.tip(), store.flusher());
+        let tip = store.tip();
+        let flusher = store.flusher();
         let start = (0, Model::new());
         Self {
             disk,
@@ -174,7 +175,8 @@ impl Pair {
         self.kept.clear();
         self.open = None;
         let store = Store::open_with_backend(self.disk.clone(), &Options::default()).unwrap();
-        let (tip, flusher) = (store.tip(), store.flusher());
+        let tip = store.tip();
+        let flusher = store.flusher();
         self.open = Some((store, tip, flusher));
         self.frozen = None;
         self.head = self.durable.clone();

@@ -26,7 +26,8 @@ fn initial() -> (Writes, Model) {
 
 /// Applies and flushes until the disk fails. Returns the boundaries that the store may recover to.
 fn run(store: &Store, start: Boundary, numbers: &mut Numbers) -> Vec<Boundary> {
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let (mut index, mut model) = start.clone();
     let mut durable = start;
     loop {
@@ -159,7 +160,8 @@ fn replace(disk: &Disk, snapshot: &[u8], power: u64, numbers: &mut Numbers) -> (
 fn installing_a_snapshot_is_atomic_under_power_loss() {
     let (snapshot, new) = snapshot();
     let hash = check(snapshot.as_slice(), Some(crate::common::GENESIS)).unwrap().state_hash;
-    let (mut olds, mut answered) = (0, 0);
+    let mut olds = 0;
+    let mut answered = 0;
     for power in 0.. {
         let mut numbers = Numbers(power);
         let disk = Disk::default();

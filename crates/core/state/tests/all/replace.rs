@@ -33,7 +33,8 @@ fn run(tip: &mut Tip, model: &mut Model, numbers: &mut Numbers, entries: u64) {
 fn begun(seed: u64) -> (Store, Tip, Model) {
     let mut numbers = Numbers(seed);
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let mut model = Model::new();
     run(&mut tip, &mut model, &mut numbers, 10);
     assert!(tip.freeze());

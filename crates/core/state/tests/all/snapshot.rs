@@ -13,7 +13,8 @@ const KEYSPACES: [&str; 2] = ["a", "a.b"];
 fn layered(seed: u64) -> (Store, Model) {
     let mut numbers = Numbers(seed);
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let mut model = Model::new();
     for round in 0..3 {
         for _ in 0..10 {

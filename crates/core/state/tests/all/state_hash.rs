@@ -10,7 +10,8 @@ type Entries = Vec<Vec<(Key, Option<Vec<u8>>)>>;
 /// The hash after all entries, with `numbers` choosing when to publish and flush.
 fn hash_of(entries: &Entries, numbers: &mut Numbers) -> Hash {
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     for entry in entries {
         crate::common::entry(&mut tip, entry);
         match numbers.below(4) {
@@ -55,7 +56,8 @@ proptest! {
 #[test]
 fn results_and_positions_are_not_hashed() {
     let store = crate::common::memory(Writes::new());
-    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let mut tip = store.tip();
+    let mut flusher = store.flusher();
     let empty = store.state_hash_durable();
     crate::common::entry(&mut tip, &[]);
     assert!(tip.freeze());

@@ -125,7 +125,8 @@ impl Address {
     /// If the state cannot be read.
     pub async fn settled(&self) -> Result<Arc<Directory>> {
         self.refresh().await?;
-        let (mut directory, mut standing) = (self.directory.subscribe(), self.standing.subscribe());
+        let mut directory = self.directory.subscribe();
+        let mut standing = self.standing.subscribe();
         let settle = async {
             while !self.is_settled() {
                 tokio::select! {
@@ -166,7 +167,8 @@ impl Address {
 
     /// Writes this member's presence, and the authority, whenever the directory lacks them.
     async fn keep_records(&self) {
-        let (mut directory, mut standing) = (self.directory.subscribe(), self.standing.subscribe());
+        let mut directory = self.directory.subscribe();
+        let mut standing = self.standing.subscribe();
         loop {
             match self.write_records().await {
                 Ok(()) => tokio::select! {
@@ -185,7 +187,8 @@ impl Address {
 
     async fn write_records(&self) -> Result<()> {
         let directory = self.refresh().await?;
-        let (presence, me) = (self.unwritten_presence(&directory), self.node.realm.me());
+        let presence = self.unwritten_presence(&directory);
+        let me = self.node.realm.me();
         if let Some(presence) = &presence {
             let change =
                 Change::default().put(&format!("{PRESENCES}{me}"), records::encode(presence)?);

@@ -44,7 +44,8 @@ impl Authority {
     /// `internal` if the key or the certificate cannot be made.
     pub fn new(realm: &RealmId, names: &Names) -> Result<Self> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)?;
-        let (realm, number) = (&realm.to_string()[..8], u64::from(names.generation) + 1);
+        let realm = &realm.to_string()[..8];
+        let number = u64::from(names.generation) + 1;
         Self::sign(format!("Althing house {realm} no. {number}"), names, &key)
     }
 
@@ -162,7 +163,8 @@ impl Stored {
             None => Some(Authority::new(&capsules.realm().id(), names)?),
         };
         let Some(authority) = authority else { return Ok(None) };
-        let (key, plain) = (key_of(names.generation), serde_json::to_vec(&authority));
+        let key = key_of(names.generation);
+        let plain = serde_json::to_vec(&authority);
         let plain = Zeroizing::new(plain.map_err(failed)?);
         let change = capsules.seal_value(&key, &plain).await?.expect(&key, Some(self.revision));
         Ok(Some(match names.generation.checked_sub(1) {
@@ -182,7 +184,8 @@ mod tests {
 
     #[test]
     fn a_public_name_changes_the_certificate_and_keeps_the_key() {
-        let (realm, names) = (RealmId([1; 32]), Names::default());
+        let realm = RealmId([1; 32]);
+        let names = Names::default();
         let first = Authority::new(&realm, &names).unwrap();
         assert!(first.renewed(&names.clone().with("house.lan").unwrap()).unwrap().is_none());
         let wider = first.renewed(&names.clone().with("a.example.org").unwrap()).unwrap().unwrap();

@@ -97,7 +97,7 @@ impl Directory {
 
     /// The rank of member `id` among those that answer for the name. S3 clients need a member that serves S3.
     pub(crate) fn rank(&self, id: u64) -> usize {
-        let mut answering = Vec::from_iter(self.members.iter().filter(|it| it.answers()));
+        let mut answering: Vec<_> = self.members.iter().filter(|it| it.answers()).collect();
         answering
             .sort_by_key(|member| member.presence.as_ref().is_none_or(|it| it.s3_port.is_none()));
         answering.iter().position(|member| member.id == id).unwrap_or(answering.len())

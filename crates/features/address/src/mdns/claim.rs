@@ -120,7 +120,8 @@ mod tests {
 
     #[test]
     fn an_owner_and_its_new_members_keep_answering_despite_a_conflict() {
-        let (mut holder, mut member) = (asked(), asked());
+        let mut holder = asked();
+        let mut member = asked();
         assert_eq!(after(1, &mut holder), Standing::Answers { rival: None });
         member.note_member();
         for claim in [&mut holder, &mut member] {

@@ -187,7 +187,8 @@ impl<'a> Responder<'a> {
     async fn hear(&mut self, bytes: &[u8], sender: SocketAddrV4) {
         let Some(link) = self.links.iter().position(|link| link.has(*sender.ip())) else { return };
         let Some(heard) = self.subject.read(bytes) else { return };
-        let (now, is_from_responder) = (Instant::now(), sender.port() == socket::GROUP.port());
+        let now = Instant::now();
+        let is_from_responder = sender.port() == socket::GROUP.port();
         self.claim.note_packet();
         match heard {
             Heard::Question(question) => {

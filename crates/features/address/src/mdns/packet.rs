@@ -63,7 +63,9 @@ impl Subject {
             let question = packet.questions.iter().find(|question| self.is(&question.qname))?;
             return Some(Heard::Question(Asked { id: packet.id(), kind: question.qtype }));
         }
-        let (mut has_address, mut address, mut mark) = (false, None, Mark::Missing);
+        let mut has_address = false;
+        let mut address = None;
+        let mut mark = Mark::Missing;
         let records = packet.answers.iter().chain(&packet.additional_records);
         // A TTL of 0 marks a goodbye record.
         for record in records.filter(|record| record.ttl > 0 && self.is(&record.name)) {
@@ -85,7 +87,8 @@ impl Subject {
     }
 
     fn is(&self, name: &Name<'_>) -> bool {
-        let (labels, own) = (Vec::from_iter(name.as_bytes()), Vec::from_iter(self.name.split('.')));
+        let labels = Vec::from_iter(name.as_bytes());
+        let own: Vec<_> = self.name.split('.').collect();
         labels.len() == own.len()
             && labels.iter().zip(own).all(|(label, own)| label.eq_ignore_ascii_case(own.as_bytes()))
     }
@@ -173,7 +176,8 @@ mod tests {
 
     #[test]
     fn damaged_packets_are_ignored_or_read() {
-        let (own, mut random) = (subject("home.local", 1), StdRng::seed_from_u64(1));
+        let own = subject("home.local", 1);
+        let mut random = StdRng::seed_from_u64(1);
         let sound = [own.answer(ADDRESS).unwrap(), own.question().unwrap()];
         let mut ignored = 0;
         for round in 0..20_000 {

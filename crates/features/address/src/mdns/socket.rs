@@ -36,7 +36,7 @@ pub(super) fn links(listening: IpAddr) -> Result<Vec<Link>, String> {
         (is_reached && !own.ip.is_loopback() && has_multicast(&interface.name))
             .then_some(Link { address: own.ip, netmask: own.netmask })
     };
-    let links = Vec::from_iter(interfaces.into_iter().filter_map(link).take(LINKS_MAX));
+    let links: Vec<_> = interfaces.into_iter().filter_map(link).take(LINKS_MAX).collect();
     match links.is_empty() {
         true => Err("it listens on no IPv4 network with multicast".into()),
         false => Ok(links),

@@ -86,7 +86,8 @@ mod tests {
 
     #[test]
     fn the_second_member_answers_only_if_the_first_does_not() {
-        let (mut turns, now) = (Turns::new(1), Instant::now());
+        let mut turns = Turns::new(1);
+        let now = Instant::now();
         turns.plan(0, Reply::ToAll, 1, now);
         assert_eq!(turns.take_due(now), None);
         assert_eq!(turns.take_due(now + TURN), Some((0, Reply::ToAll)));
@@ -103,8 +104,10 @@ mod tests {
         let Some(Heard::Question(asked)) = subject.read(&subject.question().unwrap()) else {
             panic!("not a question")
         };
-        let (mut turns, begun) = (Turns::new(1), Instant::now());
-        let (mut to_all, mut to_one) = (0, 0);
+        let mut turns = Turns::new(1);
+        let begun = Instant::now();
+        let mut to_all = 0;
+        let mut to_one = 0;
         for now in (0..3_000).map(|ms| begun + Duration::from_millis(ms)) {
             turns.plan(0, Reply::ToAll, 0, now);
             turns.plan(0, Reply::ToOne("10.0.0.9:4000".parse().unwrap(), asked), 0, now);

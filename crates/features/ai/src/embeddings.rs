@@ -55,7 +55,8 @@ impl Embeddings {
         let _place = self.queue.enter(EMBEDDINGS.title)?;
         let (texts, cuts): (_, Vec<_>) = texts.iter().map(|text| beginning(text)).unzip();
         let member = self.runner.choose(&RUNNERS, EMBEDDINGS.name).await?;
-        let (question, realm) = (Question { texts, read }, self.runner.capsules.realm());
+        let question = Question { texts, read };
+        let realm = self.runner.capsules.realm();
         let mut meanings = match member == realm.me() {
             true => self.here(question).await?,
             false => RUNNERS.ask(realm, member, encode(&question)?, ANSWER_WAIT).await?,
@@ -76,7 +77,8 @@ impl Embeddings {
         }
         let mut meanings = Vec::new();
         for text in question.texts {
-            let (key, turn) = (Hash::of(text.as_bytes()), self.keeper.turn().map(Ok));
+            let key = Hash::of(text.as_bytes());
+            let turn = self.keeper.turn().map(Ok);
             let meaning = self.cache.get_or_make(key, turn, |turn| turn.embed(text.into()).boxed());
             meanings.push(decode(&meaning.await?)?);
         }

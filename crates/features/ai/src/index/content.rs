@@ -10,7 +10,8 @@ use mail_parser::{MessageParser, decoders::html::html_to_text};
 
 /// Empty for content without words, like a film. The caller's grant for the entry has been checked.
 pub(super) async fn words(ai: &Ai, context: &Context, entry: &Entry) -> Result<String> {
-    let (capsules, path) = (&ai.capsules, entry.path.clone());
+    let capsules = &ai.capsules;
+    let path = entry.path.clone();
     let Some(content_type) = entry.content_type.as_deref().map(str::to_lowercase) else {
         let value = capsules.inspect(context.read, move |_, view| {
             let mut bytes = kv::get(view, &path)?.map(|stored| stored.value).unwrap_or_default();

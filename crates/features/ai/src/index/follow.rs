@@ -27,7 +27,8 @@ pub(crate) async fn run(ai: &Ai) {
 
 /// Scans all files once, and follows the log meanwhile, so that a new file does not wait for the old ones.
 async fn round(ai: &Ai, context: &Context) -> Result<()> {
-    let (realm, begun) = (&ai.node.realm, Instant::now());
+    let realm = &ai.node.realm;
+    let begun = Instant::now();
     let (mut position, mut after) = (*realm.applied().borrow(), Some(String::new()));
     let wanted = |entry: &Entry| entry.content_type.is_some().then(|| partial_source(entry));
     while (after.is_some() || begun.elapsed() < SCAN_EVERY)
@@ -64,7 +65,8 @@ async fn index(ai: &Ai, context: &Context, entries: Vec<Entry>) -> Result<()> {
     for entry in entries {
         if ai.tree.check_may_embed(context, &entry.path).await.is_ok() {
             ai.embeddings.of(&[], context.read).await?;
-            let (begun, new) = (Instant::now(), embed(ai, context, &entry, drop));
+            let begun = Instant::now();
+            let new = embed(ai, context, &entry, drop);
             let kept = async { ai.tree.embed(context, vec![new.await?]).await };
             let _ = kept.await.inspect_err(note_error);
             // Leave half of the time for other users of the models.

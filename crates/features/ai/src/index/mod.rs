@@ -51,7 +51,8 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
         move |entry: &Entry| (values || entry.content_type.is_some()).then(|| source(entry));
     let found = ai.tree.unembedded(&context, folder(&path), after, INDEX_ENTRIES_MAX, source_of);
     let (page, current) = found.await?;
-    let (mut embeddings, mut unread) = (Vec::new(), Vec::new());
+    let mut embeddings = Vec::new();
+    let mut unread = Vec::new();
     for entry in page.entries {
         let mut note = |reason| unread.push(Unread { path: entry.path.clone(), reason });
         match ai.tree.check_may_embed(&context, &entry.path).await {

@@ -82,7 +82,8 @@ async fn classify(ai: Arc<Ai>, context: Context, input: ClassifyInput) -> Result
         (Some(labels), None, None) => {
             let (member, result) =
                 labels::classify(&ai.embeddings, &text, &labels, context.read).await?;
-            let (provider, model) = (LOCAL.into(), EMBEDDINGS.title.into());
+            let provider = LOCAL.into();
+            let model = EMBEDDINGS.title.into();
             Ok(Classified { result: json!(result), provider, model, member })
         }
         (None, Some(prompt), schema) => {
@@ -119,7 +120,8 @@ pub struct Embedding {
 async fn embed(ai: Arc<Ai>, context: Context, input: EmbedInput) -> Result<Embedding> {
     check_text(&input.text)?;
     let (member, meaning) = ai.embeddings.of_one(&input.text, context.read).await?;
-    let (provider, model) = (LOCAL.into(), EMBEDDINGS.title.into());
+    let provider = LOCAL.into();
+    let model = EMBEDDINGS.title.into();
     Ok(Embedding { embedding: meaning.numbers, truncated: meaning.is_cut, provider, model, member })
 }
 

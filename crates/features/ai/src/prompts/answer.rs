@@ -45,7 +45,8 @@ mod tests {
         {
             assert_eq!(read(content, None), Ok(json!({"a": 1})), "{content}");
         }
-        let (long, deep) = (format!("[{}0]", "0,".repeat(ANSWER_BYTES_MAX)), "[".repeat(9_000));
+        let long = format!("[{}0]", "0,".repeat(ANSWER_BYTES_MAX));
+        let deep = "[".repeat(9_000);
         let twice = r#"{"total": 1, "total": 0}"#;
         for content in ["", "Sure: {\"a\":1}", "\"words\"", "{\"a\":", "```", twice, &long, &deep] {
             assert!(read(content, None).is_err(), "{content}");

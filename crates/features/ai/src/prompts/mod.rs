@@ -136,7 +136,8 @@ impl Prompts {
             )));
         }
         let key = Hash::of(&encode(&(&question.text, &question.prompt, &question.schema))?);
-        let (this, lane) = (Arc::clone(self), &self.lanes[usize::from(key.0[0]) % REQUESTS_MAX]);
+        let this = Arc::clone(self);
+        let lane = &self.lanes[usize::from(key.0[0]) % REQUESTS_MAX];
         let turn = async { Ok((self.queue.enter(&model)?, Arc::clone(lane).lock_owned().await)) };
         let answer = async move { encode(&this.converse(question).await?) };
         let result = decode(&self.cache.get_or_make(key, turn, |_| Box::pin(answer)).await?)?;
@@ -175,7 +176,8 @@ impl Prompts {
 
 /// A large answer against a large schema takes too long for the reactor.
 async fn judge(content: &str, schema: &Option<Value>) -> Result<Result<Value, String>> {
-    let (content, schema) = (content.to_owned(), schema.clone());
+    let content = content.to_owned();
+    let schema = schema.clone();
     blocking(move || Ok(answer::read(&content, schema.as_ref()))).await
 }
 

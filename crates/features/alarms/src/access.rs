@@ -30,9 +30,8 @@ pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     if !grants.roles(node).any(|role| role == NODE_ROLE) {
         return Vec::new();
     }
-    let mut required = Vec::from_iter(
-        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(UNDER)),
-    );
+    let mut required: Vec<_> =
+        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(UNDER)).collect();
     required.push(RequiredGrant::new(PROGRAM, "spawn").at(UNDER));
     let is_in_place = |grant: &RequiredGrant| {
         grants.is_reserved(grant, now_us) && grants.allow(node, grant, now_us).is_ok()

@@ -23,7 +23,8 @@ pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
 }
 
 pub(crate) fn problems(list: &AlarmList, now_us: u64) -> Vec<Problem> {
-    let mut problems = Vec::from_iter(list.alarms.iter().filter_map(|alarm| firing(alarm, now_us)));
+    let mut problems: Vec<_> =
+        list.alarms.iter().filter_map(|alarm| firing(alarm, now_us)).collect();
     if let Some(blocker) = &list.hindrance
         && list.stalled > 0
     {

@@ -189,7 +189,8 @@ mod tests {
     fn only_a_receiver_that_the_rule_no_longer_names_is_given_up() {
         let rule = rule(0);
         let notice = Notice { id: String::new(), at_ms: 0, deliveries: Vec::new() };
-        let (named, former) = ("mqtt".to_owned(), "webhook:old".to_owned());
+        let named = "mqtt".to_owned();
+        let former = "webhook:old".to_owned();
         assert!(!is_given_up(Some(&rule), &notice, &named, u64::MAX));
         assert!(!is_given_up(Some(&rule), &notice, &former, ORPHAN_MS - 1));
         assert!(is_given_up(Some(&rule), &notice, &former, ORPHAN_MS));

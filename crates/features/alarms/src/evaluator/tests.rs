@@ -96,7 +96,8 @@ impl Watch {
         if let Some(rule) = &self.state.rule
             && let Some(trouble) = self.state.waiting.take_if(|_| is_due)
         {
-            let (condition, on) = (rule.condition.clone(), self.notice());
+            let condition = rule.condition.clone();
+            let on = self.notice();
             self.state.firings.push(Firing {
                 id: String::new(),
                 condition,
@@ -129,7 +130,8 @@ fn a_day_of_flapping_floods_neither_history_nor_receiver() {
             while watch.now_ms < 24 * HOUR_MS {
                 watch.gives(value(-14.9), half_ms).gives(value(-15.1), half_ms);
             }
-            let (sent, firings) = (watch.sent.len(), watch.state.firings.len());
+            let sent = watch.sent.len();
+            let firings = watch.state.firings.len();
             assert!(
                 sent <= 288 && firings <= 24,
                 "{for_ms}, {half_ms}: {sent} messages, {firings} firings"

@@ -242,8 +242,8 @@ impl ProblemAlarm {
 impl OpenProblem {
     /// For a problem that no member reports: whether a member that saw it can rule it out, or all such members have left.
     fn is_gone(&self, reports: &Reports) -> bool {
-        let witnesses =
-            Vec::from_iter(self.seen_by.iter().filter_map(|member| reports.get(member)));
+        let witnesses: Vec<_> =
+            self.seen_by.iter().filter_map(|member| reports.get(member)).collect();
         witnesses.is_empty()
             || witnesses.into_iter().flatten().any(|report| report.covers(&self.problem.id))
     }

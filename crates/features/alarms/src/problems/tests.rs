@@ -26,7 +26,9 @@ impl Leader {
         let ms = self.ms;
         let problem = |id: &str| {
             let text = format!("{ms} {}", "€".repeat(999));
-            let (title, reason, remedy) = (text.clone(), text.clone(), text.clone());
+            let title = text.clone();
+            let reason = text.clone();
+            let remedy = text.clone();
             ReportedProblem { id: id.into(), title, reason, remedy, command: Some(text) }
         };
         let report = |ids: &&str| {

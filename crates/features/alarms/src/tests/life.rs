@@ -112,7 +112,8 @@ async fn the_largest_state_fits_the_limits_of_the_manifest() {
     let world = World::new().await;
     world.node.stop(&world.alarms).await;
     let long = |n: usize| n.to_string().repeat(64);
-    let (name, reason) = (long(9), Some("€".repeat(REASON_CHARS_MAX)));
+    let name = long(9);
+    let reason = Some("€".repeat(REASON_CHARS_MAX));
     let fields =
         json!({"name": name, "webhooks": [long(1), long(2), long(3), long(4)], "mqtt": true});
     world.set(fields).await.unwrap();

@@ -24,10 +24,12 @@ const NODE: u8 = 200;
 
 /// Above -15, below -30, or silent.
 pub(crate) fn rule(for_ms: u64) -> Rule {
-    let (series, unit) = (SERIES.into(), "°C".into());
+    let series = SERIES.into();
+    let unit = "°C".into();
     let condition =
         Condition { series, unit, above: Some(-15.0), below: Some(-30.0), silent: true };
-    let (name, by) = ("freezer".into(), "me".into());
+    let name = "freezer".into();
+    let by = "me".into();
     Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
 }
 
@@ -99,7 +101,8 @@ impl World {
             }
         };
         let node = TestHost { node_key: NODE, adjust, ..TestHost::new(grants) }.node().await;
-        let (realm, inbox) = (Arc::clone(&node.realm), Arc::<Inbox>::default());
+        let realm = Arc::clone(&node.realm);
+        let inbox = Arc::<Inbox>::default();
         let world = Self { alarms: Self::start(&node, &inbox), node, realm, inbox };
         world.measure(-18.0).await;
         world

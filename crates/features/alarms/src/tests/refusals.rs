@@ -14,7 +14,8 @@ fn refused(answer: Result<Value>, reason: &str) {
 }
 
 fn grant(n: u8, method: &str, prefix: &str) -> v1::Instruction {
-    let (subject, program) = (format!("key:{}", key(n).public()), "sys".into());
+    let subject = format!("key:{}", key(n).public());
+    let program = "sys".into();
     sys::grant(&v1::Grant {
         subject,
         program,
@@ -127,7 +128,9 @@ async fn all_alarms_that_a_realm_may_have_fire_at_once() {
 #[tokio::test]
 async fn problem_alarms_require_the_status_grant_a_free_name_and_a_free_slot() {
     let world = World::new().await;
-    let (subject, program, method) = ("role:node".into(), "sys".into(), "get|put|delete".into());
+    let subject = "role:node".into();
+    let program = "sys".into();
+    let method = "get|put|delete".into();
     let prefix = "/.althing/nodes".into();
     world
         .run(sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() }))

@@ -194,7 +194,7 @@ pub(crate) async fn set_grants(
 ) -> Result<()> {
     automations.capsules.provide_keys().await?;
     let keys = keys(automations, name).await?;
-    let subjects = Vec::from_iter(keys.iter().map(|key| format!("key:{}", key.public())));
+    let subjects: Vec<_> = keys.iter().map(|key| format!("key:{}", key.public())).collect();
     let mut wanted: Vec<v1::Grant> = Vec::new();
     for RequiredGrant { program, method, path: prefix } in required {
         let subject = subjects.first().cloned().unwrap_or_default();

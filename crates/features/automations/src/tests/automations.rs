@@ -61,7 +61,8 @@ impl World {
 
     async fn give(&self, caller: u8, method: &str) {
         let subject = format!("key:{}", key(caller).public());
-        let (program, method) = (SYS.into(), method.into());
+        let program = SYS.into();
+        let method = method.into();
         self.run(sys::grant(&v1::Grant { subject, program, method, ..v1::Grant::default() })).await;
     }
 

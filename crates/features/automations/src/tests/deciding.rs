@@ -91,7 +91,8 @@ fn between_limit_and_release_the_state_and_the_record_stay() {
 
 #[test]
 fn a_wait_begins_anew_after_a_dip_and_the_history_says_why() {
-    let (mut automation, wet) = (dry(json!({"for_seconds": 300})), Value(70.0));
+    let mut automation = dry(json!({"for_seconds": 300}));
+    let wet = Value(70.0);
     plays(&mut automation, &[(1, wet, None), (200, Value(60.0), None), (210, wet, None)]);
     assert_eq!(automation.state.explanation, "a/b/c is above 65 %, but not yet for 5m");
     assert_eq!(
@@ -103,7 +104,8 @@ fn a_wait_begins_anew_after_a_dip_and_the_history_says_why() {
 
 #[test]
 fn the_gap_delays_a_switching_and_loses_no_change() {
-    let (wet, arid) = (Value(70.0), Value(50.0));
+    let wet = Value(70.0);
+    let arid = Value(50.0);
     let steps = [(1, wet, ON), (2, arid, None), (60, arid, None), (61, arid, OFF)];
     plays(&mut dry(json!({"gap_seconds": 60})), &steps);
     let when = json!({"kind": "change", "series": "a/b/c"});
@@ -114,7 +116,8 @@ fn the_gap_delays_a_switching_and_loses_no_change() {
 
 #[test]
 fn silence_does_what_the_rule_says() {
-    let (wet, arid) = (Value(70.0), Value(50.0));
+    let wet = Value(70.0);
+    let arid = Value(50.0);
     plays(&mut dry(json!({})), &[(1, wet, ON), (2, Unknown, None), (3, Silent, OFF)]);
     plays(&mut dry(json!({"silent": "keep"})), &[(1, wet, ON), (2, Silent, None), (3, arid, OFF)]);
     let mut automation = dry(json!({"silent": "on", "for_seconds": 9}));
@@ -226,7 +229,8 @@ fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Automation; 2] {
             json!({"name": name, "off": null, "when": {"kind": "limit", "series": "a/b/c", side: 65}}),
         )
     };
-    let (mut automations, mut set) = ([rule("down", "above"), rule("up", "below")], 70.0);
+    let mut automations = [rule("down", "above"), rule("up", "below")];
+    let mut set = 70.0;
     for second in 1..600 {
         let last_actions = last_actions(&automations);
         let inputs = only(Value(value(second, set)));
@@ -264,7 +268,7 @@ fn a_trial_judges_between_two_values_too() {
         0,
         3_600_000,
     );
-    let events = Vec::from_iter(trial.events.iter().map(|it| (it.time_ms, it.kind.as_str())));
+    let events: Vec<_> = trial.events.iter().map(|it| (it.time_ms, it.kind.as_str())).collect();
     assert_eq!(events, [(360_000, "on"), (900_000, "off")]);
 }
 

@@ -20,7 +20,8 @@ const DEPTH_MAX: usize = 16;
 
 /// Returns the file paths under `dir`, and a warning for each skipped file.
 pub(crate) fn list(dir: &Path, with_secrets: bool) -> (Vec<String>, Vec<String>) {
-    let (mut paths, mut gaps) = (Vec::new(), Vec::new());
+    let mut paths = Vec::new();
+    let mut gaps = Vec::new();
     let mut open = Vec::from(ALWAYS.map(String::from));
     open.extend(SECRET.into_iter().filter(|_| with_secrets).map(String::from));
     while let Some(path) = open.pop() {

@@ -53,7 +53,8 @@ async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> 
     let taken = backups.take(request.clone()).await;
     // A script may have asked for the backup, and nobody reads its output.
     if let Some(full) = taken.as_ref().err().filter(|error| error.kind == Kind::Exhausted) {
-        let (mut unwritten, gaps) = (Backup::default(), [full.message.clone()]);
+        let mut unwritten = Backup::default();
+        let gaps = [full.message.clone()];
         unwritten.header.capsules = request.capsules;
         if let Err(error) = schedule::record(&backups, &request.place, &unwritten, &gaps).await {
             tracing::warn!(%error, "could not record the failed backup in the realm");
@@ -89,7 +90,8 @@ impl TakeInput {
             ));
         }
         let place = Place::parse(to, self.s3.as_ref().unwrap_or(s3))?;
-        let (capsules, secrets) = (!self.no_capsules, self.secrets);
+        let capsules = !self.no_capsules;
+        let secrets = self.secrets;
         Ok(Request { place, capsules, secrets, scheduled: false, retry_time: RETRY_TIME })
     }
 }

@@ -75,7 +75,9 @@ fn with_reservation(key: &PublicKey, exclusive: bool) -> Vec<v1::Grant> {
 
 /// A grant with no path and no expiry.
 fn lasting(subject: &str, program: &str, method: &str) -> v1::Grant {
-    let (subject, program, method) = (subject.into(), program.into(), method.into());
+    let subject = subject.into();
+    let program = program.into();
+    let method = method.into();
     v1::Grant { subject, program, method, ..v1::Grant::default() }
 }
 

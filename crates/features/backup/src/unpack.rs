@@ -130,7 +130,10 @@ impl Source {
         ask(&RollCall::of_state(id, &rebuild.view())?)?;
         let verified = self.read(&Stream::Log, |log| rebuild.log(log))?;
         let refill = capsules.filter(|_| self.backup.header.capsules).map(Refill::begin);
-        let (mut refill, mut keys, mut images, mut chunks) = (refill.transpose()?, None, 0, 0);
+        let mut refill = refill.transpose()?;
+        let mut keys = None;
+        let mut images = 0;
+        let mut chunks = 0;
         let list = |reader: &mut Reader| reader.bytes(LIST_BYTES_MAX);
         let gaps = loop {
             match self.stream {

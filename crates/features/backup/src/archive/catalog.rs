@@ -73,7 +73,8 @@ impl Manifest {
         let stored = pack::fetch(medium, block.pack, block.range())?.map_err(fault)?;
         let plain = block.decrypt(cipher, stored).filter(|plain| Hash::of(plain) == block.hash);
         let plain = plain.ok_or_else(|| fault("has been altered"))?;
-        let (mut records, mut rest) = (Vec::new(), &plain[..]);
+        let mut records = Vec::new();
+        let mut rest = &plain[..];
         while !rest.is_empty() {
             let record;
             (record, rest) = Record::split(rest).ok_or_else(|| fault("has been altered"))?;

@@ -15,7 +15,8 @@ pub(super) fn check(
     chosen: impl Fn(PackId) -> bool,
 ) -> Result<u64> {
     let pack::Listing { sizes: stored, damaged: marked, .. } = pack::list(medium)?;
-    let (mut faults, mut read_bytes) = (Vec::new(), 0);
+    let mut faults = Vec::new();
+    let mut read_bytes = 0;
     for (&id, pack) in manifest.packs.iter().filter(|(id, _)| chosen(**id)) {
         let fault = match stored.get(&id) {
             None => Some("is missing"),

@@ -46,7 +46,8 @@ impl Indexer {
     ) -> Result<()> {
         // The data key does not open the blocks of the catalog.
         let data = pieces.iter().filter(|(_, cipher)| !Arc::ptr_eq(cipher, &self.catalog_cipher));
-        let (pieces, wrapped_key) = (data.map(|it| it.0).collect(), self.wrapped_key.clone());
+        let pieces = data.map(|it| it.0).collect();
+        let wrapped_key = self.wrapped_key.clone();
         let mut bytes =
             serde_json::to_vec(&Index { pack, pieces, wrapped_key, capsules: self.capsules })
                 .map_err(|error| Error::internal(format!("index of packs/{id}: {error}")))?;
@@ -63,7 +64,8 @@ pub(super) fn learn(
     plan: &Plan,
     known: &mut KnownPieces,
 ) -> Result<Vec<(PackId, bool)>> {
-    let (listing, mut found) = (pack::list(medium)?, Vec::new());
+    let listing = pack::list(medium)?;
+    let mut found = Vec::new();
     for (&id, &bytes) in &listing.indexes {
         let index = load(medium, plan, id, bytes)?.filter(|index| {
             listing.sizes.get(&id) == Some(&index.pack.bytes) && !listing.damaged.contains(&id)
@@ -79,7 +81,8 @@ pub(super) fn learn(
 
 /// None if the index is gone, is damaged, or was made for another recovery key.
 fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
-    let (name, range) = (format!("{id}{SUFFIX}"), 0..bytes.min(INDEX_BYTES_MAX));
+    let name = format!("{id}{SUFFIX}");
+    let range = 0..bytes.min(INDEX_BYTES_MAX);
     let mut stored = match medium.get(Group::Packs, &name, range) {
         Err(error) if error.kind == Kind::NotFound => return Ok(None),
         stored => stored?,
@@ -93,7 +96,7 @@ fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Opti
 pub(super) fn trim(medium: &dyn Medium) -> Result<bool> {
     let mut runs = BTreeMap::<Run, Vec<PackId>>::new();
     pack::list(medium)?.indexes.into_keys().for_each(|id| runs.entry(id.run).or_default().push(id));
-    let mut runs = Vec::from_iter(runs.into_values());
+    let mut runs: Vec<_> = runs.into_values().collect();
     runs.sort_by_key(|packs| Reverse(packs.len()));
     runs.iter().skip(RUNS_MAX).flatten().try_for_each(|id| remove(medium, *id))?;
     Ok(runs.len() > RUNS_MAX)

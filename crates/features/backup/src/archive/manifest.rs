@@ -177,7 +177,8 @@ pub(super) fn list(medium: &dyn Medium) -> Result<Vec<Object>> {
 }
 
 pub(super) fn find(medium: &dyn Medium, id: Option<&str>) -> Result<Manifest> {
-    let (objects, place) = (list(medium)?, medium.place());
+    let objects = list(medium)?;
+    let place = medium.place();
     let is_meant = |name: &str| {
         id.is_none_or(|id| name.eq_ignore_ascii_case(id) || number_of(name) == id.parse().ok())
     };

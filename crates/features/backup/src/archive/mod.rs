@@ -163,7 +163,9 @@ impl Archive {
     /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
     pub fn retain(&self, retention: &Retention) -> Result<Vec<String>> {
         let medium = self.medium()?;
-        let (sound, mut all, mut damaged) = (pack::sound(&*medium)?, Vec::new(), HashSet::new());
+        let sound = pack::sound(&*medium)?;
+        let mut all = Vec::new();
+        let mut damaged = HashSet::new();
         for object in manifest::list(&*medium)? {
             let manifest = Manifest::load(&*medium, &object)?;
             if manifest.missing_pack(&sound).is_some() {

@@ -156,7 +156,8 @@ impl Piece {
     /// Returns the plaintext if `stored` was encrypted for this location. The caller verifies the hash.
     pub(super) fn decrypt(&self, cipher: &LessSafeKey, mut stored: BytesMut) -> Option<Bytes> {
         let length = cipher.open_in_place(self.nonce(), Aad::empty(), &mut stored).ok()?.len();
-        let (mut plain, plain_bytes) = (stored.freeze().slice(..length), self.plain_bytes as usize);
+        let mut plain = stored.freeze().slice(..length);
+        let plain_bytes = self.plain_bytes as usize;
         if length < plain_bytes {
             plain = zstd::bulk::decompress(&plain, plain_bytes).ok()?.into();
         }
@@ -277,8 +278,11 @@ impl Packer {
 
     fn send(&mut self) -> Result<()> {
         self.wait_until(PACKS_UNDER_WAY_MAX - 1)?;
-        let (medium, indexer, id) = (Arc::clone(&self.medium), self.indexer.clone(), self.id);
-        let (mut bytes, pieces) = (mem::take(&mut self.bytes), mem::take(&mut self.pieces));
+        let medium = Arc::clone(&self.medium);
+        let indexer = self.indexer.clone();
+        let id = self.id;
+        let mut bytes = mem::take(&mut self.bytes);
+        let pieces = mem::take(&mut self.pieces);
         self.id.number += 1;
         let writing = thread::Builder::new().name("backup-pack".into()).spawn(move || {
             for (piece, cipher) in &pieces {

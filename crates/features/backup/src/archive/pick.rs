@@ -55,13 +55,15 @@ impl Picker {
         let catalog_cipher = open(&manifest.context(), &manifest.catalog_key)?;
         let runs =
             manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
-        let (data_ciphers, stored) = (runs.collect::<Result<_>>()?, pack::list(&*medium)?.sizes);
+        let data_ciphers = runs.collect::<Result<_>>()?;
+        let stored = pack::list(&*medium)?.sizes;
         Ok(Self { medium, manifest, catalog_cipher, data_ciphers, stored })
     }
 
     /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
     pub fn locate(&self, is_wanted: impl Fn(&str) -> bool) -> Result<HashMap<String, Located>> {
-        let (mut found, mut open) = (HashMap::new(), None);
+        let mut found = HashMap::new();
+        let mut open = None;
         for block in self.blocks() {
             let Ok(records) = split_damage(block)? else {
                 // The block may have had the end of the open stream.

@@ -33,7 +33,8 @@ pub struct Reader {
 impl Reader {
     pub(super) fn begin(picker: Picker) -> Result<Self> {
         let (sender, batches) = mpsc::sync_channel(BATCHES_AHEAD_MAX);
-        let (picker, items) = (Arc::new(picker), batches.into_iter().flatten());
+        let picker = Arc::new(picker);
+        let items = batches.into_iter().flatten();
         let reader = Self { picker: Arc::clone(&picker), items, next: None };
         let reading = thread::Builder::new().name("backup-read".into()).spawn(move || {
             let send = |batch| sender.send(batch).map_err(|_| ended());
@@ -82,7 +83,8 @@ impl Reader {
     /// # Errors
     /// `invalid` if the backup is damaged, or the stream has more than `bytes_max` bytes.
     pub fn bytes(&mut self, bytes_max: usize) -> Result<Vec<u8>> {
-        let (mut pieces, mut bytes) = (Vec::new(), 0);
+        let mut pieces = Vec::new();
+        let mut bytes = 0;
         while let Some(piece) = self.piece()? {
             bytes += piece.len();
             check_size(bytes, bytes_max)?;
@@ -94,7 +96,8 @@ impl Reader {
 
     /// As [`bytes`](Self::bytes), for a stream with a known `hash`. Copies no byte, and hashes each byte once.
     pub fn pieces(&mut self, hash: Hash, bytes_max: usize) -> Result<Vec<Bytes>> {
-        let (mut pieces, mut hasher) = (Vec::new(), blake3::Hasher::new());
+        let mut pieces = Vec::new();
+        let mut hasher = blake3::Hasher::new();
         while let Some((piece, plain)) = self.unverified()? {
             check_size(hasher.update(&plain).count() as usize, bytes_max)?;
             pieces.push((piece, plain));
@@ -122,7 +125,9 @@ fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> 
         let records =
             split_damage(block)?.or_else(|it| send(vec![Err(it)]).map(|()| Vec::new()))?;
         // The bytes of the next pieces, from one request.
-        let (mut fetched, mut batch, mut batch_bytes) = (BytesMut::new(), Vec::new(), 0);
+        let mut fetched = BytesMut::new();
+        let mut batch = Vec::new();
+        let mut batch_bytes = 0;
         let mut open = |piece: &Piece, later: &[Record]| {
             if fetched.is_empty() {
                 let row = split_damage(picker.fetch(piece, end_of_row(piece, later)))?;

@@ -22,7 +22,9 @@ pub struct Retention {
 impl Retention {
     /// The ids of the backups that no rule keeps. `backups` has the oldest first.
     pub(super) fn expired(&self, backups: &[Backup]) -> Vec<String> {
-        let (mut days, mut weeks, mut expired) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        let mut days = BTreeSet::new();
+        let mut weeks = BTreeSet::new();
+        let mut expired = Vec::new();
         for (newer, backup) in backups.iter().rev().filter(|it| it.header.scheduled).enumerate() {
             let day = backup.header.time_us / DAY_US;
             let is_daily = days.len() < self.daily as usize && days.insert(day);

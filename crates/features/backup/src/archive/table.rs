@@ -56,7 +56,8 @@ impl Table {
 
     /// The position and the slot of `key`, or the position of the free slot for it.
     fn search(&self, key: &[u8]) -> io::Result<(u64, Option<Slot>)> {
-        let (mut number, mut slot) = (self.chance.hash_one(key) % self.slots, [0; Piece::BYTES]);
+        let mut number = self.chance.hash_one(key) % self.slots;
+        let mut slot = [0; Piece::BYTES];
         loop {
             let position = number * Piece::BYTES as u64;
             self.file.read_exact_at(&mut slot, position)?;

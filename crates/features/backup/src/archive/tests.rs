@@ -52,7 +52,8 @@ impl Store {
 
     fn plan(&self) -> Plan {
         let header = Header { realm: "home".into(), scheduled: true, ..Header::default() };
-        let (recipient, scratch) = (Some(recovery().public()), self.dir.path().into());
+        let recipient = Some(recovery().public());
+        let scratch = self.dir.path().into();
         Plan { header, recipient, secret: [1; 32], scratch, reserve_bytes: 0 }
     }
 
@@ -98,7 +99,8 @@ impl Store {
 
 #[test]
 fn streams_round_trip_through_a_file_and_a_folder() {
-    let (large, text) = (noise(1, 9 * MIB + 1), "on and on ".repeat(200_000));
+    let large = noise(1, 9 * MIB + 1);
+    let text = "on and on ".repeat(200_000);
     for store in [Store::at("b"), Store::at("b/")] {
         let streams = [&large[..], b"", text.as_bytes(), &large[..MIB], b"x"];
         let backup = store.take(&streams);
@@ -110,7 +112,9 @@ fn streams_round_trip_through_a_file_and_a_folder() {
 
 #[test]
 fn only_the_recovery_key_opens_a_backup_and_a_new_key_shares_nothing() {
-    let (store, secret, other) = (Store::at("b/"), noise(1, 999), SecretKey::from_seed(&[8; 32]));
+    let store = Store::at("b/");
+    let secret = noise(1, 999);
+    let other = SecretKey::from_seed(&[8; 32]);
     let first = store.take(&[&secret]);
     for path in [store.files("b/packs"), store.files("b/backups")].concat() {
         let stored = fs::read(path).unwrap();
@@ -128,7 +132,8 @@ fn only_the_recovery_key_opens_a_backup_and_a_new_key_shares_nothing() {
 
 #[test]
 fn an_increment_stores_only_the_change_and_outlives_its_base() {
-    let (store, old) = (Store::at("b/"), noise(1, 4 * MIB));
+    let store = Store::at("b/");
+    let old = noise(1, 4 * MIB);
     let first = store.take(&[&old]);
     let new = [&old[..MIB], b"an insertion", &old[MIB..]].concat();
     let second = store.take(&[&new]);
@@ -154,7 +159,8 @@ fn a_known_version_is_not_reread_even_after_a_backup_without_capsules() {
     let reused = |version: &[u8]| {
         let mut plan = store.plan();
         plan.header.capsules = true;
-        let (mut writer, mut reused) = (store.begin(plan, &[]), 0);
+        let mut writer = store.begin(plan, &[]);
+        let mut reused = 0;
         for number in 0..STREAMS {
             let name = format!("{number:2000}");
             match writer.reuse(&name, version).unwrap() {
@@ -195,7 +201,8 @@ fn a_file_is_refused_wherever_it_is_cut_or_altered() {
 
 #[test]
 fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
-    let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+    let store = Store::at("b/");
+    let bytes = noise(1, 9_999);
     store.take(&[&bytes]);
     let pack = store.files("b/packs").remove(0);
     let mut altered = fs::read(&pack).unwrap();
@@ -223,7 +230,8 @@ fn no_backup_builds_on_a_pack_in_which_any_read_has_found_damage() {
         |store| store.open(None, Some(&recovery())).is_ok(),
     ];
     for is_whole in reads {
-        let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+        let store = Store::at("b/");
+        let bytes = noise(1, 9_999);
         let first = store.take(&[&bytes]);
         flip(&store.files("b/packs")[0], 5);
         assert!(!is_whole(&store) && store.archive.is_damaged(&first.id).unwrap());
@@ -235,7 +243,8 @@ fn no_backup_builds_on_a_pack_in_which_any_read_has_found_damage() {
 
 #[test]
 fn a_backup_with_gaps_does_not_evict_a_complete_one() {
-    let (store, video) = (Store::at("b/"), noise(1, 99_999));
+    let store = Store::at("b/");
+    let video = noise(1, 99_999);
     let take = |streams: &[&[u8]], gaps| {
         let mut plan = store.plan();
         plan.header.capsules = true;
@@ -340,7 +349,8 @@ fn a_header_that_was_rewritten_with_its_hash_does_not_open() {
 #[test]
 fn an_archive_belongs_to_one_realm() {
     let store = Store::at("b/");
-    let (backup, mut plan) = (store.take(&[b"ours"]), store.plan());
+    let backup = store.take(&[b"ours"]);
+    let mut plan = store.plan();
     plan.header.realm = "away".into();
     assert!(refusal(store.archive.write(plan)).contains("another realm, home"));
     assert!(store.files("b/running").is_empty());
@@ -349,7 +359,8 @@ fn an_archive_belongs_to_one_realm() {
 
 #[test]
 fn retention_keeps_packs_shared_by_a_running_backup() {
-    let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+    let store = Store::at("b/");
+    let bytes = noise(1, 9_999);
     store.take(&[&bytes]);
     let running = store.begin(store.plan(), &[&bytes]);
     store.take(&[b"other"]);
@@ -419,7 +430,8 @@ fn names_and_parts_have_limits() {
 #[test]
 fn a_bucket_needs_endpoint_credentials_and_encryption_and_may_be_unreachable() {
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let (access_key, secret_key) = ("a".into(), "hidden".into());
+    let access_key = "a".into();
+    let secret_key = "hidden".into();
     let s3 = S3 { endpoint: format!("http://{port}"), access_key, secret_key, ..S3::default() };
     let refused = |text, s3: &S3| refusal(Place::parse(text, s3));
     assert!(refused("s3://b", &S3::default()).contains("backup.endpoint"));

@@ -100,7 +100,8 @@ impl Writer {
         {
             tracing::warn!(%error, "could not remove the packs of an interrupted backup");
         }
-        let (run, data_key) = (Run(rand::random()), Key::new(rand::random()));
+        let run = Run(rand::random());
+        let data_key = Key::new(rand::random());
         let wrapped_key = manifest::wrap(plan.recipient.as_ref(), &run.0.to_le_bytes(), &data_key)?;
         let catalog_cipher =
             pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), run))?;
@@ -141,12 +142,14 @@ impl Writer {
     /// Builds on the newest backup. A backup with capsules also builds on the last one with capsules, and on the last
     /// complete one.
     fn learn(&mut self) -> Result<()> {
-        let (medium, header) = (&*self.medium, &self.plan.header);
+        let medium = &*self.medium;
+        let header = &self.plan.header;
         let objects = manifest::list(medium)?;
         let last = objects.last().and_then(|newest| manifest::number_of(&newest.name));
         self.backup.id =
             manifest::new_id(last.unwrap_or(0).saturating_add(1), header.time_us, self.run);
-        let (mut is_newest, mut lacks_capsules) = (true, true);
+        let mut is_newest = true;
+        let mut lacks_capsules = true;
         for object in objects.iter().rev().take(BASES_SEARCHED_MAX) {
             let base = match Manifest::load(medium, object) {
                 Err(error) if matches!(error.kind, Kind::Invalid | Kind::NotFound) => continue,
@@ -199,8 +202,9 @@ impl Writer {
         mut source: impl Read,
     ) -> Result<u64> {
         self.open_stream(name, version.map(|version| version_hash(name, version)))?;
-        let (before, mut buffer, mut is_last) =
-            (self.backup.bytes, mem::take(&mut self.buffer), false);
+        let before = self.backup.bytes;
+        let mut buffer = mem::take(&mut self.buffer);
+        let mut is_last = false;
         buffer.reserve_exact(BUFFER_BYTES);
         while !is_last {
             let room = BUFFER_BYTES - buffer.len();
@@ -284,7 +288,8 @@ impl Writer {
     }
 
     fn store_block(&mut self) -> Result<()> {
-        let (block, cipher) = (mem::take(&mut self.block), Arc::clone(&self.catalog_cipher));
+        let block = mem::take(&mut self.block);
+        let cipher = Arc::clone(&self.catalog_cipher);
         let piece = self.store(&cipher, Hash::of(&block), &block, Content::Plain)?;
         self.catalog.push(piece);
         Ok(())
@@ -324,11 +329,13 @@ impl Writer {
             *used = self.used.get(id).copied().unwrap_or(0);
         }
         let runs: BTreeSet<Run> = packs.keys().map(|id| id.run).collect();
-        let (mut keys, recipient) = (mem::take(&mut self.known.keys), self.plan.recipient.as_ref());
+        let mut keys = mem::take(&mut self.known.keys);
+        let recipient = self.plan.recipient.as_ref();
         keys.retain(|run, _| runs.contains(run));
         keys.insert(self.run, self.wrapped_key.clone());
         let catalog_key = catalog::key(&self.plan.secret, recipient, self.run);
-        let (backup, catalog) = (self.backup.clone(), mem::take(&mut self.catalog));
+        let backup = self.backup.clone();
+        let catalog = mem::take(&mut self.catalog);
         let mut manifest =
             Manifest { backup, run: self.run, catalog, catalog_key: String::new(), keys, packs };
         manifest.catalog_key = manifest::wrap(recipient, &manifest.context(), &catalog_key)?;

@@ -61,7 +61,8 @@ pub struct Schedule {
 impl Schedule {
     /// Without `options`, the node only ends the schedule that it had before.
     pub fn new(backups: Arc<Backups>, options: Option<Options>) -> Arc<Self> {
-        let (unwritten, recovery_key) = (Mutex::default(), recovery::Cache::default());
+        let unwritten = Mutex::default();
+        let recovery_key = recovery::Cache::default();
         let options = Mutex::new((options, backups.node.stopping().child_token()));
         Arc::new(Self { backups, options, unwritten, recovery_key })
     }

@@ -82,7 +82,8 @@ struct Member<'a> {
 impl Member<'_> {
     /// Returns when a backup is due and this node may take it. In a realm without leases, only the leader may.
     async fn wait_for_turn(&self) -> Option<Arc<Lease>> {
-        let (backups, interval) = (&self.schedule.backups, self.options.interval);
+        let backups = &self.schedule.backups;
+        let interval = self.options.interval;
         loop {
             let wait = match self.time_left(Freshness::Local).await {
                 Ok(Duration::ZERO) if self.has_leases().await => {
@@ -138,8 +139,8 @@ impl Member<'_> {
 
     /// A backup is due immediately after the recovery key changes, because the new key opens no existing backup.
     async fn time_left(&self, read: Freshness) -> Result<Duration> {
-        let (state, key) =
-            (self.state(read).await?, self.schedule.status(read).await?.recovery_key);
+        let state = self.state(read).await?;
+        let key = self.schedule.status(read).await?.recovery_key;
         let last_us = state.last_us.filter(|_| key.is_none() || key == state.recipient);
         Ok(time_left(last_us, self.options.interval, self.options.at, now_us()))
     }
@@ -183,7 +184,8 @@ impl Member<'_> {
         let heartbeat = self.schedule.backups.send_heartbeat(&taken.backup).await;
         let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
-        let (id, deleted) = (&taken.backup.id, deleted.len());
+        let id = &taken.backup.id;
+        let deleted = deleted.len();
         tracing::info!(id, deleted, "took a scheduled backup");
         heartbeat
     }
@@ -232,7 +234,8 @@ mod tests {
 
     #[test]
     fn missed_nights_are_made_up_once_and_do_not_move_the_hour() {
-        let (day, us) = (Duration::from_hours(24), |hours: u64| hours * 3_600_000_000);
+        let day = Duration::from_hours(24);
+        let us = |hours: u64| hours * 3_600_000_000;
         let at = TimeOfDay::parse("03:00", "UTC", day).ok();
         let hours_left = |last, now| time_left(Some(us(last)), day, at, us(now)).as_secs() / 3_600;
         assert_eq!([hours_left(3, 4), hours_left(3, 84), hours_left(84, 84)], [23, 0, 15]);

@@ -89,7 +89,8 @@ impl Copying<'_> {
 }
 
 fn name_lost(work: &Work, needed: &Needed, lost: &HashSet<Hash>) -> Result<String> {
-    let (capsules, mut roots) = (&work.backups.capsules, BTreeSet::new());
+    let capsules = &work.backups.capsules;
+    let mut roots = BTreeSet::new();
     needed.each_root(|root| {
         let names = work.wait(capsules.chunks_of(root))?;
         if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {

@@ -78,8 +78,10 @@ impl Backups {
         reserve_bytes: u64,
         webhook: &str,
     ) -> Arc<Self> {
-        let (capsules, outbound) = (Arc::clone(capsules), Arc::clone(outbound));
-        let (webhook, turn) = (webhook.into(), Arc::new(Semaphore::new(1)));
+        let capsules = Arc::clone(capsules);
+        let outbound = Arc::clone(outbound);
+        let webhook = webhook.into();
+        let turn = Arc::new(Semaphore::new(1));
         Arc::new(Self { node, capsules, outbound, webhook, dir, reserve_bytes, turn })
     }
 
@@ -105,7 +107,8 @@ impl Backups {
         if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
             tracing::warn!(%error, "the newest files in the trash are missing from the backup");
         }
-        let (place, stop) = (request.place.clone(), CancellationToken::new());
+        let place = request.place.clone();
+        let stop = CancellationToken::new();
         let _stops_the_work = stop.clone().drop_guard();
         let work = Work { backups: Arc::clone(self), runtime: Handle::current(), stop, request };
         let (backup, gaps) = blocking(move || {
@@ -131,7 +134,8 @@ impl Backups {
     /// Returns a warning if `place` would be lost together with this machine's disk.
     fn same_disk_warning(&self, place: &Place) -> Option<String> {
         let (Place::File(path) | Place::Folder(path)) = place else { return None };
-        let (path, data) = (path.canonicalize().ok()?, self.dir.canonicalize().ok()?);
+        let path = path.canonicalize().ok()?;
+        let data = self.dir.canonicalize().ok()?;
         let fault = if path.starts_with(data) {
             "is inside the data directory, and would be lost with it; name a folder on another disk"
         } else if althing_capsules::lacks_disk(&path) {
@@ -144,7 +148,8 @@ impl Backups {
 
     /// Returns the backup and its gaps. Blocks.
     fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
-        let (realm, capsules) = (&self.node.realm, &self.capsules);
+        let realm = &self.node.realm;
+        let capsules = &self.capsules;
         let archive =
             Archive::open(&work.request.place)?.retrying(work.request.retry_time, &work.stop);
         let moment = realm.moment(work.runtime.clone());
@@ -210,7 +215,8 @@ impl Backups {
     fn add_images(&self, writer: &mut Writer, moment: &Moment<'_>) -> Result<Vec<String>> {
         let (here, mut needed) = moment.images()?;
         for image in here.union(&needed.clone()) {
-            let (name, version) = (Stream::Image(*image).to_string(), &image.0[..]);
+            let name = Stream::Image(*image).to_string();
+            let version = &image.0[..];
             if !writer.reuse(&name, version)? {
                 let Ok(Some(bytes)) = self.node.realm.blobs().get(image) else { continue };
                 writer.add(&name, Some(version), Content::Plain, &bytes[..])?;

@@ -138,7 +138,8 @@ impl Fault {
         let text = causes().last().map(ToString::to_string).unwrap_or_default();
         let between = |start, end| Some(text.split_once(start)?.1.split_once(end)?.0);
         // The library keeps the type with the status private.
-        let (status, code) = (between("status code: ", " "), between("<Code>", "</Code>"));
+        let status = between("status code: ", " ");
+        let code = between("<Code>", "</Code>");
         let may_pass = match status.and_then(|status| status.parse::<u16>().ok()) {
             Some(408 | 429 | 500 | 502..=504 | 520..) => true,
             Some(_) => code == Some("RequestTimeout"),
@@ -167,7 +168,8 @@ impl Medium for Bucket {
     fn list(&self, group: Group) -> Result<Vec<Object>> {
         let folder = self.object(group, "");
         let listed = self.repeat(async || {
-            let (mut listing, mut objects) = (self.client.list(Some(&folder)), Vec::new());
+            let mut listing = self.client.list(Some(&folder));
+            let mut objects = Vec::new();
             while let Some(next) = self.once(0, listing.try_next()).await? {
                 let Some(object) = next else { return Ok(Some(objects)) };
                 let name = object.location.filename().unwrap_or_default();
@@ -195,7 +197,8 @@ impl Medium for Bucket {
 
     fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()> {
         let object = self.object(group, name);
-        let (length, bytes) = (bytes.len() as u64, PutPayload::from(bytes));
+        let length = bytes.len() as u64;
+        let bytes = PutPayload::from(bytes);
         let put = self.ask(length, async || self.client.put(&object, bytes.clone()).await)?;
         put.map(drop).ok_or_else(|| self.failed("does not exist"))
     }

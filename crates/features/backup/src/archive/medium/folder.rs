@@ -23,7 +23,8 @@ pub(super) struct Folder {
 impl Folder {
     pub(super) fn open(path: &Path) -> Result<Self> {
         fs::read_dir(path).map_err(failed(path))?;
-        let (place, reserve) = (Place::Folder(path.into()), Reserve::default());
+        let place = Place::Folder(path.into());
+        let reserve = Reserve::default();
         Ok(Self { place, path: path.into(), reserve, mark: OnceLock::new() })
     }
 
@@ -71,7 +72,8 @@ impl Medium for Folder {
 
     fn list(&self, group: Group) -> Result<Vec<Object>> {
         let folder = self.path.join(group.name());
-        let (failed, mut objects) = (&failed(&folder), Vec::new());
+        let failed = &failed(&folder);
+        let mut objects = Vec::new();
         for entry in if_exists(fs::read_dir(&folder)).map_err(failed)?.into_iter().flatten() {
             let entry = entry.map_err(failed)?;
             let file = if_exists(fs::metadata(entry.path())).map_err(failed)?;

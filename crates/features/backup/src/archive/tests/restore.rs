@@ -20,7 +20,8 @@ fn at_start<const N: usize>(store: &Store, streams: [&[u8]; N]) -> [Reader; N] {
 
 #[test]
 fn reading_by_hash_checks_the_hash_and_the_size_limit() {
-    let (store, chunk) = (Store::at("b/"), noise(1, MIB + 9));
+    let store = Store::at("b/");
+    let chunk = noise(1, MIB + 9);
     let [mut whole, mut other, mut large] = at_start(&store, [&chunk[..]; 3]);
     let name = Hash::of(&chunk);
     assert!(whole.pieces(name, 2 * MIB).unwrap().concat() == chunk);

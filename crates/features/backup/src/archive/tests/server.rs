@@ -28,15 +28,16 @@ fn between<'a>(text: &'a str, start: &str, ends: &[char]) -> Option<&'a str> {
 impl Server {
     /// Serves the bucket `b`. Also returns the endpoint.
     pub(super) fn start() -> (Arc<Mutex<Self>>, String) {
-        let (listener, server) =
-            (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::<Mutex<Self>>::default());
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = Arc::<Mutex<Self>>::default();
         let started = (Arc::clone(&server), format!("http://{}", listener.local_addr().unwrap()));
         thread::spawn(move || listener.incoming().for_each(|it| server.lock().serve(&it.unwrap())));
         started
     }
 
     fn serve(&mut self, mut stream: &TcpStream) {
-        let (mut reader, mut head) = (BufReader::new(stream), String::new());
+        let mut reader = BufReader::new(stream);
+        let mut head = String::new();
         while reader.read_line(&mut head).unwrap() > 2 {}
         let length = between(&head, "content-length: ", &['\r']).unwrap_or("0");
         let mut body = vec![0; length.parse().unwrap()];
@@ -55,8 +56,8 @@ impl Server {
     }
 
     fn answer(&mut self, head: &str, body: Vec<u8>) -> (u16, String, Vec<u8>) {
-        let (key, ok) =
-            (between(head, " /b/", &[' ']), |text: String| (200, String::new(), text.into()));
+        let key = between(head, " /b/", &[' ']);
+        let ok = |text: String| (200, String::new(), text.into());
         if let Some(prefix) = between(head, "prefix=", &['&', ' ']).map(|it| it.replace("%2F", "/"))
         {
             let items =

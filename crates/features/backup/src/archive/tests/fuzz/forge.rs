@@ -60,7 +60,7 @@ fn parts(mut input: &[u8]) -> Vec<&[u8]> {
 /// and 8 MiB for each input.
 fn add_piece(pack: &mut Vec<u8>, plain: &[u8], body: &[u8]) -> Piece {
     let words = |numbers: &[usize]| {
-        Vec::from_iter(numbers.iter().flat_map(|number| (*number as u32).to_le_bytes()))
+        numbers.iter().flat_map(|number| (*number as u32).to_le_bytes()).collect::<Vec<_>>()
     };
     let offset = pack.len();
     let nonce = Nonce::try_assume_unique_for_key(&words(&[0, offset, 0])).unwrap();

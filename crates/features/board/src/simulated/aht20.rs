@@ -76,8 +76,8 @@ mod tests {
 
     fn measured(answer: &[u8]) -> (f64, f64) {
         let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, byte| sum << 8 | u32::from(*byte));
-        let (humidity, temperature) =
-            (number(&answer[1..4]) >> 4, number(&answer[3..6]) & 0xF_FFFF);
+        let humidity = number(&answer[1..4]) >> 4;
+        let temperature = number(&answer[3..6]) & 0xF_FFFF;
         (f64::from(humidity) / 10_485.76, f64::from(temperature) / 5242.88 - 50.0)
     }
 

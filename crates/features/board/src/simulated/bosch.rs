@@ -191,7 +191,7 @@ impl Factory {
 
     /// Two registers for each value, the low byte first.
     pub(super) fn words(self, first: u8, values: &[i32]) -> Factory {
-        self.bytes(first, &Vec::from_iter(values.iter().flat_map(|value| [*value, value >> 8])))
+        self.bytes(first, &values.iter().flat_map(|value| [*value, value >> 8]).collect::<Vec<_>>())
     }
 
     pub(super) fn get(&self, address: u8) -> u8 {

@@ -62,7 +62,8 @@ impl Climate {
     /// Drifts between -1 and 1, with a new target at each integer `time`.
     fn drift(self, channel: u64, time: f64) -> f64 {
         let step = time.floor();
-        let (from, to) = (self.random(channel, step as u64), self.random(channel, step as u64 + 1));
+        let from = self.random(channel, step as u64);
+        let to = self.random(channel, step as u64 + 1);
         let part = time - step;
         from + (to - from) * part * part * (3.0 - 2.0 * part)
     }

@@ -32,7 +32,8 @@ pub(super) trait Model: Send {
 /// must be monotonic. Out-of-range values are clamped.
 pub(super) fn raw_for(raw_max: u32, wanted: f64, measured: impl Fn(u32) -> f64) -> u32 {
     let rises = measured(raw_max) > measured(0);
-    let (mut low, mut high) = (0, raw_max);
+    let mut low = 0;
+    let mut high = raw_max;
     while low < high {
         let middle = low.midpoint(high);
         if (measured(middle) < wanted) == rises {

@@ -63,7 +63,8 @@ impl State {
             && duty < 1.0
         {
             // The level alone would miss a pulse between two polls.
-            let (from, to) = (cycles(watch.at, frequency_hz), cycles(now, frequency_hz));
+            let from = cycles(watch.at, frequency_hz);
+            let to = cycles(now, frequency_hz);
             for (level, phase) in [(true, 0.0), (false, duty)] {
                 if (to - phase).floor() > (from - phase).floor() {
                     watch.tally.add(level);

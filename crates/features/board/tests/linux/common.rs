@@ -11,7 +11,9 @@ pub(crate) const LONG: Duration = Duration::from_secs(30);
 
 /// A wiring with all its files in `dir`, so that no test touches real hardware.
 pub(crate) fn wiring(dir: &Path) -> Wiring {
-    let (i2c, spi, uart) = (dir.join("i2c"), dir.join("spi"), dir.join("uart"));
+    let i2c = dir.join("i2c");
+    let spi = dir.join("spi");
+    let uart = dir.join("uart");
     Wiring {
         buses: Buses { i2c, spi, uart, ..Buses::default() },
         gpio: dir.join("gpiochip"),

@@ -61,7 +61,8 @@ fn after_eio_the_sensor_is_asked_again_two_seconds_later() {
     let temperature = folder.join(TEMPERATURE);
     pipe(&temperature);
     garble(&folder.join(HUMIDITY));
-    let (board, begun) = (Linux::new(wiring(dir.path())), Instant::now());
+    let board = Linux::new(wiring(dir.path()));
+    let begun = Instant::now();
     // Opening the pipe blocks until the board reads it.
     let question = || File::options().write(true).open(&temperature).unwrap();
     thread::scope(|scope| {

@@ -55,7 +55,8 @@ fn no_plugin_sends_on_the_bus_of_the_strip() {
 #[test]
 fn a_hung_device_times_out_without_blocking_others() {
     let dir = tempfile::tempdir().unwrap();
-    let (hung, sound) = (channel(dir.path(), "pwm0"), channel(dir.path(), "pwm1"));
+    let hung = channel(dir.path(), "pwm0");
+    let sound = channel(dir.path(), "pwm1");
     pipe(&hung.join("period"));
     let mut device = plug(&dir.path().join("uart"));
     let pwm = [(18, hung.clone()), (19, sound)].into();

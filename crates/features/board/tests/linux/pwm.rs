@@ -46,7 +46,8 @@ fn a_fan_and_a_pin_get_period_and_duty() {
 #[test]
 fn a_channel_is_exported_at_its_first_use() {
     let dir = tempfile::tempdir().unwrap();
-    let (export, folder) = (dir.path().join("export"), dir.path().join("pwm2"));
+    let export = dir.path().join("export");
+    let folder = dir.path().join("pwm2");
     let pwm = [(18, folder.clone())].into();
     let board = Linux::new(Wiring { pwm, ..wiring(dir.path()) });
     assert_says(board.gpio_pwm(18, 50, 0.5), &["pwm2", "dtoverlay=pwm-2chan"]);

@@ -31,7 +31,8 @@ pub(crate) fn receive(board: &dyn Board, len: usize) -> Vec<u8> {
 #[test]
 fn every_byte_passes_unchanged_in_both_directions() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut device, board) = (plug(&dir.path().join("uart")), Linux::new(wiring(dir.path())));
+    let mut device = plug(&dir.path().join("uart"));
+    let board = Linux::new(wiring(dir.path()));
     assert_eq!(board.uart_read(usize::MAX), Ok(vec![]));
     assert_eq!(device.baud_rate().unwrap(), 9600);
     let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(700).collect();
@@ -48,7 +49,8 @@ fn every_byte_passes_unchanged_in_both_directions() {
 #[test]
 fn a_full_buffer_causes_a_short_write_and_loses_nothing() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut device, board) = (plug(&dir.path().join("uart")), Linux::new(wiring(dir.path())));
+    let mut device = plug(&dir.path().join("uart"));
+    let board = Linux::new(wiring(dir.path()));
     let bytes: Vec<u8> = (0..251).cycle().take(4 * UART_READ_BYTES_MAX).collect();
     let taken = board.uart_write(&bytes).unwrap();
     assert!(0 < taken && taken < bytes.len(), "{taken}");
@@ -60,7 +62,8 @@ fn a_full_buffer_causes_a_short_write_and_loses_nothing() {
 #[test]
 fn a_line_that_is_plugged_in_again_gets_its_speed_back() {
     let dir = tempfile::tempdir().unwrap();
-    let (link, board) = (dir.path().join("uart"), Linux::new(wiring(dir.path())));
+    let link = dir.path().join("uart");
+    let board = Linux::new(wiring(dir.path()));
     let device = plug(&link);
     board.uart_read(1).unwrap();
     board.uart_baud(115_200).unwrap();
@@ -81,9 +84,11 @@ fn a_named_bus_uses_its_own_serial_line() {
     let dir = tempfile::tempdir().unwrap();
     let mut wiring = wiring(dir.path());
     let gps = Buses { uart: dir.path().join("gps"), baud: 38_400, ..wiring.buses.clone() };
-    let (_first, mut second) = (plug(&wiring.buses.uart), plug(&gps.uart));
+    let _first = plug(&wiring.buses.uart);
+    let mut second = plug(&gps.uart);
     wiring.named.insert("gps".into(), gps);
-    let (board, rival) = (Linux::new(wiring.clone()), Linux::new(wiring));
+    let board = Linux::new(wiring.clone());
+    let rival = Linux::new(wiring);
     assert_eq!(board.on_bus("gps").unwrap().uart_read(1), Ok(vec![]));
     assert_eq!(second.baud_rate().unwrap(), 38_400);
     second.write_all(b"$GP").unwrap();

@@ -50,7 +50,8 @@ impl Drop for Wires {
 #[test]
 fn lines_of_the_kernels_simulator_are_driven_read_and_watched() {
     let _module = Module::load("gpio-sim", &[]);
-    let (wires, dir) = (Wires::new(), tempfile::tempdir().unwrap());
+    let wires = Wires::new();
+    let dir = tempfile::tempdir().unwrap();
     let gpio = Path::new("/dev").join(wires.0.file_name().unwrap());
     let wiring = Wiring { gpio, fan: Some(7), ..wiring(dir.path()) };
     let board = Linux::new(wiring.clone());

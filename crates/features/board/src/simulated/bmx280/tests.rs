@@ -60,7 +60,8 @@ fn the_formulas_match_a_reference_driver() {
 #[test]
 fn a_driver_reads_back_the_simulated_values() {
     for place in 0..20 {
-        let (words, step) = (if place % 2 == 0 { BMP280 } else { BME280 }, f64::from(place));
+        let words = if place % 2 == 0 { BMP280 } else { BME280 };
+        let step = f64::from(place);
         let air = Air { temperature: 5.0 * step - 30.0, pressure: 4000.0 * step + 32_000.0, ..AIR };
         let mut chip = OnBus::new(Bmx280::new(words));
         chip.write(&PRECISE, &Moment { air, ..at_ms(0) });

@@ -23,7 +23,7 @@ pub(crate) struct Selections(Mutex<Vec<Remembered>>);
 impl Selections {
     pub(crate) fn remember(&self, caller: PublicKey, paths: Vec<String>) -> SelectionId {
         let mut all = self.0.lock();
-        let own = Vec::from_iter((0..all.len()).filter(|at| all[*at].caller == caller));
+        let own: Vec<_> = (0..all.len()).filter(|at| all[*at].caller == caller).collect();
         if own.len() >= SELECTIONS_EACH_MAX {
             all.remove(own[0]);
         } else if all.len() >= SELECTIONS_MAX {
@@ -53,7 +53,7 @@ mod tests {
         let selections = Selections::default();
         let remember = |caller| selections.remember(PublicKey([caller; 32]), Vec::new());
         let quiet = remember(100);
-        let busy = Vec::from_iter((0..SELECTIONS_MAX).map(|_| remember(101)));
+        let busy: Vec<_> = (0..SELECTIONS_MAX).map(|_| remember(101)).collect();
         let kept = busy.into_iter().filter(|id| selections.get(*id).is_ok());
         assert_eq!(kept.count(), SELECTIONS_EACH_MAX);
         assert!(selections.get(quiet).is_ok());

@@ -74,7 +74,8 @@ fn a_poll_or_a_save_that_hangs_holds_up_no_other_plugin() {
     let slow = "class Slow(dict):\n    def items(self):\n        print('hangs')\n        \
                 time.sleep(10**6)\nstate = Slow(n=0)";
     let host = "polls.call_ms_max = 60000\nsaves.call_ms_max = 60000";
-    let (good, saves) = (counter(1, ""), counter(1, slow));
+    let good = counter(1, "");
+    let saves = counter(1, slow);
     let files =
         [("good.py", &*good), ("polls.py", hangs), ("saves.py", &saves), ("host.toml", host)];
     let machine = Machine::with(&files, INTERVAL);

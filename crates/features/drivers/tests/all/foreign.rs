@@ -19,7 +19,8 @@ const UART: &str = r#"
 fn driver(import: &str, types: &str, function: &str, arguments: &[u32], text: &str) -> Vec<u8> {
     let parameters = "i32 ".repeat(arguments.len() + 1);
     let arguments: Vec<_> = arguments.iter().map(|it| format!("(i32.const {it})")).collect();
-    let (arguments, has_text) = (arguments.join(" "), u8::from(types == I2C));
+    let arguments = arguments.join(" ");
+    let has_text = u8::from(types == I2C);
     let component = format!(
         r#"(component
         (import "{import}" (instance $bus {types}))

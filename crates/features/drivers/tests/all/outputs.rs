@@ -14,8 +14,8 @@ fn doing(action: &str) -> String {
 #[test]
 fn the_later_plugin_wins_an_led_conflict_and_the_conflict_is_reported() {
     // The loser answers last, and sets its LED more often.
-    let (a, b) =
-        (doing("time.sleep(0.05); leds.all((255, 0, 0))"), counter(1, "leds.set(1, (0, 0, 255))"));
+    let a = doing("time.sleep(0.05); leds.all((255, 0, 0))");
+    let b = counter(1, "leds.set(1, (0, 0, 255))");
     let permitted = ("permission.toml", "[plugins]\na.allow_leds = [0, 1]\nb.allow_leds = [1]");
     let machine = Machine::with(&[("a.py", &a), ("b.py", &b), permitted], INTERVAL);
     let leds = || machine.devices()["leds"].as_array().unwrap()[..3].to_vec();

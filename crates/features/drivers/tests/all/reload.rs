@@ -18,7 +18,8 @@ fn follow(machine: &Machine, mut last: f64) -> f64 {
 
 #[test]
 fn the_old_version_polls_until_the_new_one_has_started_and_no_poll_is_lost() {
-    let (old, other) = (counter(1, ""), counter(1, ""));
+    let old = counter(1, "");
+    let other = counter(1, "");
     let machine = Machine::with(&[("a.py", &old), ("other.py", &other), PINS], INTERVAL);
     machine.hear("other", "state", "running");
     let since = machine.plugin("other")["since_us"].clone();
@@ -99,7 +100,8 @@ fn a_version_that_does_not_start_or_restore_leaves_the_old_one() {
 
 #[test]
 fn a_save_that_traps_leaves_the_old_version_until_the_owner_insists() {
-    let (old, new) = (counter(1, "state['socket'] = object()"), counter(1_000, ""));
+    let old = counter(1, "state['socket'] = object()");
+    let new = counter(1_000, "");
     let machine = Machine::with(&[("a.py", &old)], INTERVAL);
     machine.next("a", "n");
     machine.write("a.py", &new);

@@ -24,7 +24,8 @@ fn two_sections_of_one_file_reach_two_addresses_under_their_own_names() {
 
 #[test]
 fn the_pin_setting_remaps_only_one_pin() {
-    let (one, two) = (counter(1, "gpio.write(5, False)"), counter(1, "gpio.read(5)\ngpio.read(6)"));
+    let one = counter(1, "gpio.write(5, False)");
+    let two = counter(1, "gpio.read(5)\ngpio.read(6)");
     let permitted = ("permission.toml", "[plugins]\none.allow_gpio = [17]\ntwo.allow_gpio = [18]");
     let host = ("host.toml", "one.pin = 17\ntwo.pin = 18");
     let machine = Machine::with(&[("one.py", &one), ("two.py", &two), permitted, host], INTERVAL);

@@ -20,8 +20,8 @@ fn every_sensor_measures_the_same_room() {
     };
     let cycle = machine.until("four temperatures", |cycle| temperatures(cycle).len() == 4);
     let found = temperatures(&cycle);
-    let (low, high) =
-        (found.iter().copied().reduce(f64::min), found.iter().copied().reduce(f64::max));
+    let low = found.iter().copied().reduce(f64::min);
+    let high = found.iter().copied().reduce(f64::max);
     assert!(high.unwrap() - low.unwrap() < 0.5, "{found:?}");
     assert!((5.0..40.0).contains(&low.unwrap()), "{found:?}");
     assert!(cycle.iter().all(|reading| reading.simulated || reading.plugin == "pi-monitor"));

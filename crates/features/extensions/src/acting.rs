@@ -25,7 +25,8 @@ pub(crate) struct Acting {
 
 /// Names the grant as the manifest asked for it, so that one command helps for the whole folder.
 pub(crate) fn denial(version: &Version, need: &RequiredGrant) -> Error {
-    let (name, path) = (&version.manifest.name, String::from_utf8_lossy(&need.path));
+    let name = &version.manifest.name;
+    let path = String::from_utf8_lossy(&need.path);
     let path = attached::split(&path).map_or(&*path, |(entry, _)| entry);
     let asked = version.permits().find(|permit| permit.covers(need));
     let at = if path.is_empty() { String::new() } else { format!(" at {path:?}") };

@@ -49,14 +49,16 @@ impl Code {
         record: &Record,
         version: &Version,
     ) -> Result<Arc<Self>> {
-        let (path, turn) = (version.component_path(), extensions.turn_to_compile().await?);
+        let path = version.component_path();
+        let turn = extensions.turn_to_compile().await?;
         let body = extensions.capsules.kept(&path, Freshness::Local).await?;
         let body = body.ok_or_else(|| {
             Error::not_found(format!("component {path}: is gone; install the extension again"))
         })?;
         let bytes = collect("component", body, IMAGE_BYTES_MAX).await?;
         let Manifest { name, limits, .. } = &version.manifest;
-        let (realm, member) = (extensions.realm().id().to_string(), extensions.realm().me());
+        let realm = extensions.realm().id().to_string();
+        let member = extensions.realm().me();
         Ok(Arc::new(Self {
             compiled: extensions.compile(turn, &version.manifest, bytes).await?,
             version: Arc::new(version.clone()),
@@ -131,6 +133,7 @@ fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     };
     let init = export("start", "init")
         .ok_or_else(|| Error::invalid("does not export althing:extension/start"))?;
-    let (cleanup, on_event) = (export("stop", "cleanup"), export("events", "on-event"));
+    let cleanup = export("stop", "cleanup");
+    let on_event = export("events", "on-event");
     Ok(Compiled { program, init, cleanup, on_event })
 }

@@ -82,7 +82,8 @@ impl Extensions {
         name: &str,
         find: impl FnOnce(&Capsules, &View, &str) -> Result<T> + Send + 'static,
     ) -> BoxFuture<'static, Result<T>> {
-        let (capsules, name) = (Arc::clone(&self.capsules), name.to_owned());
+        let capsules = Arc::clone(&self.capsules);
+        let name = name.to_owned();
         Box::pin(async move { capsules.inspect(read, move |it, view| find(it, view, &name)).await })
     }
 

@@ -60,7 +60,8 @@ pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
         let fault = |_| {
             Error::invalid("call: contains text that is not valid Unicode; send bytes in base64")
         };
-        let (text, state) = (|text: &WasmStr| text.to_str(&store).map_err(fault), store.data());
+        let text = |text: &WasmStr| text.to_str(&store).map_err(fault);
+        let state = store.data();
         let reply = text(&method).and_then(|method| {
             let realm = realm.as_ref().map(text).transpose()?;
             state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
@@ -112,7 +113,8 @@ impl Gate {
         let shown = |text: &str| {
             on_one_line(&text[..text.floor_char_boundary(4 * SHOWN_CHARS_MAX)], SHOWN_CHARS_MAX)
         };
-        let (operation, before) = (shown(method), self.written.load(Ordering::Relaxed));
+        let operation = shown(method);
+        let before = self.written.load(Ordering::Relaxed);
         let input = self.admit(realm, payload);
         let named =
             |input: &Value| TARGETS.iter().find_map(|field| input[field].as_str()).map(shown);
@@ -140,7 +142,8 @@ impl Gate {
                 "realm: is not on this node; omit the realm, or use {own}"
             )));
         }
-        let (bytes, most) = (payload.len(), self.code.limits().payload_bytes_max);
+        let bytes = payload.len();
+        let most = self.code.limits().payload_bytes_max;
         if bytes > most as usize {
             return Err(Error::invalid(format!(
                 "payload: has {bytes} bytes, and limits.payload_bytes_max is {most}; send large data with action:capsule.append.v1"
@@ -152,7 +155,8 @@ impl Gate {
     fn reply(&self, output: &Value) -> Result<String> {
         let reply = serde_json::to_string(output)
             .map_err(|error| Error::internal(format!("reply: {error}")))?;
-        let (bytes, most) = (reply.len(), self.code.limits().reply_bytes_max);
+        let bytes = reply.len();
+        let most = self.code.limits().reply_bytes_max;
         if bytes > most as usize {
             return Err(Error::invalid(format!(
                 "reply: has {bytes} bytes, and limits.reply_bytes_max is {most}; the operation has run; ask for less, or raise the limit"

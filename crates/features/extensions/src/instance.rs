@@ -68,7 +68,8 @@ impl Instance {
         let gate = Gate::new(extensions, shared_state, &code, ended.clone());
         let guest =
             Guest::start(bounds, "althing-ext", &code.compiled.program, &shared_state.lines, gate)?;
-        let (init, config) = (code.compiled.init.clone(), code.config.clone());
+        let init = code.compiled.init.clone();
+        let config = code.config.clone();
         let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
         let (started,): (Result<(), String>,) =
             instance.run("init", INIT_MAX, typed(init, (config,), raw::init)).await?;

@@ -29,8 +29,8 @@ struct InstanceLoop {
 }
 
 pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedState>) {
-    let (ended, instance_loop) =
-        (shared_state.ended.clone(), Arc::new(InstanceLoop { extensions, shared_state }));
+    let ended = shared_state.ended.clone();
+    let instance_loop = Arc::new(InstanceLoop { extensions, shared_state });
     let ahead = Arc::clone(&instance_loop).compile_ahead().boxed();
     instance_loop.extensions.node.tracker().spawn(ended.clone().run_until_cancelled_owned(ahead));
     // A disabled extension needs no lease. Its last holder says that it has stopped.
@@ -55,7 +55,8 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
 impl InstanceLoop {
     /// Fills the cache of compiled code on a node that may take over, because compiling an interpreter takes minutes.
     async fn compile_ahead(self: Arc<Self>) {
-        let (mut cached, mut backoff) = (String::new(), Backoff::new(PAUSE, PAUSE_MAX));
+        let mut cached = String::new();
+        let mut backoff = Backoff::new(PAUSE, PAUSE_MAX);
         loop {
             let wanted = self.until(|_, record| {
                 let version = record.running().filter(|version| version.image != cached)?;
@@ -97,7 +98,8 @@ impl InstanceLoop {
 
     /// The instance has ended before the lease does.
     async fn serve_alone(&self) -> Result<()> {
-        let (node, name) = (&self.extensions.node, lease_name(&self.shared_state.name));
+        let node = &self.extensions.node;
+        let name = lease_name(&self.shared_state.name);
         if let Some(command) = missing_grant(node, &name) {
             return Err(Error::denied(command));
         }

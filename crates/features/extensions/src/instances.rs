@@ -36,7 +36,7 @@ pub(crate) fn of(
     let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
         return Ok((State::Waiting, None, Vec::new()));
     };
-    let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
+    let suitable: Vec<_> = members.iter().filter(|it| suits(&manifest.placement, it)).collect();
     let words = words(view, manifest, &suitable)?.into_iter();
     let instances =
         Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));

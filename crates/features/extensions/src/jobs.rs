@@ -29,7 +29,8 @@ impl Acting {
             return Ok(());
         }
         let manifest = &self.version.manifest;
-        let (name, most) = (&manifest.name, u64::from(manifest.limits.jobs_max));
+        let name = &manifest.name;
+        let most = u64::from(manifest.limits.jobs_max);
         if new > most {
             return Err(Error::invalid(format!(
                 "extension {name}: asks for {new} jobs at once, and limits.jobs_max is {most}; ask for fewer, or raise the limit"

@@ -137,7 +137,8 @@ pub(crate) fn letters(
     if !has_model && announced.is_empty() && changes.is_empty() {
         return Ok(Vec::new());
     }
-    let (index, bytes) = (entry.index, entry.entry.as_deref().unwrap_or_default());
+    let index = entry.index;
+    let bytes = entry.entry.as_deref().unwrap_or_default();
     let time_us = decode::<v1::Entry>("entry", bytes)?.timestamp_us;
     let letter = |cause, payload: Value| {
         Arc::new(Letter { cause, payload: payload.to_string(), cursor: index - 1, time_us })
@@ -162,7 +163,7 @@ pub(crate) fn letters(
 fn last_by_author(changes: Vec<ChangedKey>) -> Vec<ChangedKey> {
     let mut last = BTreeMap::new();
     last.extend(changes.into_iter().map(|change| (change.key.clone(), change)));
-    let mut last = Vec::from_iter(last.into_values());
+    let mut last: Vec<_> = last.into_values().collect();
     last.sort_by_key(|change| change.author.0);
     last
 }

@@ -33,7 +33,8 @@ impl Mailbox {
         if self.queue.is_empty() {
             return Ok(Vec::new());
         }
-        let (name, interests) = (&version.manifest.name, Interests::of(&version.manifest));
+        let name = &version.manifest.name;
+        let interests = Interests::of(&version.manifest);
         let signer = match self.signer.take().and_then(|kept| kept.renewed(extensions.realm())) {
             Some(kept) => kept,
             None => extensions.inspect(Freshness::Local, name, Signer::of).await?,

@@ -69,8 +69,9 @@ impl Extensions {
         chosen: Option<u64>,
         question: Question,
     ) -> Result<T> {
-        let (shown, me) = (self.show(name).await?, self.realm().me());
-        let mut members = Vec::from_iter(shown.instances.iter().map(|instance| instance.member));
+        let shown = self.show(name).await?;
+        let me = self.realm().me();
+        let mut members: Vec<_> = shown.instances.iter().map(|instance| instance.member).collect();
         let is_trial = matches!(question, Question::Trial(_));
         let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
         if let Some(member) = chosen.filter(|member| !members.contains(member)) {
@@ -96,7 +97,8 @@ impl Extensions {
 
     /// Asks `member`, else the leader.
     async fn ask_at<T: DeserializeOwned>(&self, member: Option<u64>, message: &Bytes) -> Result<T> {
-        let (realm, begun) = (self.realm(), Instant::now());
+        let realm = self.realm();
+        let begun = Instant::now();
         loop {
             let answer = match member {
                 Some(member) => realm.ask_member(member, TOPIC, message.clone(), ANSWER_WAIT).await,
@@ -148,7 +150,8 @@ impl Extensions {
         record: &Record,
     ) -> Result<()> {
         let Some(version) = record.running() else { return Ok(()) };
-        let (old, new) = (shared_state.record(), &version.manifest);
+        let old = shared_state.record();
+        let new = &version.manifest;
         let has_moved = old.active.as_ref().is_some_and(|old| {
             (&old.manifest.placement, old.manifest.single) != (&new.placement, new.single)
         });

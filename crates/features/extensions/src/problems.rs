@@ -19,7 +19,8 @@ impl Extension {
 pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
     let name = &extension.name;
     let problem = |title: &str, reason: &str, remedy: &str, command: &str| {
-        let (id, title) = (format!("extension-{name}"), format!("The extension {name} {title}"));
+        let id = format!("extension-{name}");
+        let title = format!("The extension {name} {title}");
         Some(
             Problem::new(id, title, reason, remedy).command(format!("althing extension {command}")),
         )

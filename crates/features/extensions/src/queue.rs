@@ -134,7 +134,9 @@ impl Queue {
     /// Queues the events that fit, if `page` contains the next entry. Returns whether the consumer was woken.
     pub(crate) fn offer(&self, page: &Page, interests: &Interests) -> bool {
         let mut held = self.held.lock();
-        let (before, mut read_to, mut last_taken) = (held.read_to, *page.entries.end(), None);
+        let before = held.read_to;
+        let mut read_to = *page.entries.end();
+        let mut last_taken = None;
         if !page.entries.contains(&(before + 1)) {
             return false;
         }
@@ -237,7 +239,8 @@ impl Queue {
 
     fn shrink<T>(&self, change: impl FnOnce(&mut Backlog) -> T) -> T {
         let mut held = self.held.lock();
-        let (was_roomy, result) = (held.is_roomy(), change(&mut held));
+        let was_roomy = held.is_roomy();
+        let result = change(&mut held);
         if !was_roomy && held.is_roomy() {
             self.hungry.notify_one();
         }
@@ -269,7 +272,8 @@ mod tests {
     #[test]
     fn a_full_queue_keeps_its_position_and_misses_nothing() {
         for (bytes, most) in [(1, QUEUE_LETTERS_MAX), (QUEUE_BYTES_MAX / 64, 64)] {
-            let (queues, last) = (Queues::default(), most as u64 * 2);
+            let queues = Queues::default();
+            let last = most as u64 * 2;
             let ((queue, interests), page) = (open(&queues), page(last, bytes));
             let mut heard = Vec::new();
             while queue.cursor() < last {

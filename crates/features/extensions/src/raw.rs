@@ -40,7 +40,8 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     let has_memory = module.get_export("memory").is_some_and(|it| it.memory().is_some());
     let init = export("plugin_init").filter(|_| has_memory);
     let init = init.ok_or_else(|| Error::invalid("must export `memory` and `plugin_init`"))?;
-    let (cleanup, on_event) = (export("plugin_cleanup"), export("plugin_on_event"));
+    let cleanup = export("plugin_cleanup");
+    let on_event = export("plugin_on_event");
     let program = engine.load(EMPTY_COMPONENT, &engine.linker())?;
     Ok(Compiled { program, init, cleanup, on_event })
 }
@@ -138,7 +139,8 @@ fn run(store: &mut Store<'_>, name: &str, text: Option<&str>) -> OrTrap<i32> {
         Some(text) => vec![Val::I32(give(store, text)? as i32), Val::I32(text.len() as i32)],
         None => Vec::new(),
     };
-    let (signature, count) = (function.ty(&*store), args.len());
+    let signature = function.ty(&*store);
+    let count = args.len();
     wasmtime::ensure!(signature.params().len() == count, "{name} must take {count} i32");
     let mut results = vec![Val::I32(0); signature.results().len()];
     function.call(store, &args, &mut results)?;

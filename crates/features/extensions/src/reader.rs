@@ -36,8 +36,8 @@ impl Extensions {
             if consumers.is_empty() {
                 return Ok(0);
             }
-            let wanted =
-                Vec::from_iter(consumers.iter().map(|(_, interests)| Arc::clone(interests)));
+            let wanted: Vec<_> =
+                consumers.iter().map(|(_, interests)| Arc::clone(interests)).collect();
             let mut page = Page { entries: first..=last, letters: Vec::new() };
             for (entry, changes) in entries.iter().zip(changes) {
                 page.letters.extend(letters(&this.capsules, view, entry, changes, &wanted)?);
@@ -54,8 +54,8 @@ impl Extensions {
     /// The queues that currently accept events. A queue without interests skips to the entry `position`.
     fn consumers(&self, position: u64) -> Vec<Consumer> {
         let living = self.queues.living().into_iter();
-        let mut all =
-            Vec::from_iter(living.filter_map(|queue| queue.listening().map(|it| (queue, it))));
+        let mut all: Vec<_> =
+            living.filter_map(|queue| queue.listening().map(|it| (queue, it))).collect();
         all.extract_if(.., |(_, interests)| interests.is_empty())
             .for_each(|(queue, _)| queue.skip(position));
         all

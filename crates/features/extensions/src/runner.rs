@@ -112,7 +112,8 @@ impl Runner {
 
     /// Runs one step, then waits for more work. Returns whether to continue.
     async fn turn(&mut self, shared_state: &SharedState) -> bool {
-        let (record, mut mended) = (shared_state.record(), self.extensions.mended.subscribe());
+        let record = shared_state.record();
+        let mut mended = self.extensions.mended.subscribe();
         // The record may have changed since the instance loop looked at it.
         if self.extensions.standing.borrow().duty(&record) != Some(self.duty) {
             return false;
@@ -132,7 +133,8 @@ impl Runner {
             }
         };
         self.settle();
-        let (runs, mark) = (record.running().is_some(), self.progress.cursor / CURSOR_LAG_MAX + 1);
+        let runs = record.running().is_some();
+        let mark = self.progress.cursor / CURSOR_LAG_MAX + 1;
         match stepped {
             Ok(Step::Worked) => {}
             Ok(Step::Idle) if !runs && self.lease.is_some() => return false,
@@ -280,7 +282,8 @@ impl Runner {
         }
         self.saved_at = Instant::now();
         let own = (self.duty == Duty::Each).then_some(self.progress.member);
-        let (key, value) = (Progress::key(&self.shared_state.name, own), encode(&self.progress));
+        let key = Progress::key(&self.shared_state.name, own);
+        let value = encode(&self.progress);
         match &self.lease {
             // The log rejects writes from a former lease holder.
             Some(lease) => {

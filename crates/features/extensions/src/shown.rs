@@ -129,7 +129,8 @@ impl Extensions {
             if names.is_empty() {
                 return Ok(Vec::new());
             }
-            let (grants, members) = (node.realm.grant_list(view)?, node.realm.members()?);
+            let grants = node.realm.grant_list(view)?;
+            let members = node.realm.members()?;
             let shown = |name| Extension::of(&node, capsules, view, &grants, &members, name);
             names.into_iter().map(shown).collect()
         });
@@ -157,7 +158,8 @@ impl Extension {
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };
-        let (active, staged) = (record.active.as_ref(), record.staged.as_ref());
+        let active = record.active.as_ref();
+        let staged = record.staged.as_ref();
         Ok(Self {
             name,
             key: key.to_string(),

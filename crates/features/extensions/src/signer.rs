@@ -94,7 +94,8 @@ impl Signer {
     pub(crate) fn giving(&self, permits: &[Permit]) -> Vec<v1::Instruction> {
         let key = self.key().public();
         let grant = |Permit { program, method, prefix }| {
-            let (subject, prefix) = (format!("key:{key}"), prefix.into_bytes());
+            let subject = format!("key:{key}");
+            let prefix = prefix.into_bytes();
             sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() })
         };
         let role = (!self.has_role(&key)).then(|| sys::role_add(&member(&self.role, &key)));
@@ -116,7 +117,9 @@ impl Signer {
     /// Two steps: the newest key gets the grants and roles of older keys, and these lose them. If the second step
     /// fails, both can be repeated.
     pub(crate) fn rekeying(&self, grants: &Grants) -> [Vec<v1::Instruction>; 2] {
-        let (newest, mut give, mut take) = (self.keys[0].public(), Vec::new(), Vec::new());
+        let newest = self.keys[0].public();
+        let mut give = Vec::new();
+        let mut take = Vec::new();
         for old in self.holders().iter().filter(|key| **key != newest) {
             let moved = grants_of(grants, old)
                 .map(|(_, grant)| v1::Grant { subject: format!("key:{newest}"), ..grant.clone() });

@@ -84,7 +84,8 @@ impl Supervisor {
         if self.woken > 0 {
             sleep(REST_MAX.min(REST_EACH * std::mem::take(&mut self.woken))).await;
         }
-        let (mut applied, queues) = (self.extensions.realm().applied(), &self.extensions.queues);
+        let mut applied = self.extensions.realm().applied();
+        let queues = &self.extensions.queues;
         select! {
             Ok(_) = applied.wait_for(|index| *index > self.position), if self.follows() => {}
             () = queues.hungry.notified() => {}

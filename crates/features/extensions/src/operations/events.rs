@@ -103,7 +103,8 @@ async fn publish(
 ) -> Result<EventLogged> {
     extensions.check_is_member()?;
     check_payload(&payload)?;
-    let (realm, key) = (extensions.realm(), context.caller.key);
+    let realm = extensions.realm();
+    let key = context.caller.key;
     let (grants, _) = realm.grants()?;
     let extension = grants.roles(&key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
     let publisher = extension.map_or_else(|| format!("key:{key}"), signer::writer);
@@ -114,7 +115,8 @@ async fn publish(
 }
 
 fn check_payload(payload: &Value) -> Result<()> {
-    let (bytes, depth) = (encode(payload).len(), depth(payload));
+    let bytes = encode(payload).len();
+    let depth = depth(payload);
     let excess = if bytes > PAYLOAD_BYTES_MAX {
         format!("{bytes} bytes, and the limit is {PAYLOAD_BYTES_MAX}")
     } else if depth > PAYLOAD_DEPTH_MAX {

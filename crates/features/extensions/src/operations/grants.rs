@@ -52,7 +52,8 @@ async fn revoke(owner: Owner, mut input: GrantsInput) -> Result<Extension> {
         // A stored grant may contain a `*` that new grants may not.
         permit.prefix = prefix::read(&permit.prefix).unwrap_or_else(|_| permit.prefix.clone());
     }
-    let (name, named) = (&input.name, singles(&input.grants)?);
+    let name = &input.name;
+    let named = singles(&input.grants)?;
     let is_named = |held: &Permit| {
         held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))
     };

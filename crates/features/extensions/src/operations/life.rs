@@ -132,8 +132,8 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     new.activate(staged);
     new.set(settings)?;
     // A task, because a client that hangs up must not leave the new grants with the old version.
-    let (tasks, stopping) =
-        (edit.extensions.node.tracker().clone(), edit.extensions.node.stopping().clone());
+    let tasks = edit.extensions.node.tracker().clone();
+    let stopping = edit.extensions.node.stopping().clone();
     let upgrade = async move { edit.upgrade(new, &grants).await };
     let ended =
         tasks.spawn(stopping.run_until_cancelled_owned(Box::pin(upgrade))).await.ok().flatten();

@@ -10,7 +10,8 @@ use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_change_of_another_writer_is_one_event() {
-    let (node, owner) = (alone().await, format!("key:{}", key(OWNER).public()));
+    let node = alone().await;
+    let owner = format!("key:{}", key(OWNER).public());
     let get = |key| ask("query:kv.get.v1", &json!({"key": key}));
     let write = json!({"must": [PUT, {"key": "/in/own", "value": "1"}]});
     let manifest = json!({
@@ -53,7 +54,7 @@ async fn each_change_of_another_writer_is_one_event() {
     let events = ear.logged("debug").await;
     assert!(events[2..].iter().all(|event| event["id"] == id && event["writer"] == owner));
     let reads = ear.logged("info").await;
-    assert_eq!(Vec::from_iter(reads.iter().map(|read| &read["key"])), ["/in/wake", "/in/own"]);
+    assert_eq!(reads.iter().map(|read| &read["key"]).collect::<Vec<_>>(), ["/in/wake", "/in/own"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -68,10 +68,10 @@ impl<'a> Probe<'a> {
     pub(crate) async fn heard(&self, last: &str) -> Vec<String> {
         let short = |event: &Value| {
             let fields = ["reason", "type", "path"].map(|field| event[field].as_str());
-            Vec::from_iter(fields.into_iter().flatten()).join(" ")
+            fields.into_iter().flatten().collect::<Vec<_>>().join(" ")
         };
         until_some(last, async || {
-            let heard = Vec::from_iter(self.logged("debug").await.iter().map(short));
+            let heard: Vec<_> = self.logged("debug").await.iter().map(short).collect();
             heard.iter().any(|event| event == last).then_some(heard)
         })
         .await

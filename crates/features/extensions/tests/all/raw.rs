@@ -63,7 +63,7 @@ async fn a_raw_module_calls_under_its_grants_and_its_rate() {
         let image = module(&init, &format!("{library} {allocator}"));
         raw.activate(&image, manifest(json!({"calls_per_minute": 3}))).await;
         let replies = replies(&raw, 4).await;
-        let kinds = Vec::from_iter(replies.iter().map(|reply| &reply["error"]["kind"]));
+        let kinds: Vec<_> = replies.iter().map(|reply| &reply["error"]["kind"]).collect();
         assert_eq!(json!(kinds), json!([null, null, "denied", "exhausted"]), "{replies:?}");
         let calls = raw.query("audit").await["calls"].take();
         assert!(calls[0]["operation"] == PUT && calls[0]["target"] == "/raw/a", "{calls}");
@@ -84,7 +84,8 @@ async fn a_raw_module_gets_its_settings_its_events_and_a_cleanup() {
         (func (export "plugin_cleanup") {})"#,
         call(WRITE)
     );
-    let (raw, mut manifest) = (Probe { node: &node, name: "raw" }, manifest(json!({})));
+    let raw = Probe { node: &node, name: "raw" };
+    let mut manifest = manifest(json!({}));
     manifest["events"] = json!(["/in"]);
     manifest["settings"] = json!({"unit": 7});
     raw.activate(&module("", &fields), manifest).await;
@@ -130,7 +131,8 @@ async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_fault_of_a_raw_module_ends_only_its_instance() {
-    let (node, write) = (alone().await, call(WRITE));
+    let node = alone().await;
+    let write = call(WRITE);
     let allocator = |body: &str| ALLOC.replace("(i32.const 4096)", body);
     let log = |at: u32| format!("(call $log (i32.const 1) (i32.const {at}) (i32.const 1))");
     let grow = "(drop (memory.grow (i32.const 2000))) unreachable";

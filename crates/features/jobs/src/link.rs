@@ -56,7 +56,8 @@ impl Link {
         outage_max: Duration,
         mut request: impl FnMut(Arc<Client>) -> F,
     ) -> Result<T> {
-        let (mut backoff, mut failed) = (Backoff::new(WAIT_FIRST, WAIT_MAX), None);
+        let mut backoff = Backoff::new(WAIT_FIRST, WAIT_MAX);
+        let mut failed = None;
         loop {
             let error = match self.once(&mut request).await {
                 Err(error) if is_of_node(&error) || error.retry_after_ms.is_some() => error,

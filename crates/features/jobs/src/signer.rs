@@ -38,7 +38,7 @@ impl Signer {
     /// Returns the results in the order of `all`. Retries until a node returns a definite result.
     pub(crate) async fn submit(&mut self, link: &Link, all: &[v1::Instruction]) -> Vec<Verdict> {
         let mut verdicts = Vec::with_capacity(all.len());
-        let mut parts = Vec::from_iter(all.chunks(limits::BATCH_PAYLOADS_MAX).rev());
+        let mut parts: Vec<_> = all.chunks(limits::BATCH_PAYLOADS_MAX).rev().collect();
         while let Some(part) = parts.pop() {
             match self.submit_whole(link, part).await {
                 Ok(outcomes) => {
@@ -86,9 +86,11 @@ impl Signer {
                 opened.await.map(|(realm, number)| Session { realm, number, next: 1 })?
             }
         };
-        let (author, instructions) = (link.key.public(), part.to_vec());
+        let author = link.key.public();
+        let instructions = part.to_vec();
         let batch = Batch { realm, author, session: number, sequence: next, instructions };
-        let (envelope, may_be_in_log) = (&sign(&link.key, batch), &AtomicBool::new(false));
+        let envelope = &sign(&link.key, batch);
+        let may_be_in_log = &AtomicBool::new(false);
         let on_line = Duration::from_millis(envelope.body.len() as u64 / SLOW_LINE_BYTES_PER_MS);
         let answer = link.persist(Duration::MAX, |client| {
             within(link.patience + on_line, async move { client.submit_envelope(envelope).await })

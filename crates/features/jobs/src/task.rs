@@ -64,16 +64,20 @@ impl Tasks {
         };
         let checkpoint = checkpoint(attempt).await?;
         let stop = Arc::new(Stop::default());
-        let (halt, told) = (attempt.halt.clone(), Arc::clone(&stop));
+        let halt = attempt.halt.clone();
+        let told = Arc::clone(&stop);
         // Each attempt ends with a halt, so this ends too.
         spawn(halt.cancelled_owned().map(move |()| told.tell()));
         let attempt = Arc::clone(attempt);
         let run = move || {
-            let (job, settings) = (&attempt.job, &attempt.worker.settings);
+            let job = &attempt.job;
+            let settings = &attempt.worker.settings;
             let own = settings.task.get(&attempt.spec.job_type).cloned().unwrap_or_default();
-            let (bounds, grants) = (own.bounds(settings.output_bytes_max), &own.grants());
+            let bounds = own.bounds(settings.output_bytes_max);
+            let grants = &own.grants();
             let mut host = Bridge { attempt: &attempt, files: BTreeMap::new() };
-            let (checkpoint, stop) = (&checkpoint, &stop);
+            let checkpoint = &checkpoint;
+            let stop = &stop;
             let given = althing_tasks::Attempt { job, checkpoint, bounds, grants, stop };
             let done = task.run(given, &mut host);
             Ok(done.map(|Done { value, keys }| Product { value, keys, files: host.files }))
@@ -110,7 +114,8 @@ impl Tasks {
         let engine = engine.lock_owned().await;
         let load = move || {
             // A transform may produce more bytes than the capsule has.
-            let (most, mut bytes) = (limits::IMAGE_BYTES_MAX as u64 + 1, Vec::new());
+            let most = limits::IMAGE_BYTES_MAX as u64 + 1;
+            let mut bytes = Vec::new();
             let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
             read.map_err(disk_error).and_then(|_| engine.load_any(&bytes))
         };

@@ -169,8 +169,10 @@ impl WorkerLoop {
         if self.poll.as_ref().is_some_and(|(asked, _)| is_same(asked)) {
             return;
         }
-        let (worker, asked, seen, misses) =
-            (Arc::clone(&self.worker), claim.clone(), self.signer.seen, self.misses);
+        let worker = Arc::clone(&self.worker);
+        let asked = claim.clone();
+        let seen = self.signer.seen;
+        let misses = self.misses;
         let poll = spawn(async move {
             // A worker that loses each race for a job must not fill the log with claims.
             if misses > 1 {
@@ -240,7 +242,8 @@ impl WorkerLoop {
     async fn turn(&mut self, first: Option<Report>) {
         // Attempts that are about to report join this envelope.
         yield_now().await;
-        let (mut instructions, mut askers) = (Vec::new(), Vec::new());
+        let mut instructions = Vec::new();
+        let mut askers = Vec::new();
         for report in first.into_iter().chain(std::iter::from_fn(|| self.inbox.try_recv().ok())) {
             if let Some(held) = report.ends {
                 self.running.send_if_modified(|running| {

@@ -117,7 +117,8 @@ impl Attempt {
 
     /// Ends the attempt so that it does not count. The job keeps the error of its last attempt.
     async fn hand_back(&self) {
-        let (held, error) = (Some(self.held), self.job.error.clone());
+        let held = Some(self.held);
+        let error = self.job.error.clone();
         let fail =
             v1::JobFail { held, error, log: String::new(), cause: Cause::WorkerStops.into() };
         // If the realm refuses, the attempt is over, or its lease ends it.
@@ -126,7 +127,8 @@ impl Attempt {
 
     /// Called before the report, so that the claim in the same envelope respects any backoff.
     async fn note(&self, result: &Result<v1::JobComplete, Failure>) {
-        let (worker, job_type) = (&self.worker, &self.spec.job_type);
+        let worker = &self.worker;
+        let job_type = &self.spec.job_type;
         match result {
             Ok(_) => worker.failures.lock().succeeded(job_type),
             // A job that the realm has ended says nothing about this worker.
@@ -169,7 +171,8 @@ impl Attempt {
     }
 
     async fn work(self: &Arc<Self>) -> Result<v1::JobComplete, Failure> {
-        let (worker, name) = (&self.worker, &self.spec.job_type);
+        let worker = &self.worker;
+        let name = &self.spec.job_type;
         if self.job.attempt > 1 {
             self.news.lock().log.push(format!("\n[attempt {}]\n", self.job.attempt).as_bytes());
         }

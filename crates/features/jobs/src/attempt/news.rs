@@ -24,7 +24,8 @@ impl News {
         if checkpoint.is_some() {
             self.next_checkpoint = now + CHECKPOINT_EVERY;
         }
-        let (advance, log) = (self.advance.take(), self.log.take_whole_characters());
+        let advance = self.advance.take();
+        let log = self.log.take_whole_characters();
         let is_news = checkpoint.is_some() || advance.is_some() || !log.is_empty();
         is_news.then_some(v1::JobProgress { held: Some(held), advance, log, checkpoint })
     }
@@ -76,7 +77,8 @@ mod tests {
 
     #[test]
     fn a_character_split_across_reports_survives() {
-        let (mut tail, mut seen) = (Tail::default(), String::new());
+        let mut tail = Tail::default();
+        let mut seen = String::new();
         for byte in "þing 🗻".bytes() {
             tail.push(&[byte]);
             seen += &tail.take_whole_characters();

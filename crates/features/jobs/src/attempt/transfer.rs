@@ -96,7 +96,8 @@ impl Attempt {
                 keys.insert(key, decode_base64("record", &value_base64)?);
             }
         }
-        let success = Vec::from_iter(keys.into_iter().map(|(key, value)| v1::Op::put(key, value)));
+        let success: Vec<_> =
+            keys.into_iter().map(|(key, value)| v1::Op::put(key, value)).collect();
         let txn = (!success.is_empty()).then(|| v1::Txn { success, ..Default::default() });
         Ok(v1::JobComplete { value, txn, ..Default::default() })
     }

@@ -45,8 +45,8 @@ pub enum ArgumentType {
 impl Argument {
     /// Checks the owner's declaration.
     pub(super) fn check(&self) -> Result<()> {
-        let (has_range, has_pattern) =
-            (self.min.is_some() || self.max.is_some(), self.pattern.is_some());
+        let has_range = self.min.is_some() || self.max.is_some();
+        let has_pattern = self.pattern.is_some();
         let fault = if has_range && self.lowest().is_none() {
             "`min` and `max` apply only to numbers without `choices`; leave them out"
         } else if has_pattern && (self.kind != ArgumentType::String || self.choices.is_some()) {
@@ -192,7 +192,8 @@ pub(super) fn texts(
         serde_json::from_str(if given.is_empty() { "{}" } else { given })
             .map_err(|error| Error::invalid(format!("arguments: {error}; give a JSON object")))?;
     if let Some(name) = given.keys().find(|name| !all.contains_key(*name)) {
-        let (name, known) = (on_one_line(name, 60), Vec::from_iter(all.keys()));
+        let name = on_one_line(name, 60);
+        let known: Vec<_> = all.keys().collect();
         return Err(Error::invalid(format!(
             "argument {name}: is unknown; the arguments are {known:?}"
         )));

@@ -46,7 +46,8 @@ pub(crate) struct Command {
 impl Commands {
     /// A missing program is not an error, because it must not keep a node from starting.
     pub(crate) fn find(all: &Settings) -> Result<Self> {
-        let (mut offered, mut notes) = (BTreeMap::new(), Vec::new());
+        let mut offered = BTreeMap::new();
+        let mut notes = Vec::new();
         if all.commands.is_empty() {
             return Ok(Self { offered, notes });
         }
@@ -107,7 +108,8 @@ impl Command {
         let ended = self.execute(attempt, line).await;
         // Each program fails differently when it hits the file size limit.
         attempt.measure_output().await?;
-        let (value, spec) = (ended?, spec.clone());
+        let value = ended?;
+        let spec = spec.clone();
         let files = blocking(move || outputs::collect(&out, &spec)).await?;
         Ok(Product { value, keys: BTreeMap::new(), files })
     }

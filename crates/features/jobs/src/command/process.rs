@@ -44,7 +44,8 @@ impl Command {
         let (mut warden, socket) = self
             .spawn(attempt, line, cgroup.as_ref())
             .map_err(|error| Error::unavailable(format!("command: cannot start: {error}")))?;
-        let (stdout, stderr) = (warden.stdout.take(), warden.stderr.take());
+        let stdout = warden.stdout.take();
+        let stderr = warden.stderr.take();
         let ended = self.supervise(attempt, warden, socket).shared();
         // If the warden was killed, a stray process may hold the pipes open.
         let overdue = || ended.clone().then(|_| sleep(END_WAIT));
@@ -158,7 +159,8 @@ async fn copy_to_log(
     overdue: impl Future<Output = ()>,
 ) -> String {
     let Some(mut pipe) = pipe else { return String::new() };
-    let (mut tail, mut buffer) = (Tail::default(), vec![0; 16 << 10]);
+    let mut tail = Tail::default();
+    let mut buffer = vec![0; 16 << 10];
     let copy = async {
         while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
             tail.push(&buffer[..length]);

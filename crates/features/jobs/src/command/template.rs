@@ -99,7 +99,7 @@ impl Template {
         let texts = argument::texts(&self.arguments, &spec.arguments)?;
         let names = spec.inputs.iter().map(|path| file_name(path)).collect::<Result<Vec<_>>>()?;
         let file = |(at, name): (usize, &&str)| dir.join(format!("in/{at}/{}", plain(name)));
-        let inputs = Vec::from_iter(names.iter().enumerate().map(file));
+        let inputs: Vec<_> = names.iter().enumerate().map(file).collect();
         let text = |part: &Part| -> OsString {
             match part {
                 Part::Literal(c) => c.to_string().into(),
@@ -116,7 +116,8 @@ impl Template {
             [Part::Inputs] => inputs.iter().map(OsString::from).collect(),
             _ => vec![join(word)],
         });
-        let (words, stdout) = (words.collect(), self.stdout.as_ref().map(|word| join(word).into()));
+        let words = words.collect();
+        let stdout = self.stdout.as_ref().map(|word| join(word).into());
         Ok(Line { words, stdout, inputs })
     }
 

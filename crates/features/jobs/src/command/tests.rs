@@ -12,7 +12,8 @@ fn template(text: &str) -> Result<Template> {
 }
 
 fn spec(arguments: &Value, inputs: &[&str]) -> v1::JobSpec {
-    let (arguments, places) = (arguments.to_string(), vec!["/to/".into()]);
+    let arguments = arguments.to_string();
+    let places = vec!["/to/".into()];
     let inputs = inputs.iter().map(|path| path.to_string()).collect();
     v1::JobSpec { arguments, inputs, places, ..Default::default() }
 }
@@ -123,7 +124,7 @@ fn a_result_has_regular_files_only_and_not_too_many() {
     let refusal = |out: &Path| outputs::collect(out, &spec).unwrap_err().message;
     fs::create_dir_all(out.join("a")).unwrap();
     fs::write(out.join("a/b"), "").unwrap();
-    assert_eq!(Vec::from_iter(outputs::collect(&out, &spec).unwrap().keys()), ["/to/june/a/b"]);
+    assert_eq!(outputs::collect(&out, &spec).unwrap().keys().collect::<Vec<_>>(), ["/to/june/a/b"]);
     for target in [&out.join("a/b"), dir.path()] {
         symlink(target, &link).unwrap();
         assert!(refusal(&out).contains("/a/link: is a link"));

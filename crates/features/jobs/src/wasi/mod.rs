@@ -43,7 +43,9 @@ pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Prod
     if stdout_name.is_some() && spec.places.is_empty() {
         return Err(no_place());
     }
-    let (inside, out, stdout) = (dir.join("in"), dir.join(workspace::OUT), dir.join(STDOUT));
+    let inside = dir.join("in");
+    let out = dir.join(workspace::OUT);
+    let stdout = dir.join(STDOUT);
     make_private(&inside)?;
     make_private(&out)?;
     let inputs = download(attempt, &inside).await?;
@@ -134,8 +136,8 @@ fn place_stdout(
 
 /// As much of the end of `file` as fits into the answer of a job.
 fn end_of(file: &Path) -> Result<String> {
-    let (mut reader, mut tail) =
-        (BufReader::new(File::open(file).map_err(disk_error)?), Tail::default());
+    let mut reader = BufReader::new(File::open(file).map_err(disk_error)?);
+    let mut tail = Tail::default();
     loop {
         let piece = reader.fill_buf().map_err(disk_error)?;
         let len = piece.len();

@@ -92,7 +92,8 @@ impl<'a> Fetcher<'a> {
             cursor.failed.remove(&uid);
             self.batch(folder, &mut cursor, &listed).await?;
         }
-        let (mut uid, mut width) = (cursor.last, LISTED_MAX as u32);
+        let mut uid = cursor.last;
+        let mut width = LISTED_MAX as u32;
         while uid < open.uid_last {
             let end = uid.saturating_add(width).min(open.uid_last);
             let listed = self.session.list(uid + 1, end).await?;
@@ -117,9 +118,10 @@ impl<'a> Fetcher<'a> {
     }
 
     async fn batch(&mut self, folder: &str, cursor: &mut Cursor, listed: &[Listed]) -> Result<()> {
-        let wanted = Vec::from_iter(listed.iter().filter(|one| is_wanted(self.source, one)));
+        let wanted: Vec<_> = listed.iter().filter(|one| is_wanted(self.source, one)).collect();
         let small = wanted.iter().filter(|one| one.bytes <= MESSAGE_BYTES_MAX);
-        let (uids, mut sent) = (Vec::from_iter(small.map(|one| one.uid)), BTreeMap::new());
+        let uids = Vec::from_iter(small.map(|one| one.uid));
+        let mut sent = BTreeMap::new();
         let downloaded = self.session.download(&uids, &mut sent).await;
         cursor.last = cursor.last.max(listed.last().map_or(0, |last| last.uid));
         cursor.failed.extend(uids.iter().filter(|uid| !sent.contains_key(*uid)));
@@ -149,7 +151,8 @@ fn is_wanted(source: &Source, listed: &Listed) -> bool {
 
 /// How many of the first messages fit into one download and one transaction; at least one.
 fn batch_size(source: &Source, listed: &[Listed], count_max: usize) -> usize {
-    let (mut count, mut bytes) = (0, 0_usize);
+    let mut count = 0;
+    let mut bytes = 0_usize;
     let fitting = listed.iter().take_while(|one| {
         if is_wanted(source, one) {
             (count, bytes) = (count + 1, bytes.saturating_add(one.bytes));

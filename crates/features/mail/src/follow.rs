@@ -72,7 +72,8 @@ fn orders(view: &View) -> Result<Vec<Order>> {
 }
 
 async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
-    let (mail, order) = (&mail, &order);
+    let mail = &mail;
+    let order = &order;
     let work = |lease: Arc<Lease>, turn: Turn| async move {
         let _turn = turn;
         match hold(mail, order, lease.fence).await {}
@@ -84,7 +85,8 @@ async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
 async fn terms(mail: &Arc<Mail>, order: &Order) -> Result<Option<(LeaseTerms, Turn)>> {
     let turn = mail.turn(&order.name)?;
     status::check_realm(mail, &mail.node.realm.view(Freshness::Local).await?, &order.name).await?;
-    let (name, ttl) = (lease_name(&order.name), Duration::from_secs(order.followed.lease_s.into()));
+    let name = lease_name(&order.name);
+    let ttl = Duration::from_secs(order.followed.lease_s.into());
     Ok(Some((LeaseTerms { name, note: "follows the mail account", ttl }, turn)))
 }
 
@@ -110,7 +112,8 @@ async fn talk(mail: &Arc<Mail>, order: &Order, fence: u64) -> Result<Infallible,
     let mut fetcher = Fetcher::open(mail, &context, &order.name, source, None).await?;
     loop {
         let more = fetcher.pass(PASS_MESSAGES_MAX).await?.more;
-        let (account, is_pushed) = (Account::of(&order.name, source), fetcher.session.can_idle);
+        let account = Account::of(&order.name, source);
+        let is_pushed = fetcher.session.can_idle;
         write_report(mail, order, fence, Account { state: State::Connected, is_pushed, ..account })
             .await?;
         if !more {

@@ -32,7 +32,8 @@ pub(crate) struct Turn {
 impl Mail {
     /// After its start, each member competes for the lease on each connected account.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>, outbound: &Arc<Outbound>) -> Arc<Self> {
-        let (capsules, outbound) = (Arc::clone(capsules), Arc::clone(outbound));
+        let capsules = Arc::clone(capsules);
+        let outbound = Arc::clone(outbound);
         Arc::new(Self { node, capsules, outbound, busy: Mutex::default() })
     }
 

@@ -42,7 +42,8 @@ impl Once {
         let checked = self.allow().await?;
         // A task, because the lease must be released also if the client hangs up.
         let task = self.mail.node.tracker().clone().spawn(async move {
-            let (mail, name) = (&self.mail, &self.account);
+            let mail = &self.mail;
+            let name = &self.account;
             let _turn = mail.turn(name)?;
             let terms = LeaseTerms { name: lease_name(name), note: "fetches mail", ttl: LEASE };
             let lease = mail.node.take_lease(&terms).await;
@@ -73,7 +74,8 @@ impl Once {
                 "this node is an observer and cannot fetch mail; try a member",
             ));
         }
-        let (view, name) = (mail.node.realm.view(Freshness::Linearizable).await?, account.clone());
+        let view = mail.node.realm.view(Freshness::Linearizable).await?;
+        let name = account.clone();
         status::check_realm(mail, &view, account).await?;
         let is_followed = blocking(move || {
             status::check_room(&view, &name)?;
@@ -119,7 +121,8 @@ impl Once {
     async fn fetch(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched, Fault> {
         let Self { mail, context, account, source, .. } = self;
         let mut fetcher = Fetcher::open(mail, context, account, source, checked).await?;
-        let (mut fetched, until) = (fetcher.pass(self.limit).await?, Instant::now() + self.wait);
+        let mut fetched = fetcher.pass(self.limit).await?;
+        let until = Instant::now() + self.wait;
         while fetched.stored.is_empty() && !fetched.more && Instant::now() < until {
             fetcher.wait((until - Instant::now()).min(WAITING_POLL)).await?;
             let Fetched { known, too_large, .. } = fetched;

@@ -111,7 +111,8 @@ pub struct DisconnectInput {
 
 async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<Fetched> {
     let FetchInput { account, source, limit, wait_s } = input;
-    let (limit, source) = (limit.unwrap_or(FETCH_MESSAGES_MAX), source.checked(&account)?);
+    let limit = limit.unwrap_or(FETCH_MESSAGES_MAX);
+    let source = source.checked(&account)?;
     within("limit", limit, 1..=FETCH_MESSAGES_MAX)?;
     within("wait_s", wait_s, 0..=WAIT_S_MAX)?;
     let wait = Duration::from_secs(wait_s.into());
@@ -120,7 +121,8 @@ async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<F
 
 async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Result<Concluded> {
     let ConnectInput { account, source, poll_s, lease_s, sign } = input;
-    let (poll_s, lease_s) = (poll_s.unwrap_or(POLL_S), lease_s.unwrap_or(LEASE_S));
+    let poll_s = poll_s.unwrap_or(POLL_S);
+    let lease_s = lease_s.unwrap_or(LEASE_S);
     let followed = Followed { source, poll_s, lease_s }.checked(&account)?;
     let Source { credential, address, .. } = &followed.source;
     credentials::check_receiver(&mail.outbound, credential, address).await?;

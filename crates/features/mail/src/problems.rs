@@ -31,7 +31,8 @@ fn problem(account: &Account, now_us: u64) -> Option<Problem> {
     };
     let last = account.last_mail_us.map(|us| words::time(us, now_us));
     let last = last.map(|time| format!(" Mail was last seen at {time}.")).unwrap_or_default();
-    let (id, title) = (format!("mail-{name}"), format!("The account {name} is not receiving mail"));
+    let id = format!("mail-{name}");
+    let title = format!("The account {name} is not receiving mail");
     let problem = Problem::new(id, title, words::said(reason) + &last, words::said(remedy));
     (lasts || !account.may_pass).then(|| problem.since(*since_us).command(command))
 }

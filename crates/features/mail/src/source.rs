@@ -170,7 +170,7 @@ fn is_day(text: &str) -> bool {
         let is_number = part.len() == count && part.bytes().all(|byte| byte.is_ascii_digit());
         is_number && part.parse().is_ok_and(|number| (1..=most).contains(&number))
     };
-    matches!(Vec::from_iter(text.split('-'))[..],
+    matches!(text.split('-').collect::<Vec<_>>()[..],
         [year, month, day] if has_digits(year, 4, 9999) && has_digits(month, 2, 12) && has_digits(day, 2, 31))
 }
 

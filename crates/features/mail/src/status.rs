@@ -115,7 +115,8 @@ impl Account {
     }
 
     pub(crate) fn failing(self, fault: &Fault) -> Self {
-        let (error, needs_login) = (&fault.error, fault.needs_login);
+        let error = &fault.error;
+        let needs_login = fault.needs_login;
         Self {
             state: if needs_login { State::Reconnect } else { State::Failing },
             trouble: Some(error.message.clone()),

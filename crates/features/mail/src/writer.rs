@@ -80,19 +80,21 @@ impl MessageWriter {
         has_limit: bool,
     ) -> Result<Self> {
         let Source { address, folders, path, since, .. } = source;
-        let (key, own) = (progress_key(path, account), (path.to_owned(), account.to_owned()));
+        let key = progress_key(path, account);
+        let own = (path.to_owned(), account.to_owned());
         let read = capsules
             .inspect(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
         // Older versions could skip mail on a server with a limit. A different hash resets those cursors.
-        let (since, limit) =
-            (since.as_deref().unwrap_or_default(), if has_limit { "\nlimit" } else { "" });
+        let since = since.as_deref().unwrap_or_default();
+        let limit = if has_limit { "\nlimit" } else { "" };
         let mailbox = format!("{address}\n{user}\n{since}{limit}");
         let mailbox = blake3::hash(mailbox.as_bytes()).to_hex().to_string();
         let is_same = progress.mailbox == mailbox;
         progress.cursors.retain(|folder, _| is_same && folders.contains(folder));
         progress.mailbox = mailbox;
-        let (capsules, context) = (Arc::clone(capsules), context.clone());
+        let capsules = Arc::clone(capsules);
+        let context = context.clone();
         Ok(Self { capsules, context, path: path.into(), key, progress, revision })
     }
 
@@ -112,10 +114,11 @@ impl MessageWriter {
         too_large: u64,
     ) -> Result<Vec<String>> {
         let new = self.new_ones(messages).await?;
-        let paths = Vec::from_iter(new.keys().cloned());
-        let writes = Vec::from_iter(
-            new.into_iter().map(|(path, (mark, bytes))| self.write(path, mark, bytes).boxed()),
-        );
+        let paths: Vec<_> = new.keys().cloned().collect();
+        let writes: Vec<_> = new
+            .into_iter()
+            .map(|(path, (mark, bytes))| self.write(path, mark, bytes).boxed())
+            .collect();
         let changes: Vec<Change> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
         let mut progress = self.progress.clone();
         let uid = cursor.failed.iter().min().map_or(cursor.last, |uid| uid.saturating_sub(1));
@@ -140,8 +143,8 @@ impl MessageWriter {
         &self,
         messages: Vec<Vec<u8>>,
     ) -> Result<BTreeMap<String, (String, Vec<u8>)>> {
-        let (view, folder) =
-            (self.capsules.realm().view(Freshness::Linearizable).await?, self.path.clone());
+        let view = self.capsules.realm().view(Freshness::Linearizable).await?;
+        let folder = self.path.clone();
         blocking(move || {
             let mut new = BTreeMap::new();
             for message in messages {

@@ -80,7 +80,7 @@ async fn talk(server: Trickle, learnt: &mut Learnt) -> Result<()> {
         assert!((1..=folder.uid_last).contains(&uid));
         assert!(learnt.days.insert(uid, day).is_none(), "UID {uid} is listed twice");
     }
-    let uids = Vec::from_iter(learnt.days.keys().copied());
+    let uids: Vec<_> = learnt.days.keys().copied().collect();
     session.download(&uids, &mut learnt.messages).await?;
     session.mark_read(&uids).await?;
     session.wait(PATIENCE).await?;

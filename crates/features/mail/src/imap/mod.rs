@@ -52,7 +52,9 @@ impl Session {
     /// Opens a folder. Without `may_change`, the server itself refuses each change, also of the flag `\Recent`.
     pub(crate) async fn select(&mut self, name: &str, may_change: bool) -> Result<Folder> {
         let verb = if may_change { "SELECT" } else { "EXAMINE" };
-        let (mut validity, mut uid_next, mut is_empty) = (None, None, false);
+        let mut validity = None;
+        let mut uid_next = None;
+        let mut is_empty = false;
         let command = format!("{verb} {}", names::quoted(&names::folder(name)));
         let ending = self.wire.command(&command, |response, _| {
             match response {
@@ -136,7 +138,8 @@ impl Session {
         if uids.is_empty() {
             return Ok(());
         }
-        let (set, mut bytes_left) = (names::set(uids), MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX);
+        let set = names::set(uids);
+        let mut bytes_left = MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX;
         let fetched = self.fetch(&set, "UID BODY.PEEK[]", |uid, values, frame| {
             for value in values.into_iter().filter(|_| uids.contains(&uid)) {
                 let AttributeValue::BodySection { data: Some(data), .. } = value else { continue };

@@ -12,13 +12,14 @@ pub(super) fn quoted(text: &str) -> String {
 
 /// The name of a folder in IMAP's own UTF-7.
 pub(super) fn folder(name: &str) -> String {
-    let (letters, mut encoded) = (Vec::from_iter(name.chars()), String::new());
+    let letters: Vec<_> = name.chars().collect();
+    let mut encoded = String::new();
     for run in letters.chunk_by(|a, b| a.is_ascii() == b.is_ascii()) {
         let run = String::from_iter(run);
         if run.is_ascii() {
             encoded += &run.replace('&', "&-");
         } else {
-            let bytes = Vec::from_iter(run.encode_utf16().flat_map(u16::to_be_bytes));
+            let bytes: Vec<_> = run.encode_utf16().flat_map(u16::to_be_bytes).collect();
             encoded += &format!("&{}-", BASE64_NOPAD.encode(&bytes).replace('/', ","));
         }
     }
@@ -28,7 +29,9 @@ pub(super) fn folder(name: &str) -> String {
 /// `2025-03-04` for ` 4-Mar-2025 10:00:00 +0100`.
 pub(super) fn day(date: &str) -> Option<String> {
     let mut parts = date.trim_start().split(['-', ' ']);
-    let (day, month, year) = (parts.next()?, parts.next()?, parts.next()?);
+    let day = parts.next()?;
+    let month = parts.next()?;
+    let year = parts.next()?;
     let month = 1 + MONTHS.iter().position(|known| known.eq_ignore_ascii_case(month))?;
     // Days are compared as text, so each part must keep its width.
     let year = year.parse::<u16>().ok().filter(|year| *year <= 9999)?;
@@ -37,7 +40,7 @@ pub(super) fn day(date: &str) -> Option<String> {
 }
 
 pub(super) fn set(uids: &[u32]) -> String {
-    Vec::from_iter(uids.iter().map(u32::to_string)).join(",")
+    uids.iter().map(u32::to_string).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]

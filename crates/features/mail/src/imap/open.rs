@@ -101,7 +101,8 @@ async fn connect(source: &Source, checked: Option<&[SocketAddr]>) -> Result<Wire
 async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
     let name = ServerName::try_from(source.server()?.host)
         .map_err(|_| Error::invalid("address: its host name is not valid for TLS; correct it"))?;
-    let (ca, silence) = (source.ca.clone(), source.timeout());
+    let ca = source.ca.clone();
+    let silence = source.timeout();
     let connector =
         TlsConnector::from(Arc::new(blocking(move || tls::config(ca.as_deref())).await?));
     let secured = timeout(silence, connector.connect(name, stream)).await;
@@ -116,11 +117,14 @@ pub(super) async fn offers(wire: &mut Wire) -> Result<Vec<String>> {
     let mut offers = Vec::new();
     let ending = wire.command("CAPABILITY", |response, _| {
         let Response::Capabilities(all) = response else { return Ok(()) };
-        offers = Vec::from_iter(all.iter().filter_map(|capability| match capability {
-            Capability::Auth(name) => Some(format!("AUTH={name}").to_ascii_uppercase()),
-            Capability::Atom(name) => Some(name.to_ascii_uppercase()),
-            _ => None,
-        }));
+        offers = all
+            .iter()
+            .filter_map(|capability| match capability {
+                Capability::Auth(name) => Some(format!("AUTH={name}").to_ascii_uppercase()),
+                Capability::Atom(name) => Some(name.to_ascii_uppercase()),
+                _ => None,
+            })
+            .collect::<Vec<_>>();
         Ok(())
     });
     done(ending.await?).map(|()| offers)

@@ -86,7 +86,7 @@ impl Frame {
             return Response::parse(&self.bytes).ok().map(|(_, response)| response);
         }
         let to_ascii = |byte: &u8| if byte.is_ascii() { *byte } else { b'?' };
-        let copy = Vec::from_iter(self.bytes.iter().map(to_ascii));
+        let copy: Vec<_> = self.bytes.iter().map(to_ascii).collect();
         Response::parse(&copy).ok().map(|(_, response)| response.into_owned())
     }
 
@@ -122,7 +122,8 @@ impl Wire {
         line: &str,
         mut take: impl FnMut(Response<'_>, &Frame) -> Result<()>,
     ) -> Result<Ending> {
-        let (most, tag) = (self.silence * COMMAND_SILENCES_MAX, format!("a{} ", self.commands));
+        let most = self.silence * COMMAND_SILENCES_MAX;
+        let tag = format!("a{} ", self.commands);
         let exchange = async {
             let line = zeroize::Zeroizing::new([line.as_bytes(), b"\r\n"].concat());
             self.stream.write_all(&line).await.map_err(broken)?;
@@ -193,9 +194,11 @@ impl Wire {
     async fn frame(&mut self) -> Result<Frame> {
         // A flood must leave time for the lease, which runs in the same task.
         tokio::task::coop::consume_budget().await;
-        let (mut bytes, mut is_cut) = (Vec::new(), false);
-        let (mut text_left, mut literals_left, mut brackets) =
-            (TEXT_BYTES_MAX, MESSAGE_BYTES_MAX, 0);
+        let mut bytes = Vec::new();
+        let mut is_cut = false;
+        let mut text_left = TEXT_BYTES_MAX;
+        let mut literals_left = MESSAGE_BYTES_MAX;
+        let mut brackets = 0;
         loop {
             let start = bytes.len();
             self.line(&mut bytes, text_left).await?;
@@ -309,8 +312,8 @@ mod tests {
     async fn ask(answer: impl AsyncRead + Send + Unpin + 'static) -> Result<Vec<Option<usize>>> {
         let (quiet, _open) = tokio::io::duplex(1);
         let stream = tokio::io::join(answer.chain(quiet), tokio::io::sink());
-        let (mut wire, mut sizes) =
-            (Wire::new(Box::new(stream), Duration::from_millis(500)), vec![]);
+        let mut wire = Wire::new(Box::new(stream), Duration::from_millis(500));
+        let mut sizes = vec![];
         wire.secrets.push("sesame".to_owned().into());
         let ending = wire.command("X", |response, frame| {
             let Response::Fetch(_, values) = response else { return Ok(()) };
@@ -371,7 +374,8 @@ mod tests {
     fn described(answer: Vec<u8>) -> Vec<Vec<String>> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         let stream = tokio::io::join(io::Cursor::new(answer), tokio::io::sink());
-        let (mut wire, mut all) = (Wire::new(Box::new(stream), Duration::from_secs(60)), vec![]);
+        let mut wire = Wire::new(Box::new(stream), Duration::from_secs(60));
+        let mut all = vec![];
         drop(runtime.block_on(wire.command("X", |response, _| {
             if let Response::Fetch(_, values) = response {
                 all.push(values.iter().map(|value| format!("{value:?}")).collect());

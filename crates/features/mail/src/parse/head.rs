@@ -103,7 +103,8 @@ pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
 /// Some senders split a character across two encoded words. The parser decodes each word separately, so merge them.
 fn with_whole_letters(lines: &str) -> String {
     // The beginning of the last encoded word, like `=?utf-8?q?`.
-    let (mut all, mut form) = (String::new(), "=?");
+    let mut all = String::new();
+    let mut form = "=?";
     for word in lines.split_inclusive([' ', '\t']) {
         let decoded = || MessageStream::new(word.get(1..)?.as_bytes()).decode_rfc2047();
         if let Some(rest) = word.strip_prefix(form)
@@ -172,7 +173,8 @@ impl Label {
             return Self::default();
         };
         let part = mail.root_part();
-        let (kind, disposition) = (part.content_type(), part.content_disposition());
+        let kind = part.content_type();
+        let disposition = part.content_disposition();
         let attribute = |name| Some(kind?.attribute(name)?.to_owned());
         let is_label = |text: &String| {
             text.len() <= LABEL_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic())

@@ -25,7 +25,8 @@ struct Page {
 }
 
 pub(super) fn text(html: &str) -> String {
-    let (mut page, mut rest) = (Page::default(), html);
+    let mut page = Page::default();
+    let mut rest = html;
     while let Some(at) = rest.find('<') {
         page.write(&rest[..at]);
         rest = page.tag(&rest[at + 1..]);
@@ -107,7 +108,8 @@ impl Page {
 
 /// The HTML after the `>` that ends a tag. A `>` in a quoted value does not end it.
 fn after_tag(tag: &str) -> &str {
-    let (mut quote, mut before) = (None, 0);
+    let mut quote = None;
+    let mut before = 0;
     for (at, byte) in tag.bytes().enumerate() {
         match (quote, byte) {
             (None, b'>') => return &tag[at + 1..],

@@ -215,7 +215,9 @@ impl Walk {
 
 /// The parts between the boundaries, at most one more than a mail may have; and whether the last boundary came.
 fn parts_of<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, bool) {
-    let (mut parts, mut start, mut at) = (Vec::new(), None, 0);
+    let mut parts = Vec::new();
+    let mut start = None;
+    let mut at = 0;
     for line in body.split_inclusive(|byte| *byte == b'\n') {
         let rest = line.strip_prefix(b"--").and_then(|line| line.strip_prefix(boundary.as_bytes()));
         if let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii_end)

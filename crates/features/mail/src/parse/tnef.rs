@@ -74,7 +74,8 @@ impl<'a> Contents<'a> {
 fn property(list: &[u8], wanted: u16) -> Option<(u16, &[u8])> {
     let mut reader = Reader(list);
     for _ in 0..reader.u32()? {
-        let (kind, id) = (reader.u16()?, reader.u16()?);
+        let kind = reader.u16()?;
+        let id = reader.u16()?;
         if id >= FIRST_NAMED {
             // A GUID, and a number or a name.
             reader.take(16)?;
@@ -136,7 +137,8 @@ impl<'a> Reader<'a> {
     /// Reads a level, the attribute, length-prefixed data, and a checksum.
     fn attribute(&mut self) -> Option<(u32, &'a [u8])> {
         self.take(1)?;
-        let (attribute, length) = (self.u32()?, self.u32()?);
+        let attribute = self.u32()?;
+        let length = self.u32()?;
         let data = self.take(length as usize)?;
         let sum = data.iter().fold(0_u16, |sum, byte| sum.wrapping_add((*byte).into()));
         // Old writers have wrong sums for other attributes.

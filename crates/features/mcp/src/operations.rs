@@ -128,7 +128,8 @@ impl Toolbox {
 
     /// Blocks.
     fn tools(&self, context: &Context, view: &View, input: &ToolsInput) -> Result<Tools> {
-        let (realm, mut catalog) = (self.capsules.realm(), self.catalog()?);
+        let realm = self.capsules.realm();
+        let mut catalog = self.catalog()?;
         let picks = Picks::get(realm, view)?;
         catalog.retain(|name, operation| input.all || picks.has(name, operation));
         if let Some(name) = &input.name {

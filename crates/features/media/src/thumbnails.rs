@@ -150,8 +150,9 @@ mod tests {
     #[test]
     fn a_full_queue_rejects_immediately_and_slots_are_released() {
         let queue = Queue::new();
-        let mut turns = Vec::from_iter((0..LOADED_MAX + WAITING_MAX).map(|_| queue.turn().boxed()));
-        let loaded = Vec::from_iter(turns.iter_mut().filter_map(FutureExt::now_or_never));
+        let mut turns: Vec<_> =
+            (0..LOADED_MAX + WAITING_MAX).map(|_| queue.turn().boxed()).collect();
+        let loaded: Vec<_> = turns.iter_mut().filter_map(FutureExt::now_or_never).collect();
         assert_eq!(loaded.len(), LOADED_MAX);
         let refusal = queue.turn().now_or_never().and_then(Result::err);
         assert_eq!(refusal.map(|error| error.kind), Some(Kind::Exhausted));

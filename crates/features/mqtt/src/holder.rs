@@ -113,7 +113,8 @@ async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> I
     loop {
         let (mut later, revision) = (settings.clone(), settings.borrow().revision);
         let publish_state = |is_connected: bool, trouble: Option<Trouble>| {
-            let (member, since_us) = (mqtt.node.realm.me(), now_us());
+            let member = mqtt.node.realm.me();
+            let since_us = now_us();
             let report = Report { member, revision, is_connected, trouble, since_us };
             reports.send_if_modified(|last| report.replace(last));
         };

@@ -277,7 +277,8 @@ impl Inbox {
         if state.resumed.take_if(|at| at.elapsed() >= BACKLOG_TIME).is_some() {
             state.receipts.forget_unclaimed();
         }
-        let (mut arrivals, mut owed) = (Vec::new(), Vec::new());
+        let mut arrivals = Vec::new();
+        let mut owed = Vec::new();
         for queue in state.queues.values_mut() {
             if queue.flood.is_none() {
                 owed.extend(queue.arrivals.iter().filter_map(|arrival| arrival.receipt));
@@ -351,7 +352,8 @@ impl Inbox {
         let sentences = state.queues.iter().filter_map(|(topic, queue)| {
             let count = 1_u64 << queue.flood.as_ref()?.dropped.checked_ilog2()?;
             let (name, _) = inputs.iter().find(|(_, input)| input.topics().any(|it| it == topic))?;
-            let (device, topic) = (name.split('/').next()?, quoted(topic));
+            let device = name.split('/').next()?;
+            let topic = quoted(topic);
             Some(format!("The device {device} sends too much at {topic}: the node has dropped at least {count} of its messages."))
         });
         let reason = Vec::from_iter(sentences).join(" ");
@@ -440,7 +442,10 @@ mod tests {
         (0..100).for_each(|_| inbox.put(&plain("long", [b'1'; 2 * PAYLOAD_BYTES_MAX])));
         (0..1_000).for_each(|n| inbox.put(&plain("t", n.to_string())));
         inbox.put(&plain("door", "open"));
-        assert_eq!(Vec::from_iter(inbox.take(false).arrivals.iter().map(|it| &it.topic)), ["door"]);
+        assert_eq!(
+            inbox.take(false).arrivals.iter().map(|it| &it.topic).collect::<Vec<_>>(),
+            ["door"]
+        );
 
         let kept = inbox.take(true).arrivals;
         assert!(kept.iter().is_sorted_by(|a, b| a.time_us < b.time_us));

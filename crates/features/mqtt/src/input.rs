@@ -176,7 +176,7 @@ impl Input {
 
     /// The fields, words and payloads of its other sources, its availability and its command.
     fn texts(&self) -> Vec<&String> {
-        let mut texts = Vec::from_iter(self.also.iter().flat_map(|source| &source.field));
+        let mut texts: Vec<_> = self.also.iter().flat_map(|source| &source.field).collect();
         for Availability { field, online, offline, .. } in &self.availability {
             texts.extend(field.iter().chain([online, offline]));
         }

@@ -114,7 +114,8 @@ impl Tracked {
     }
 
     fn go_offline(&mut self, topic: &str) -> Option<News> {
-        let (is_news, value) = (self.outage.is_none() || self.value().is_some(), self.value());
+        let is_news = self.outage.is_none() || self.value().is_some();
+        let value = self.value();
         let outage = self.outage.get_or_insert_default();
         outage.topics.insert(topic.to_owned());
         outage.value = value.or(outage.value);

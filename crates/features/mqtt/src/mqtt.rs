@@ -120,7 +120,8 @@ impl Mqtt {
     pub async fn publish(&self, topic: &str, body: &Value) -> Result<()> {
         check_topic(topic)?;
         let Settings { broker, .. } = Settings::now(self).await?;
-        let (topic, payload) = (format!("{}/{topic}", broker.topic), body.to_string());
+        let topic = format!("{}/{topic}", broker.topic);
+        let payload = body.to_string();
         Message { topic, payload }.publish(self, &broker, false).await
     }
 

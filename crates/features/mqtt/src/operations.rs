@@ -167,7 +167,8 @@ impl AddInput {
             command,
             off_delay_s,
         } = input;
-        let (interval_s, sign) = (Some(interval_s), false);
+        let interval_s = Some(interval_s);
+        let sign = false;
         Self {
             name,
             topic,
@@ -301,7 +302,8 @@ async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concl
 }
 
 async fn remove(mqtt: Arc<Mqtt>, context: Context, input: RemoveInput) -> Result<Concluded> {
-    let (key, name) = (input::key(input::short(&input.name))?, input.name);
+    let key = input::key(input::short(&input.name))?;
+    let name = input.name;
     let change = mqtt.node.read(Freshness::Linearizable, move |view| {
         kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!("input {name}: does not exist; `althing mqtt` shows all"))

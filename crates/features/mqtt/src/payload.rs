@@ -25,7 +25,8 @@ pub(crate) fn number(
 ) -> Result<Option<f64>, Fault> {
     let word = word(payload, field)?;
     of_text(&word, map).map_err(|()| {
-        let (shown, flag) = (quoted(&word), "name a field with --field");
+        let shown = quoted(&word);
+        let flag = "name a field with --field";
         Fault::Bad(match field {
             Some(field) => format!("the field {} is not a number: {shown}; {MAP}", quoted(field)),
             None if word.starts_with('{') => format!("the message {shown} is not a number; {flag}"),
@@ -72,8 +73,10 @@ fn of_text(text: &str, map: &BTreeMap<String, f64>) -> Result<Option<f64>, ()> {
 
 /// Makes a string of each value that JSON does not allow, such as `nan`, `-Infinity` or `1.#INF`.
 fn quote_bare_words(text: &str) -> String {
-    let (mut json, mut word) = (String::new(), String::new());
-    let (mut is_string, mut is_escaped) = (false, false);
+    let mut json = String::new();
+    let mut word = String::new();
+    let mut is_string = false;
+    let mut is_escaped = false;
     for sign in text.chars() {
         if !is_string && !"{}[],:\"".contains(sign) {
             word.push(sign);
@@ -161,7 +164,8 @@ mod tests {
 
     #[test]
     fn anything_else_gives_a_reason() {
-        let (deep, long) = ("[".repeat(10_000), "1".repeat(PAYLOAD_BYTES_MAX + 1));
+        let deep = "[".repeat(10_000);
+        let long = "1".repeat(PAYLOAD_BYTES_MAX + 1);
         for (payload, field, words) in [
             ("nan", None, "not a number"),
             ("1e999", None, "not a number"),

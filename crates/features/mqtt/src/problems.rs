@@ -33,7 +33,8 @@ mod tests {
     fn a_short_outage_needs_nobody() {
         let failing = |may_pass| {
             let trouble = Trouble { reason: "".into(), remedy: "".into(), command: None, may_pass };
-            let (state, since_us) = (State::Failing, Some(0));
+            let state = State::Failing;
+            let since_us = Some(0);
             Status { state, since_us, trouble: Some(trouble), ..Status::default() }
         };
         assert!(problem(&failing(true), OUTAGE_US_MAX - 1).is_none());

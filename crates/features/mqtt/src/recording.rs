@@ -93,7 +93,8 @@ impl Recording {
 
     /// Writes once a cycle, and at once for an urgent message.
     pub(crate) async fn run(mut self, holder: &Holder<'_>) -> Infallible {
-        let (mut next_cycle, mut was_told) = (Instant::now(), None);
+        let mut next_cycle = Instant::now();
+        let mut was_told = None;
         loop {
             let next_off = self.next_off(&holder.settings.borrow().inputs);
             let wake = next_off.map_or(next_cycle, |due| due.min(next_cycle));

@@ -96,7 +96,8 @@ pub(crate) async fn run(
 
 impl Session<'_> {
     async fn receive(&self, receiver: &mut Receiver) -> Result<Infallible, Trouble> {
-        let (birth, status) = (self.topics.birth(), self.topics.status());
+        let birth = self.topics.birth();
+        let status = self.topics.status();
         loop {
             let message = receiver.next().await?;
             let topic = String::from_utf8_lossy(&message.topic);
@@ -211,8 +212,8 @@ impl Session<'_> {
         well: impl Fn(Option<Trouble>),
     ) -> Result<Infallible, Trouble> {
         let Holder { mqtt, settings, inbox, .. } = self.holder;
-        let (mut outbox, mut subscriptions) =
-            (Outbox::new(&mqtt.node.realm), Subscriptions::default());
+        let mut outbox = Outbox::new(&mqtt.node.realm);
+        let mut subscriptions = Subscriptions::default();
         self.heard.lock().wants_all = true;
         loop {
             let has_inputs = !settings.borrow().inputs.is_empty();

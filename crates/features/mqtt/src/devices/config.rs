@@ -32,7 +32,7 @@ impl<'a> Config<'a> {
     /// The entities that the message `root` announces.
     pub(super) fn all(broker: &Broker, topic: &'a str, root: &'a Value) -> Vec<Self> {
         let path = topic.strip_prefix(&format!("{}/", broker.discovery)).unwrap_or(topic);
-        let levels @ [kind, node, _] = match Vec::from_iter(path.split('/'))[..] {
+        let levels @ [kind, node, _] = match path.split('/').collect::<Vec<_>>()[..] {
             [kind, node, object, "config"] => [kind, node, object],
             [kind, object, "config"] => [kind, object, object],
             _ => return Vec::new(),
@@ -40,7 +40,10 @@ impl<'a> Config<'a> {
         let Some(Value::Object(parts)) = root.get("components").or(root.get("cmps")) else {
             return vec![Self { levels, own: root, root }];
         };
-        Vec::from_iter(parts.iter().map(|(key, own)| Self { levels: [kind, node, key], own, root }))
+        parts
+            .iter()
+            .map(|(key, own)| Self { levels: [kind, node, key], own, root })
+            .collect::<Vec<_>>()
     }
 
     /// The value of the first of `keys` that is there. Most keys have an abbreviation.

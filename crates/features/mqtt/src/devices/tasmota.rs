@@ -29,7 +29,8 @@ pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(S
     let full = full.replace("%id%", mac.get(6..12).unwrap_or_default());
     let [command, state, telemetry] = [text("/tp/0")?, text("/tp/1")?, text("/tp/2")?]
         .map(|prefix| full.replacen("%prefix%", prefix, 1));
-    let (on, off) = (text("/state/1").unwrap_or("ON"), text("/state/0").unwrap_or("OFF"));
+    let on = text("/state/1").unwrap_or("ON");
+    let off = text("/state/0").unwrap_or("OFF");
     let tasmota = Tasmota { command, state, telemetry, on, off };
 
     let mut components = Map::new();
@@ -108,7 +109,7 @@ fn add_numbers(components: &mut Map<String, Value>, path: &[&str], value: &Value
         _ => return,
     };
     let keys = String::from_iter(path.iter().map(|key| format!("['{key:.128}']")));
-    let name = Vec::from_iter(path.iter().map(|key| format!("{key:.24}"))).join(" ");
+    let name = path.iter().map(|key| format!("{key:.24}")).collect::<Vec<_>>().join(" ");
     let unit = path.get(1).and_then(|field| unit(field, sample));
     for index in indices.iter().take(PLUGIN_SERIES_MAX.saturating_sub(components.len())) {
         let template = format!("{{{{ value_json{keys}{index} }}}}");

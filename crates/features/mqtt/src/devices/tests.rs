@@ -130,7 +130,10 @@ fn a_tasmota_has_its_contacts_its_nested_numbers_and_its_last_will() {
             "tp": ["cmnd", "stat", "tele"], "rl": [1, 0], "onln": "Online", "ofln": "Offline"},
         "tasmota/discovery/A1/sensors": {"sn": {"Switch2": "OFF", "TX23": {"Speed": {"Act": 1.0}}}},
     }));
-    assert_eq!(Vec::from_iter(found.keys()), ["shed/power", "shed/switch2", "shed/tx23-speed-act"]);
+    assert_eq!(
+        found.keys().collect::<Vec<_>>(),
+        ["shed/power", "shed/switch2", "shed/tx23-speed-act"]
+    );
     let input = |name: &str| found[name].input.clone().unwrap();
     assert_eq!(input("shed/tx23-speed-act").field.unwrap(), "TX23.Speed.Act");
     assert_eq!(input("shed/switch2").availability[0].topic, "tele/shed/LWT");

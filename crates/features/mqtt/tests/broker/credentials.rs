@@ -12,7 +12,8 @@ const SET: &str = "action:mqtt.set.v1";
 
 #[tokio::test]
 async fn the_grant_for_the_brokers_settings_does_not_move_the_password() {
-    let (node, guest) = (Node::new().await, 2);
+    let node = Node::new().await;
+    let guest = 2;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let at = listener.local_addr().unwrap();
     let password =

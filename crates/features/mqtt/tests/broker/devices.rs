@@ -5,7 +5,8 @@ use serde_json::json;
 
 #[tokio::test]
 async fn a_plug_announces_itself_and_is_found_recorded_and_switched() {
-    let (mut node, broker) = (Node::new().await, Mosquitto::open().await);
+    let mut node = Node::new().await;
+    let broker = Mosquitto::open().await;
     let plug = broker.witness().await;
     let announcement = json!({"dev": {"ids": "0x17", "name": "Plug"}, "~": "z/plug", "stat_t": "~", "cmps": {
         "relay": {"p": "switch", "cmd_t": "~/set", "val_tpl": "{{ value_json.state }}"},
@@ -19,7 +20,7 @@ async fn a_plug_announces_itself_and_is_found_recorded_and_switched() {
 
     let found = node.call("query:mqtt.discover.v1", json!({})).await;
     let entities = found["entities"].as_object().unwrap();
-    assert_eq!(Vec::from_iter(entities.keys()), ["plug/power", "plug/relay"]);
+    assert_eq!(entities.keys().collect::<Vec<_>>(), ["plug/power", "plug/relay"]);
     for (name, entity) in entities {
         let mut input = entity["input"].clone();
         input["name"] = name.as_str().into();

@@ -33,7 +33,8 @@ async fn messages_become_readings_with_history_and_do_not_go_out_again() {
         json!({"name": "freezer/temperature", "topic": "z/freezer", "field": "temperature", "unit": "°C"}),
         json!({"name": "freezer/typo", "topic": "z/freezer", "field": "tempreature"}),
     ];
-    let (node, witness) = (subscribed(&broker, &inputs).await, broker.witness().await);
+    let node = subscribed(&broker, &inputs).await;
+    let witness = broker.witness().await;
     broker.publish("z/freezer", &["-r", "-m", r#"{"temperature":-18.5}"#]).await;
     let found = until("a reading", async || reading(&node, "freezer/temperature").await).await;
     assert_eq!((&found["value"], &found["unit"]), (&json!(-18.5), &json!("°C")));
@@ -122,7 +123,8 @@ async fn a_huge_message_is_named_and_the_node_connects_again() {
 
 #[tokio::test]
 async fn a_wrong_input_is_refused() {
-    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
     node.refuses(ADD, json!({"name": "a/b", "topic": "t"}), "althing mqtt set").await;
     node.set(&broker, json!({})).await;
     for (input, words) in [

@@ -7,7 +7,8 @@ use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn another_node_takes_over_and_a_node_without_a_majority_falls_silent() {
-    let (first, broker) = (Node::new().await, Mosquitto::open().await);
+    let first = Node::new().await;
+    let broker = Mosquitto::open().await;
     let mut nodes = vec![first.invite(2).await, first.invite(3).await, first];
     for node in &nodes {
         until("three voters", async || {
@@ -43,7 +44,8 @@ async fn another_node_takes_over_and_a_node_without_a_majority_falls_silent() {
 
 #[tokio::test]
 async fn the_lease_exists_only_while_a_broker_is_set() {
-    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
     let lease = async || {
         let view = node.realm.view(Freshness::Linearizable).await.unwrap();
         althing_machine::leases::get(&view, "althing/mqtt").unwrap().and_then(|named| named.lease)

@@ -10,7 +10,8 @@ const AVAILABILITY: &str = "house/readings/kitchen/bme680/temperature/availabili
 
 #[tokio::test]
 async fn a_reading_is_announced_goes_bad_and_stale_and_is_withdrawn() {
-    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
     node.measure(SERIES, Some(21.5), 3_600).await;
     let imported = json!({"value": 1, "unit": "", "quality": "uncertain", "reason": "imported from a file", "time_us": 1, "interval_us": 1});
@@ -40,7 +41,8 @@ async fn a_reading_is_announced_goes_bad_and_stale_and_is_withdrawn() {
 
 #[tokio::test]
 async fn all_is_sent_again_when_home_assistant_or_the_broker_comes_back() {
-    let (node, mut broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let mut broker = Mosquitto::open().await;
     let witness = broker.witness().await;
     node.measure(SERIES, Some(21.5), 3_600).await;
     node.set(&broker, json!({})).await;
@@ -63,7 +65,8 @@ async fn all_is_sent_again_when_home_assistant_or_the_broker_comes_back() {
 
 #[tokio::test]
 async fn a_series_that_was_deleted_while_no_node_was_connected_is_withdrawn() {
-    let (mut node, broker) = (Node::new().await, Mosquitto::open().await);
+    let mut node = Node::new().await;
+    let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
     node.measure(SERIES, Some(21.5), 3_600).await;
     node.measure("attic/dht22/temperature", Some(9.0), 3_600).await;
@@ -80,7 +83,8 @@ async fn a_series_that_was_deleted_while_no_node_was_connected_is_withdrawn() {
 
 #[tokio::test]
 async fn a_message_needs_no_lease() {
-    let (node, mut broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let mut broker = Mosquitto::open().await;
     let publish = async |topic| node.mqtt.publish(topic, &json!({"id": 7})).await;
     assert_eq!(publish("alarms/a").await.unwrap_err().kind, Kind::NotFound);
     node.stop(&node.mqtt).await;
@@ -96,7 +100,9 @@ async fn a_message_needs_no_lease() {
 #[tokio::test]
 async fn a_message_goes_out_once_and_unchanged_with_a_grant_for_its_topic() {
     const PUBLISH: &str = "action:mqtt.publish.v1";
-    let (node, broker, guest) = (Node::new().await, Mosquitto::open().await, 2);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
+    let guest = 2;
     node.refuses(PUBLISH, json!({"topic": "a", "payload": ""}), "althing mqtt set").await;
     node.stop(&node.mqtt).await;
     node.set(&broker, json!({})).await;
@@ -108,7 +114,8 @@ async fn a_message_goes_out_once_and_unchanged_with_a_grant_for_its_topic() {
         ..Default::default()
     }))
     .await;
-    let (witness, payload) = (broker.witness().await, r#"{ "b": 1.0,"a":"ü" } "#);
+    let witness = broker.witness().await;
+    let payload = r#"{ "b": 1.0,"a":"ü" } "#;
     let publish = |topic| node.call_as(guest, PUBLISH, json!({"topic": topic, "payload": payload}));
     publish("cmnd/plug/POWER").await.unwrap();
     assert_eq!(publish("cmnd/plug2/POWER").await.unwrap_err().kind, Kind::Denied);

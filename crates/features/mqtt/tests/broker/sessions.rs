@@ -22,7 +22,8 @@ fn leak() -> Value {
 }
 
 async fn comes_to(node: &Node, name: &str, field: &str, expected: impl Into<Value>) -> Value {
-    let (what, expected) = (format!("the {field} of {name}"), expected.into());
+    let what = format!("the {field} of {name}");
+    let expected = expected.into();
     until(&what, async || reading(node, name).await.filter(|it| it[field] == expected)).await
 }
 
@@ -88,7 +89,8 @@ impl Relay {
     async fn to(broker: &Mosquitto) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("mqtt://{}", listener.local_addr().unwrap());
-        let (relay, port) = (Self { address, is_deaf: Arc::default() }, broker.port);
+        let relay = Self { address, is_deaf: Arc::default() };
+        let port = broker.port;
         let is_deaf = Arc::clone(&relay.is_deaf);
         tokio::spawn(async move {
             while let Ok((node, _)) = listener.accept().await {
@@ -103,7 +105,8 @@ impl Relay {
         let ((mut from_node, mut to_node), (mut from_broker, mut to_broker)) =
             (node.split(), broker.split());
         let upstream = async {
-            let (mut bytes, mut has_lost_bytes) = ([0; 4_096], false);
+            let mut bytes = [0; 4_096];
+            let mut has_lost_bytes = false;
             while let Ok(count @ 1..) = from_node.read(&mut bytes).await {
                 has_lost_bytes |= is_deaf.load(Ordering::SeqCst);
                 if !has_lost_bytes && to_broker.write_all(&bytes[..count]).await.is_err() {
@@ -121,7 +124,8 @@ impl Relay {
 #[tokio::test]
 async fn a_message_whose_acknowledgement_is_lost_counts_once() {
     let broker = Mosquitto::open().await;
-    let (mut node, relay) = (Node::new().await, Relay::to(&broker).await);
+    let mut node = Node::new().await;
+    let relay = Relay::to(&broker).await;
     node.stop(&node.mqtt).await;
     node.call("action:mqtt.set.v1", json!({"address": relay.address})).await;
     let bell = json!({"name": "door/bell", "topic": "bell", "kind": "button", "map": {"single": 1, "double": 2}});
@@ -159,7 +163,8 @@ async fn a_message_from_the_time_without_a_broker_never_comes() {
 
 #[tokio::test]
 async fn a_device_stays_offline_across_a_takeover_and_gets_its_state_back() {
-    let (broker, mut input) = (Mosquitto::open().await, leak());
+    let broker = Mosquitto::open().await;
+    let mut input = leak();
     input["availability"] =
         json!([{"topic": "boiler/status", "online": "online", "offline": "offline"}]);
     let mut node = subscribed(&broker, &[input]).await;

@@ -9,8 +9,8 @@ use std::{fs, process::Command, time::Instant};
 
 #[tokio::test]
 async fn a_broker_that_is_down_is_named_and_found_when_it_comes() {
-    let (node, mut broker) =
-        (Node::new().await, Mosquitto::configured("mqtt", "allow_anonymous true"));
+    let node = Node::new().await;
+    let mut broker = Mosquitto::configured("mqtt", "allow_anonymous true");
     node.set(&broker, json!({})).await;
     assert!(node.troubled("Connection refused").await.may_pass);
     broker.start().await;
@@ -19,8 +19,8 @@ async fn a_broker_that_is_down_is_named_and_found_when_it_comes() {
 
 #[tokio::test]
 async fn a_server_that_hangs_up_is_asked_less_and_less_often() {
-    let (node, server) =
-        (Node::new().await, tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let node = Node::new().await;
+    let server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("mqtt://{}", server.local_addr().unwrap());
     let begun = Instant::now();
     node.call("action:mqtt.set.v1", json!({ "address": address })).await;
@@ -32,7 +32,8 @@ async fn a_server_that_hangs_up_is_asked_less_and_less_often() {
 
 #[tokio::test]
 async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
-    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
     node.set(&broker, json!({})).await;
     node.connected().await;
@@ -56,8 +57,8 @@ async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
 
 #[tokio::test]
 async fn a_wrong_password_is_named_and_the_right_one_is_used_at_once() {
-    let (node, mut broker) =
-        (Node::new().await, Mosquitto::configured("mqtt", "password_file DIR/users"));
+    let node = Node::new().await;
+    let mut broker = Mosquitto::configured("mqtt", "password_file DIR/users");
     let mut passwd = Command::new("mosquitto_passwd");
     assert!(
         passwd
@@ -87,12 +88,13 @@ async fn a_wrong_password_is_named_and_the_right_one_is_used_at_once() {
 #[tokio::test]
 async fn tls_trusts_only_the_named_issuer() {
     let settings = "allow_anonymous true\ncertfile DIR/crt\nkeyfile DIR/key";
-    let (node, mut broker) = (Node::new().await, Mosquitto::configured("mqtts", settings));
+    let node = Node::new().await;
+    let mut broker = Mosquitto::configured("mqtts", settings);
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
-    let (key, params) =
-        (KeyPair::generate().unwrap(), CertificateParams::new(["127.0.0.1".into()]).unwrap());
+    let key = KeyPair::generate().unwrap();
+    let params = CertificateParams::new(["127.0.0.1".into()]).unwrap();
     fs::write(broker.path("crt"), params.signed_by(&key, &issuer).unwrap().pem()).unwrap();
     fs::write(broker.path("key"), key.serialize_pem()).unwrap();
     broker.start().await;
@@ -109,7 +111,8 @@ async fn tls_trusts_only_the_named_issuer() {
 
 #[tokio::test]
 async fn wrong_settings_are_refused_or_named() {
-    let (node, broker) = (Node::new().await, Mosquitto::configured("mqtts", ""));
+    let node = Node::new().await;
+    let broker = Mosquitto::configured("mqtts", "");
     for (field, value, words) in [
         ("ca", json!("no PEM"), "no PEM certificate"),
         ("ca", json!("-----BEGIN PRIVATE KEY-----"), "private key"),
@@ -133,7 +136,8 @@ async fn wrong_settings_are_refused_or_named() {
 
 #[tokio::test]
 async fn an_older_realm_is_told_each_command() {
-    let (node, broker) = (Node::found(Vec::new(), 1).await, Mosquitto::open().await);
+    let node = Node::found(Vec::new(), 1).await;
+    let broker = Mosquitto::open().await;
     node.set(&broker, json!({})).await;
     assert!(node.troubled("runs semantics 1").await.remedy.contains("althing semantics 2"));
     node.submit(sys::semantics(SEMANTICS, true)).await;
@@ -147,7 +151,8 @@ async fn an_older_realm_is_told_each_command() {
 
 #[tokio::test]
 async fn an_input_that_cannot_be_read_is_named_until_it_is_removed() {
-    let (node, broker) = (Node::new().await, Mosquitto::open().await);
+    let node = Node::new().await;
+    let broker = Mosquitto::open().await;
     node.set(&broker, json!({})).await;
     node.submit(sys::put("/.althing/mqtt/inputs/freezer/temperature", "{}")).await;
     assert!(!node.troubled("\"freezer/temperature\" cannot be read").await.may_pass);

@@ -36,7 +36,8 @@ impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
         if let Some(result) = self.kept.lock().await.get(&key) {
             return Ok(result);
         }
-        let (kept, mut turn) = (Arc::clone(&self.kept), turn.await?);
+        let kept = Arc::clone(&self.kept);
+        let mut turn = turn.await?;
         // A call further ahead in the queue may have had the same key.
         if let Some(result) = kept.lock().await.get(&key) {
             return Ok(result);

@@ -53,7 +53,9 @@ impl Others {
             (id, self.ask::<Option<T>>(realm, id, Bytes::new(), OFFER_WAIT).await)
         };
         let mut answers: FuturesUnordered<_> = others.into_iter().map(ask).collect();
-        let (mut first, mut silent, mut hindered) = (None, None, None);
+        let mut first = None;
+        let mut silent = None;
+        let mut hindered = None;
         while let Some((id, answer)) = answers.next().await {
             match answer {
                 Ok(Some(offer)) if is_preferred(&offer) => return Ok((id, offer)),

@@ -117,7 +117,9 @@ impl Model {
         if found == file.sha256 {
             return Ok(());
         }
-        let (name, pinned, url) = (file.name, file.sha256, self.url(file));
+        let name = file.name;
+        let pinned = file.sha256;
+        let url = self.url(file);
         Err(Error::invalid(format!(
             "model file {name}: has the SHA-256 {found}, not {pinned}; get the file from {url}"
         )))

@@ -26,7 +26,8 @@ pub struct OcrOutput {
 
 impl OcrOutput {
     pub(crate) fn new(Outline { page_count, attachments, .. }: Outline) -> Self {
-        let (provider, model) = ("local".into(), "none".into());
+        let provider = "local".into();
+        let model = "none".into();
         Self { page_count, attachments, provider, model, ..Self::default() }
     }
 

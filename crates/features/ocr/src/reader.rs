@@ -30,7 +30,8 @@ pub struct OcrPages {
 
 impl OcrPages {
     fn among(self, count: u32) -> Result<RangeInclusive<u32>> {
-        let (first, last) = (self.first.unwrap_or(1), self.last.unwrap_or(count).min(count));
+        let first = self.first.unwrap_or(1);
+        let last = self.last.unwrap_or(count).min(count);
         if !(1..=last).contains(&first) {
             return Err(Error::invalid(format!(
                 "has no such range of pages; choose pages from 1 to {count}, the lower one first"
@@ -54,7 +55,8 @@ impl Ocr {
         let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
         let file = Arc::new(file.await.map_err(interrupted)?);
         let outline = self.ask(&file, Request::Open).await.map_err(|error| error.at(name))?;
-        let (mut output, mut size) = (OcrOutput::new(parse(&outline)?), outline.len());
+        let mut output = OcrOutput::new(parse(&outline)?);
+        let mut size = outline.len();
         for number in pages.among(output.page_count).map_err(|error| error.at(name))? {
             let page = match output.page_count {
                 1 => name.to_owned(),
@@ -75,7 +77,8 @@ impl Ocr {
     }
 
     async fn ask(&self, file: &Arc<File>, request: Request) -> Result<Bytes> {
-        let (key, file) = ((file.hash, request), Arc::clone(file));
+        let key = (file.hash, request);
+        let file = Arc::clone(file);
         let turn = self.keeper.turn().map(Ok);
         self.cache.get_or_make(key, turn, move |turn| turn.read(file, request).boxed()).await
     }

@@ -49,7 +49,8 @@ pub(crate) fn need() -> RequiredGrant {
 impl Ocr {
     /// A node calls this once, so that it has one queue and one worker.
     pub fn start(runner: &Arc<Runner>) -> Arc<Self> {
-        let (cache, keeper) = (Cache::new("OCR", CACHE_BYTES_MAX), Keeper::new(runner, &OCR));
+        let cache = Cache::new("OCR", CACHE_BYTES_MAX);
+        let keeper = Keeper::new(runner, &OCR);
         let ocr = Arc::new(Self { queue: Queue::new(), cache, keeper, runner: runner.clone() });
         runner.capsules.realm().offer_service(READERS.topic, Arc::<Self>::downgrade(&ocr));
         ocr
@@ -68,7 +69,8 @@ impl Ocr {
     }
 
     pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<Queued> {
-        let (capsules, queue) = (&self.runner.capsules, &self.queue);
+        let capsules = &self.runner.capsules;
+        let queue = &self.queue;
         let found = capsules.open(context, path, false).await?;
         let place = queue.enter(path, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
         let body = capsules.read(context, &found, WHOLE).await?;

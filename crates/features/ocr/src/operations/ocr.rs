@@ -40,8 +40,11 @@ pub struct OcrInput {
 async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOutput> {
     let name = input.path.clone().unwrap_or_else(|| "file".into());
     let question = Question { name, pages: input.pages.unwrap_or_default(), read: context.read };
-    let (ocr, question) = (&ocr, &question);
-    let (capsules, queue, name) = (&ocr.runner.capsules, &ocr.queue, &question.name);
+    let ocr = &ocr;
+    let question = &question;
+    let capsules = &ocr.runner.capsules;
+    let queue = &ocr.queue;
+    let name = &question.name;
     let file = match (input.path, input.data_base64, input.upload) {
         (Some(path), None, None) => ocr.load(&context, &path).await?,
         (None, Some(data), None) => {

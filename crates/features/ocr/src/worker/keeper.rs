@@ -128,7 +128,8 @@ impl Turn {
     }
 
     fn keep(&mut self, mut kept: WarmWorker) {
-        let (slot, idle) = (Arc::downgrade(&self.keeper.slot), self.keeper.runner.idle);
+        let slot = Arc::downgrade(&self.keeper.slot);
+        let idle = self.keeper.runner.idle;
         kept.timer.spawn(async move {
             sleep(idle).await;
             if let Some(slot) = slot.upgrade() {

@@ -84,7 +84,9 @@ mod tests {
     #[test]
     fn a_gap_breaks_the_line_once() {
         let mean = vec![Some(1.0), Some(0.0)];
-        let (min, max, times_us) = (mean.clone(), mean.clone(), vec![10, 50]);
+        let min = mean.clone();
+        let max = mean.clone();
+        let times_us = vec![10, 50];
         let mut chart = HistoryOutput { times_us, mean, min, max, ..HistoryOutput::default() };
         chart.mark([1, 20, 30, 60].map(|from_us| Gap { from_us, to_us: from_us + 5 }).to_vec());
         assert_eq!(chart.times_us, [10, 20, 50, 60]);

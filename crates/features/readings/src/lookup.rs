@@ -19,7 +19,8 @@ pub fn reading(view: &View, series: &Series) -> Result<Option<Reading>> {
 
 /// The newest readings of `node`.
 pub fn readings_of(view: &View, node: &str) -> Result<Vec<Reading>> {
-    let (mut readings, now_us) = (Vec::new(), store::now_us());
+    let mut readings = Vec::new();
+    let now_us = store::now_us();
     list::each(view, node, |series, newest, _| {
         readings.push(Reading::new(series, newest, now_us));
         Ok(())

@@ -157,8 +157,8 @@ pub(crate) fn push<T>(runs: &mut Vec<Run<T>>, head: &Head, item: T) {
 /// was written twice appears once.
 pub(crate) fn merge(older: Vec<Run<Point>>, newer: Vec<Run<Point>>) -> Vec<Run<Point>> {
     let runs = newer.iter().chain(&older);
-    let mut points =
-        Vec::from_iter(runs.flat_map(|run| run.items.iter().map(move |it| (run, *it))));
+    let mut points: Vec<_> =
+        runs.flat_map(|run| run.items.iter().map(move |it| (run, *it))).collect();
     points.sort_by_key(|(_, point)| point.time_us);
     points.dedup_by_key(|(_, point)| point.time_us);
     let mut merged = Vec::new();

@@ -74,7 +74,7 @@ impl Silences {
     }
 
     fn at(&self, now_us: u64) -> Vec<Silence> {
-        let all = Vec::from_iter(self.readings.values());
+        let all: Vec<_> = self.readings.values().collect();
         let plugins = all.chunk_by(|(_, a), (_, b)| a.plugin == b.plugin && a.node == b.node);
         let silences = plugins.filter_map(|own| {
             let (_, first) = own.first()?;

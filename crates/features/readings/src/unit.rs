@@ -54,7 +54,8 @@ impl Conversion {
         if from == to {
             return Some(Self(1.0, 0.0));
         }
-        let (from, to) = (Unit::named(from)?, Unit::named(to)?);
+        let from = Unit::named(from)?;
+        let to = Unit::named(to)?;
         (from.quantity == to.quantity)
             .then(|| Self(from.scale / to.scale, (from.offset - to.offset) / to.scale))
     }

@@ -83,7 +83,8 @@ impl Recorder {
 #[tokio::test]
 async fn a_measurement_is_the_newest_reading_and_part_of_the_history() {
     let world = World::new(crate::grants()).await;
-    let (recorder, now_us) = (world.recorder("Kitchen Pi"), store::now_us());
+    let recorder = world.recorder("Kitchen Pi");
+    let now_us = store::now_us();
     let failed = Measurement {
         value: None,
         quality: Quality::Bad("no device answers".into()),
@@ -164,10 +165,12 @@ async fn finished_hours_are_moved_and_old_values_are_deleted() {
 #[tokio::test]
 async fn a_clock_ahead_of_the_log_expires_no_history_and_hours_still_close() {
     let world = World::new(crate::grants()).await;
-    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let recorder = world.recorder("kitchen");
+    let now_us = store::now_us();
     let series: Series = "kitchen/bme680/temperature".parse().unwrap();
     let raw = |time_us| crate::series::Level::Raw.key(&series, time_us);
-    let (old, young) = (raw(now_us - 10 * DAY_US), raw(now_us - 2 * DAY_US));
+    let old = raw(now_us - 10 * DAY_US);
+    let young = raw(now_us - 2 * DAY_US);
     let puts = [&old, &young].map(|key| sys::put(key.as_str(), run::encode::<Point>(&[])));
     world.realm.submit_as(&key(1), puts.into()).await.unwrap();
     for time_us in [now_us + 365 * DAY_US, now_us, now_us + HOUR_US] {
@@ -209,7 +212,8 @@ async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
 #[tokio::test]
 async fn without_a_grant_readings_wait_and_the_command_is_named() {
     let world = World::new(Vec::new()).await;
-    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let recorder = world.recorder("kitchen");
+    let now_us = store::now_us();
     for n in 0..3 {
         let time_us = now_us + n * SECOND_US;
         let cycle = vec![measured("temperature", n as f64, time_us)];
@@ -232,7 +236,8 @@ async fn without_a_grant_readings_wait_and_the_command_is_named() {
 #[tokio::test]
 async fn added_cycles_are_written_with_the_next_recorded_one() {
     let world = World::new(crate::grants()).await;
-    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let recorder = world.recorder("kitchen");
+    let now_us = store::now_us();
     for n in 0..2 {
         recorder.add(vec![measured("temperature", 20.0, now_us + n)]).await.unwrap();
     }
@@ -245,7 +250,8 @@ async fn added_cycles_are_written_with_the_next_recorded_one() {
 #[tokio::test]
 async fn a_plugin_that_measures_a_million_things_harms_no_other() {
     let world = World::new(crate::grants()).await;
-    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let recorder = world.recorder("kitchen");
+    let now_us = store::now_us();
     let mut cycle: Vec<_> = (0..100_000).map(|n| measured(&format!("x{n}"), 1.0, now_us)).collect();
     cycle.push(Measurement { plugin: "good".into(), ..measured("temperature", 21.0, now_us) });
     cycle.push(Measurement { plugin: "good".into(), ..measured("temperature", 22.0, now_us) });
@@ -263,7 +269,8 @@ async fn a_plugin_that_measures_a_million_things_harms_no_other() {
 #[tokio::test]
 async fn a_feed_reports_changed_and_stale_readings() {
     let world = World::new(crate::grants()).await;
-    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let recorder = world.recorder("kitchen");
+    let now_us = store::now_us();
     let names = |readings: &crate::NewReadings| {
         let named =
             readings.readings.iter().map(|reading| format!("{} {}", reading.name, reading.stale));

@@ -95,7 +95,8 @@ fn damaged_bytes_neither_panic_nor_take_much_memory() {
 #[test]
 fn a_typical_hour_encodes_compactly() {
     let head = Head { unit: "°C".into(), interval_us: 5_000_000, simulated: false };
-    let (mut dice, mut value) = (Dice(3), 2_143.0);
+    let mut dice = Dice(3);
+    let mut value = 2_143.0;
     let items = (0..720_u64).map(|n| {
         value += dice.roll(5) as f64 - 2.0;
         let time_us = 1_790_000_000_000_000 + n * 5_000_000 + dice.roll(3_000);
@@ -110,7 +111,8 @@ fn a_typical_hour_encodes_compactly() {
 fn merging_again_changes_nothing_and_keeps_units_apart() {
     let mut dice = Dice(4);
     for _ in 0..500 {
-        let (one, two) = (dice.points(), dice.points());
+        let one = dice.points();
+        let two = dice.points();
         let merged = merge(one.clone(), two.clone());
         assert_eq!(merge(merged.clone(), two), merged);
         assert_eq!(merge(one, merged.clone()), merged);

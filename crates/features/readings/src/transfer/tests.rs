@@ -104,7 +104,8 @@ async fn the_hub_gets_the_same_keys_and_a_second_delivery_changes_nothing() {
 #[tokio::test]
 async fn cycles_that_the_spoke_closes_meanwhile_arrive_and_the_hub_closes_and_expires() {
     let (spoke, hub) = worlds().await;
-    let (recorder, mut cursor) = (spoke.recorder("shed"), 0);
+    let recorder = spoke.recorder("shed");
+    let mut cursor = 0;
     for value in [1.0, 2.0, 3.0] {
         recorder.record(vec![measured("temperature", value, now_us())]).await.unwrap();
         recorder.settle().await;
@@ -163,7 +164,8 @@ async fn a_key_that_the_hub_would_refuse_holds_up_no_other() {
 #[tokio::test]
 async fn a_spoke_holds_its_name_for_as_long_as_its_grant() {
     let hub = World::new(crate::grants()).await;
-    let (first, second) = (key(7).public(), key(8).public());
+    let first = key(7).public();
+    let second = key(8).public();
     let grant = v1::Grant { subject: format!("key:{first}"), ..crate::grant_at("/readings/shed") };
     hub.realm.submit_as(&key(1), vec![sys::grant(&grant)]).await.unwrap();
     inbox(&hub).open(first, b"note".to_vec()).await.unwrap();

@@ -19,7 +19,7 @@ fn fuzz_target() {
     let marked = format!("\u{feff}{}", TABLES[0]);
     files.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
     files.push(encoding_rs::WINDOWS_1252.encode(TABLES[2]).0.into());
-    let mut seeds = Vec::from_iter(files.iter().map(|file| without_options(file)));
+    let mut seeds: Vec<_> = files.iter().map(|file| without_options(file)).collect();
 
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/csv_file/tests/files");
     let samples = fs::read_dir(folder).unwrap().map(|it| fs::read(it.unwrap().path()).unwrap());

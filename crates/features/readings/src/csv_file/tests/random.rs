@@ -36,10 +36,10 @@ proptest! {
         (in_blocks, is_reversed, has_total, is_time_last) in any::<(bool, bool, bool, bool)>(),
         tenths in vec(prop::option::weighted(0.9, -400..400), 12..36),
     ) {
-        let mut rows = Vec::from_iter(tenths.iter().enumerate().map(|(at, tenths)| {
+        let mut rows: Vec<_> = tenths.iter().enumerate().map(|(at, tenths)| {
             let minute = (at / sensors) as i64 * step_min + (at % sensors) as i64 * apart_min;
             (at % sensors, 1_768_917_600 + minute * 60, *tenths)
-        }));
+        }).collect();
         rows.sort_by_key(|(sensor, ..)| if in_blocks { *sensor } else { 0 });
         if is_reversed {
             rows.reverse();

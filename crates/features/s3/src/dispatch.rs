@@ -132,7 +132,7 @@ fn rewrite_uri(head: &mut Parts, address: &Address) -> Answer<HeaderMap> {
         }
     }
     address.check_root(&head.method, &rest)?;
-    let query = Vec::from_iter(rest.iter().map(|(it, value)| encode(it) + "=" + &encode(value)));
+    let query: Vec<_> = rest.iter().map(|(it, value)| encode(it) + "=" + &encode(value)).collect();
     let uri = format!("{}?{}", address.path, query.join("&")).parse::<Uri>();
     head.uri = uri.map_err(|_| Refusal::new(Code::InvalidURI, "URL: is too long; shorten it"))?;
     Ok(overrides)

@@ -116,13 +116,14 @@ mod tests {
     #[test]
     fn the_header_is_a_query() {
         let tags = parse("k=a+b%2Bc&Gr%C3%BC%C3%9Fe&&x==").unwrap();
-        let pairs = Vec::from_iter(tags.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+        let pairs: Vec<_> =
+            tags.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         assert_eq!(pairs, [("Grüße", ""), ("k", "a b+c"), ("x", "=")]);
     }
 
     #[test]
     fn tags_have_the_limits_of_s3() {
-        let many = |count| Vec::from_iter((0..count).map(|key| format!("{key}=v"))).join("&");
+        let many = |count| (0..count).map(|key| format!("{key}=v")).collect::<Vec<_>>().join("&");
         let long = |key, value| format!("{}={}", "ü".repeat(key), "ü".repeat(value));
         for good in [String::new(), many(10), long(128, 256)] {
             assert!(parse(&good).is_ok(), "{good}");

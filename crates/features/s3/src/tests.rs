@@ -103,7 +103,8 @@ impl Server {
 
     /// Returns the id of the version.
     async fn put(&self, key: &str, text: &str) -> String {
-        let (call, place) = (self.call(OWNER), Place::new(BUCKET, key));
+        let call = self.call(OWNER);
+        let place = Place::new(BUCKET, key);
         let stored = put::store(
             &call,
             &place,
@@ -130,14 +131,16 @@ impl Server {
 
     /// Returns the id of the marker.
     async fn delete(&self, key: &str, id: Option<&str>) -> Option<String> {
-        let (call, place) = (self.call(OWNER), Place::new(BUCKET, key));
+        let call = self.call(OWNER);
+        let place = Place::new(BUCKET, key);
         let marker = delete::object(&call, place, id, Conditions::default()).await.unwrap();
         marker.map(|id| id.to_string())
     }
 
     /// All versions as `key id`, and all folders. Each page has one of them.
     async fn list(&self, caller: u8, delimiter: &str) -> Vec<String> {
-        let (mut all, mut markers) = (Vec::new(), (None, None));
+        let mut all = Vec::new();
+        let mut markers = (None, None);
         loop {
             let input = dto::ListObjectVersionsInput {
                 bucket: BUCKET.into(),
@@ -277,13 +280,15 @@ async fn a_suspended_bucket_replaces_only_the_version_null() {
 async fn a_writer_cannot_configure_a_bucket_or_access_versions_older_than_its_grant() {
     let server = Server::new().await;
     server.versioning(OWNER, "Enabled").await;
-    let (old, new) = (server.put("a", "secret").await, server.put("a", "open").await);
+    let old = server.put("a", "secret").await;
+    let new = server.put("a", "open").await;
     server.admit_writer().await;
     assert_eq!(server.versioning(WRITER, "Suspended").await, "AccessDenied");
     assert_eq!(code(settings::change(&server.call(WRITER), BUCKET, |_| ()).await), "AccessDenied");
     assert_eq!(server.list(WRITER, "").await, [line("a", &new)]);
     assert_eq!(server.get(WRITER, "a", Some(&old)).await, "NoSuchVersion");
-    let (call, place) = (server.call(WRITER), Place::new(BUCKET, "a"));
+    let call = server.call(WRITER);
+    let place = Place::new(BUCKET, "a");
     let deleted = delete::object(&call, place, Some(&new), Conditions::default()).await;
     assert_eq!(code(deleted), "AccessDenied");
     assert_eq!(server.get(WRITER, "a", None).await, "open");
@@ -380,7 +385,8 @@ async fn a_lifecycle_whose_token_has_no_grant_is_reported_as_a_problem() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_faulty_lifecycle_is_refused_and_not_stored() {
     let server = Server::new().await;
-    let (day, tag) = (json!({"days": 1}), json!({"key": "k", "value": "v"}));
+    let day = json!({"days": 1});
+    let tag = json!({"key": "k", "value": "v"});
     let newer = json!({"noncurrent_days": 1, "newer_noncurrent_versions": 101});
     let uploads = json!({"days_after_initiation": 1});
     let cases = [
@@ -414,11 +420,12 @@ async fn a_faulty_lifecycle_is_refused_and_not_stored() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_folder() {
     let server = Server::new().await;
-    let (call, bucket) = (server.call(OWNER), "box--raw--raw");
+    let call = server.call(OWNER);
+    let bucket = "box--raw--raw";
     buckets::mark(&call, bucket).await.unwrap();
     settings::change(&call, bucket, |_| ()).await.unwrap();
     let all = settings::all(&call.capsules).await.unwrap();
-    let folders = Vec::from_iter(all.iter().map(|(bucket, _)| Place::of_bucket(bucket).path));
+    let folders: Vec<_> = all.iter().map(|(bucket, _)| Place::of_bucket(bucket).path).collect();
     assert_eq!(folders, ["/box--raw/"]);
 }
 
@@ -430,7 +437,7 @@ async fn unreadable_settings_are_reported_as_a_problem() {
     let change = Change::default().put("/.althing/nodes/buckets/box", of_newer_version);
     capsules.commit_as_node(change).await.unwrap();
     let needs = S3(capsules).problems(0).await.unwrap().present;
-    let titles = Vec::from_iter(needs.iter().map(|need| need.title.as_str()));
+    let titles: Vec<_> = needs.iter().map(|need| need.title.as_str()).collect();
     assert_eq!(titles, ["The S3 configuration of box cannot be read"]);
 }
 
@@ -438,7 +445,8 @@ async fn unreadable_settings_are_reported_as_a_problem() {
 async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newest() {
     let server = Server::new().await;
     server.versioning(OWNER, "Enabled").await;
-    let (first, last) = (server.put("a", "first").await, server.put("a", "last").await);
+    let first = server.put("a", "first").await;
+    let last = server.put("a", "last").await;
     for id in [last, first] {
         server.delete("a", Some(&id)).await;
     }
@@ -449,7 +457,8 @@ async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newes
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cached_secret_is_invalidated_when_replaced_or_deleted() {
     let Server { node, api } = Server::new().await;
-    let (name, owner) = (key(OWNER).public().to_string(), context(&node.realm, OWNER));
+    let name = key(OWNER).public().to_string();
+    let owner = context(&node.realm, OWNER);
     for _ in 0..2 {
         assert_eq!(api.secret(&name).await.unwrap().expose(), "secret");
     }

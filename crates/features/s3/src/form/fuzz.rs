@@ -72,7 +72,7 @@ fn check(input: &[u8]) -> bool {
 
 /// The steps of [`super::post`] that need no node.
 async fn upload(media_type: &str, body: &[u8], piece_bytes: usize) -> Answer<Upload> {
-    let pieces = Vec::from_iter(body.chunks(piece_bytes).map(Bytes::copy_from_slice));
+    let pieces: Vec<_> = body.chunks(piece_bytes).map(Bytes::copy_from_slice).collect();
     let mut reader = Reader::new(media_type, stream::iter(pieces).map(Ok).boxed())?;
     let (mut fields, file_name) = reader.fields().await?;
     let field_bytes: usize = fields.iter().map(|(name, value)| name.len() + value.len()).sum();

@@ -52,7 +52,7 @@ pub(super) async fn signer(api: &Api, fields: &Fields) -> Answer<SecretKey> {
 }
 
 async fn signature_v4(api: &Api, fields: &Fields, credential: &str) -> Answer<Signature> {
-    let parts = Vec::from_iter(credential.split('/'));
+    let parts: Vec<_> = credential.split('/').collect();
     let algorithm = field(fields, "x-amz-algorithm")?;
     // With a scope of any length, the signature of another request could serve as the key.
     let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") = (&parts[..], algorithm)

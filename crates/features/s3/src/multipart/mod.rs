@@ -161,7 +161,8 @@ mod tests {
 
     #[test]
     fn the_type_of_a_checksum_must_fit_its_algorithm() {
-        let (yes, no) = (Some(true), Some(false));
+        let yes = Some(true);
+        let no = Some(false);
         for (name, expected) in [
             ("crc32c", [yes, yes, no]),
             ("SHA256", [yes, yes, None]),

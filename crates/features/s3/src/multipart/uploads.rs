@@ -186,7 +186,8 @@ mod tests {
 
     #[test]
     fn answers_to_completions_are_bounded_and_expire() {
-        let (uploads, name) = (Uploads::<()>::default(), name(0, 0));
+        let uploads = Uploads::<()>::default();
+        let name = name(0, 0);
         let request = |number: usize| (number as u128).to_le_bytes();
         uploads.begin(name.clone(), Plan::default()).unwrap();
         for number in 0..=COMPLETIONS_MAX {
@@ -201,9 +202,11 @@ mod tests {
 
     #[test]
     fn only_old_uploads_below_the_prefix_are_aborted() {
-        let (uploads, name) = (Uploads::<()>::default(), name(0, 0));
+        let uploads = Uploads::<()>::default();
+        let name = name(0, 0);
         uploads.begin(name.clone(), Plan::default()).unwrap();
-        let (early, late) = (SystemTime::UNIX_EPOCH, SystemTime::now() + UPLOAD_IDLE_MAX);
+        let early = SystemTime::UNIX_EPOCH;
+        let late = SystemTime::now() + UPLOAD_IDLE_MAX;
         for (bucket, prefix, time) in [("b", "", early), ("b", "kk", late), ("bb", "", late)] {
             uploads.abort_begun_before(bucket, prefix, time);
             uploads.read(&name, |_| ()).unwrap();
@@ -214,7 +217,8 @@ mod tests {
 
     #[test]
     fn a_full_node_still_replaces_a_part() {
-        let (uploads, name) = (Uploads::default(), name(0, 0));
+        let uploads = Uploads::default();
+        let name = name(0, 0);
         uploads.begin(name.clone(), Plan::default()).unwrap();
         let taken = (1..).take_while(|number| uploads.add(&name, *number, ()).is_ok()).count();
         assert_eq!(taken, PARTS_MAX);

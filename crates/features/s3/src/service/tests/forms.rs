@@ -19,8 +19,10 @@ fn policy(fields: Pairs<'_>) -> Value {
 }
 
 fn form(policy: &Value, fields: Pairs<'_>, file: &str) -> String {
-    let (policy, scope) = (BASE64.encode(policy.to_string().as_bytes()), scope("20200101"));
-    let (credential, signature) = (format!("{}/{scope}", access_key()), sign(&scope, &policy));
+    let policy = BASE64.encode(policy.to_string().as_bytes());
+    let scope = scope("20200101");
+    let credential = format!("{}/{scope}", access_key());
+    let signature = sign(&scope, &policy);
     let own = [
         ("Policy", policy.as_str()),
         ("x-amz-algorithm", "AWS4-HMAC-SHA256"),
@@ -78,7 +80,8 @@ async fn a_bad_form_stores_nothing() {
     node.put("/box/private", "secret").await;
     let key = ("key", "in/a");
     let with = |field: (&str, &str)| form(&policy(&[field]), &[key, field], "text");
-    let (plain, mut expired) = (policy(&[]), policy(&[]));
+    let plain = policy(&[]);
+    let mut expired = policy(&[]);
     expired["expiration"] = json!("2020-01-01T00:00:00Z");
     let good = form(&plain, &[key], "text");
     for (form, status, words) in [

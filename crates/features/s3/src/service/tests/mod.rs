@@ -141,17 +141,20 @@ fn presigned(line: &str) -> Parts {
 fn signature(head: &Parts, time: &str) -> (String, String) {
     let text =
         |name: &str| (name.to_owned(), screen::text(&head.headers, name).unwrap().to_owned());
-    let mut headers = Vec::from_iter(head.headers.keys().map(|name| text(name.as_str())));
+    let mut headers: Vec<_> = head.headers.keys().map(|name| text(name.as_str())).collect();
     headers.push(("host".into(), head.uri.authority().unwrap().to_string()));
     headers.sort();
-    let names = Vec::from_iter(headers.iter().map(|(name, _)| name.as_str())).join(";");
-    let lines =
-        Vec::from_iter(headers.iter().map(|(name, value)| format!("{name}:{value}\n"))).concat();
+    let names = headers.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(";");
+    let lines = headers
+        .iter()
+        .map(|(name, value)| format!("{name}:{value}\n"))
+        .collect::<Vec<_>>()
+        .concat();
     let mut query = Vec::from_iter(
         screen::parameters(&head.uri).map(|(it, value)| [encode(&it), encode(&value)]),
     );
     query.sort();
-    let query = Vec::from_iter(query.iter().map(|pair| pair.join("="))).join("&");
+    let query = query.iter().map(|pair| pair.join("=")).collect::<Vec<_>>().join("&");
     let canonical = format!(
         "{}\n{}\n{query}\n{lines}\n{names}\nUNSIGNED-PAYLOAD",
         head.method,

@@ -56,18 +56,18 @@ async fn only_a_well_formed_write_changes_an_object() {
     let node = Node::start().await;
     node.put("/box/source", "copied").await;
     node.put("/box/a", "whole").await;
-    let parameters = Vec::from_iter(PARAMETERS.split(' '));
-    let (mut random, mut writes) = (StdRng::seed_from_u64(1), 0);
+    let parameters: Vec<_> = PARAMETERS.split(' ').collect();
+    let mut random = StdRng::seed_from_u64(1);
+    let mut writes = 0;
     for _ in 0..400 {
         let method = ["PUT", "PUT", "DELETE", "POST", "GET"][random.random_range(..5_usize)];
-        let (parameter_count, header_count) =
-            (random.random_range(0..3), random.random_range(0..4) / 3);
+        let parameter_count = random.random_range(0..3);
+        let header_count = random.random_range(0..4) / 3;
         let query =
             (0..parameter_count).map(|_| parameters[random.random_range(..parameters.len())]);
         let line = format!("{method} /box/a?{}", Vec::from_iter(query).join("&"));
-        let mut headers = Vec::from_iter(
-            (0..header_count).map(|_| HEADERS[random.random_range(..HEADERS.len())]),
-        );
+        let mut headers: Vec<_> =
+            (0..header_count).map(|_| HEADERS[random.random_range(..HEADERS.len())]).collect();
         let is_copy = random.random_bool(0.3);
         headers.extend(is_copy.then_some(("x-amz-copy-source", "box/source")));
         headers.extend(random.random_bool(0.3).then_some(("x-amz-next-release", "on")));

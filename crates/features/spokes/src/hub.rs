@@ -157,7 +157,9 @@ impl Hub {
     }
 
     async fn note(&self, spoke: &PublicKey, name: &str, read: Freshness) -> Result<Option<Note>> {
-        let (realm, spoke, name) = (Arc::clone(&self.store.realm), *spoke, name.to_owned());
+        let realm = Arc::clone(&self.store.realm);
+        let spoke = *spoke;
+        let name = name.to_owned();
         let view = realm.view(read).await?;
         let note = blocking(move || Inbox::note(&realm, &view, &name, &spoke)).await?;
         Ok(note.map(|note| Note::read(&note)))

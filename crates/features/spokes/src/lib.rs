@@ -72,7 +72,8 @@ impl Spokes {
     pub fn new(node: NodeContext, options: Options) -> Arc<Self> {
         let Options { role, name, obey } = options;
         let store = CommandStore { realm: Arc::clone(&node.realm), secret: node.key.clone() };
-        let (mut hub, mut link) = (None, None);
+        let mut hub = None;
+        let mut link = None;
         match role {
             Role::Voter => {}
             Role::Hub => hub = Some(Arc::new(Hub::new(store.clone()))),
@@ -114,12 +115,14 @@ impl Spokes {
     /// # Errors
     /// `unavailable` when the realm has stopped.
     pub async fn standing(&self, read: Freshness) -> Result<SpokeList> {
-        let (realm, view) = (Arc::clone(&self.node.realm), self.node.realm.view(read).await?);
+        let realm = Arc::clone(&self.node.realm);
+        let view = self.node.realm.view(read).await?;
         let holders = blocking(move || transfer::holders(&realm, &view)).await?;
         let shown = |holder: transfer::Holder| {
             let noted_us = hub::Note::read(&holder.note?).heard_us;
             let heard_us = self.hub.as_ref().and_then(|hub| hub.heard_us(&holder.name));
-            let (key, heard_us) = (holder.key.to_string(), heard_us.unwrap_or(noted_us));
+            let key = holder.key.to_string();
+            let heard_us = heard_us.unwrap_or(noted_us);
             Some(SpokeShown { name: holder.name, key, heard_us })
         };
         Ok(SpokeList {

@@ -18,7 +18,8 @@ pub(crate) fn all(link: Option<&Link>, refusals: &[Refused], now_us: u64) -> Pro
 
 /// The problem for a spoke whose sensors are silent, if the spoke fell silent with them.
 pub fn away(SpokeShown { name, heard_us, .. }: &SpokeShown, now_us: u64) -> Option<Problem> {
-    let (id, title) = (format!("spoke-away-{name}"), format!("The spoke {name} is offline"));
+    let id = format!("spoke-away-{name}");
+    let title = format!("The spoke {name} is offline");
     let reason = format!("The hub has not heard from it since {}.", words::time(*heard_us, now_us));
     let remedy = "Check the machine and the network. If its node is running, `althing spokes` there shows why.";
     let problem = Problem::new(id, title, reason, remedy).since(*heard_us);
@@ -81,8 +82,9 @@ mod tests {
     #[test]
     fn a_refusal_is_reported_immediately_and_an_outage_after_a_delay() {
         let titles = |state, now_us| {
-            let (url, name, reason) =
-                ("http://hub:1/push".into(), "shed".into(), Some("no".into()));
+            let url = "http://hub:1/push".into();
+            let name = "shed".into();
+            let reason = Some("no".into());
             let link = Some(Link { url, name, state, since_us: 0, reason, command: None });
             all(link.as_ref(), &[], now_us)
                 .present

@@ -58,8 +58,10 @@ impl Spoke {
             reason: None,
             command: None,
         };
-        let (link, wish) = (Arc::new(Mutex::new(link)), name.to_owned());
-        let (run, reports) = (rand::random(), Vec::new());
+        let link = Arc::new(Mutex::new(link));
+        let wish = name.to_owned();
+        let run = rand::random();
+        let reports = Vec::new();
         Self { store, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
     }
 
@@ -82,7 +84,8 @@ impl Spoke {
         let hub = self.options.greet().await?;
         let mut mark = self.push(&hub, None, &[]).await?;
         let mut outbox = self.outbox(mark.as_ref()).await?;
-        let (mut applied, mut due) = (self.store.realm.applied(), Instant::now() + ASK_EVERY);
+        let mut applied = self.store.realm.applied();
+        let mut due = Instant::now() + ASK_EVERY;
         loop {
             applied.mark_unchanged();
             let (delivery, bytes) = match outbox.next().await? {
@@ -145,10 +148,12 @@ impl Spoke {
     ) -> Result<Option<Mark>> {
         self.sent_us = now_us().max(self.sent_us + 1);
         let wait = ANSWER_WAIT[usize::from(delivery.is_some())];
-        let (name, reports) = (plain(&self.wish), self.reports.clone());
+        let name = plain(&self.wish);
+        let reports = self.reports.clone();
         let push = Push { name, sent_us: self.sent_us, run: self.run, reports, delivery };
         let sealed = letter::seal(&self.store.secret, hub.realm, &push)?;
-        let (endpoint, sent) = (self.options.address.endpoint(), Instant::now());
+        let endpoint = self.options.address.endpoint();
+        let sent = Instant::now();
         let asked = async {
             let body = endpoint.post(PUSH, [&sealed, parcel].concat().into()).await?;
             body.all(2 + HEAD_BYTES_MAX).await

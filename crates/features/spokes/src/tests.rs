@@ -55,7 +55,8 @@ impl Machine {
     }
 
     fn start_spoke(&self, line: &Line) -> Arc<Spokes> {
-        let (address, pin_file) = (line.address.clone(), self.node.dir.path().join("hub.pin"));
+        let address = line.address.clone();
+        let pin_file = self.node.dir.path().join("hub.pin");
         self.start(Role::Spoke(HubOptions { address, key: None, pin_file }), "shed")
     }
 
@@ -64,8 +65,8 @@ impl Machine {
     }
 
     async fn admit(&self, spoke: u8, name: &str) {
-        let (subject, prefix) =
-            (format!("key:{}", key(spoke).public()), format!("/readings/{name}").into());
+        let subject = format!("key:{}", key(spoke).public());
+        let prefix = format!("/readings/{name}").into();
         let grant = v1::Grant {
             subject,
             program: SYS.into(),

@@ -28,7 +28,8 @@ pub(crate) async fn carry_out(
     obey: Option<&Obey>,
     ClaimedCommand { id, command, until }: ClaimedCommand,
 ) -> Report {
-    let (obey, says) = (obey.map(Arc::clone), command.to_string());
+    let obey = obey.map(Arc::clone);
+    let says = command.to_string();
     // The time is read on the thread that acts: the wait for a thread counts too.
     let done = blocking(move || {
         if Instant::now() >= until {
@@ -54,7 +55,8 @@ pub(crate) async fn carry_out(
 
 /// Executes this realm's commands for this machine, whose name is based on `wish`.
 pub(crate) async fn serve(store: CommandStore, wish: String, obey: Obey) {
-    let (mut unrecorded, mut was_told) = (None, None);
+    let mut unrecorded = None;
+    let mut was_told = None;
     loop {
         let Err(error) = follow(&store, &wish, &obey, &mut unrecorded).await;
         if was_told.as_ref() != Some(&error.message) {
@@ -114,10 +116,12 @@ impl CommandStore {
             let sent_us = time_of_entry(&self.realm, waiting.id).await;
             if waiting.asked.until_us(sent_us) < now_us {
                 let reason = "the machine did not fetch it in time, so it was dropped".to_owned();
-                let (id, node) = (waiting.id, waiting.node.as_str());
+                let id = waiting.id;
+                let node = waiting.node.as_str();
                 tracing::warn!(id, node, reason, "a command was not carried out");
                 // A record without a time would be deleted before its sender could read it.
-                let (sent_us, reason) = (sent_us.or(Some(now_us)), Some(reason));
+                let sent_us = sent_us.or(Some(now_us));
+                let reason = Some(reason);
                 self.close(&Record { sent_us, state: CommandState::Late, reason, ..waiting })
                     .await?;
             }

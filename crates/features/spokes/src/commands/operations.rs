@@ -166,8 +166,8 @@ pub(crate) fn operations(store: &Arc<CommandStore>) -> Vec<Operation> {
 }
 
 fn beep(input: BeepInput) -> Result<Vec<v1::Instruction>> {
-    let (frequency_hz, duration_ms) =
-        (input.frequency_hz.unwrap_or(880), input.duration_ms.unwrap_or(200));
+    let frequency_hz = input.frequency_hz.unwrap_or(880);
+    let duration_ms = input.duration_ms.unwrap_or(200);
     plan(&input.node, Command::Beep { frequency_hz, duration_ms }, input.within_ms)
 }
 
@@ -198,7 +198,8 @@ fn name(node: &str) -> Result<&str> {
 }
 
 fn colour(text: &str) -> Result<[u8; 3]> {
-    let (digits, shown) = (text.strip_prefix('#').unwrap_or(text), on_one_line(text, 64));
+    let digits = text.strip_prefix('#').unwrap_or(text);
+    let shown = on_one_line(text, 64);
     let is_hex = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     match u32::from_str_radix(digits, 16).map(u32::to_be_bytes) {
         Ok([_, red, green, blue]) if is_hex => Ok([red, green, blue]),
@@ -232,7 +233,8 @@ impl CommandStore {
     }
 
     async fn list(self: Arc<Self>, context: Context, input: ListInput) -> Result<Commands> {
-        let (realm, view) = (Arc::clone(&self.realm), self.realm.view(context.read).await?);
+        let realm = Arc::clone(&self.realm);
+        let view = self.realm.view(context.read).await?;
         let holders = blocking(move || transfer::holders(&realm, &view)).await?.into_iter();
         let holders =
             holders.filter(|holder| input.node.as_ref().is_none_or(|node| *node == holder.name));
@@ -273,6 +275,7 @@ fn shown(record: Record, now_us: u64) -> CommandShown {
             "the machine fetched it but has not reported back; it will not be sent again".into(),
         );
     }
-    let (device, says) = (asked.command.device(), asked.command.to_string());
+    let device = asked.command.device();
+    let says = asked.command.to_string();
     CommandShown { id, node, device, says, state, reason, sent_us }
 }

@@ -81,7 +81,9 @@ pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Record>> {
         let (node, device) = at.strip_prefix(ROOT)?.strip_prefix('/')?.split_once('/')?;
         // The grant was for the key, so the value must not name another device.
         let is_command = is_name(node) && device == asked.command.device() && asked.check().is_ok();
-        let (node, id, state) = (node.to_owned(), stored.modify, CommandState::Waiting);
+        let node = node.to_owned();
+        let id = stored.modify;
+        let state = CommandState::Waiting;
         is_command.then_some(Record { node, id, asked, sent_us: None, state, reason: None })
     })?;
     found.sort_by_key(|waiting| waiting.id);
@@ -103,7 +105,8 @@ fn read<T>(
     start: Option<&str>,
     parse: impl Fn(&str, kv::Stored) -> Option<T>,
 ) -> Result<Vec<T>> {
-    let (mut found, mut looked) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut looked = 0;
     kv::each(view, prefix, start, |key, stored| {
         found.extend(std::str::from_utf8(&key).ok().and_then(|key| parse(key, stored)));
         looked += 1;
@@ -122,13 +125,15 @@ pub(crate) struct CommandStore {
 
 impl CommandStore {
     pub(crate) async fn waiting(&self, node: &str) -> Result<Vec<Record>> {
-        let (view, node) = (self.realm.view(Freshness::Local).await?, node.to_owned());
+        let view = self.realm.view(Freshness::Local).await?;
+        let node = node.to_owned();
         blocking(move || waiting(&view, Some(&node))).await
     }
 
     /// Claims a command. None if it was replaced, or another node claimed it first.
     pub(crate) async fn take(&self, waiting: Record) -> Result<Option<ClaimedCommand>> {
-        let (begun, sent_us) = (Instant::now(), time_of_entry(&self.realm, waiting.id).await);
+        let begun = Instant::now();
+        let sent_us = time_of_entry(&self.realm, waiting.id).await;
         let record = Record { sent_us, state: CommandState::Taken, ..waiting };
         let Some(index) = self.close(&record).await? else { return Ok(None) };
         // Take the log's time from the entry just written. This machine's clock may not be set yet.
@@ -149,8 +154,8 @@ impl CommandStore {
 
     /// Records the result of a command that was taken for `node`. A second report changes nothing.
     pub(crate) async fn finish(&self, node: &str, report: &Report) -> Result<()> {
-        let (view, key) =
-            (self.realm.view(Freshness::Linearizable).await?, record_key(node, report.id));
+        let view = self.realm.view(Freshness::Linearizable).await?;
+        let key = record_key(node, report.id);
         let at = key.clone();
         let Some(stored) = blocking(move || kv::get(&view, &at)).await? else { return Ok(()) };
         let record = serde_json::from_slice::<Record>(&stored.value).ok();

@@ -28,7 +28,8 @@ impl Refusals {
         let Err(error) = admitted else { return };
         if self.0.len() < REFUSED_MAX && matches!(error.kind, Kind::Denied | Kind::Conflict) {
             let command = (error.kind == Kind::Denied).then(|| grant_command(spoke, name));
-            let (name, reason) = (name.to_owned(), error.message.clone());
+            let name = name.to_owned();
+            let reason = error.message.clone();
             let refused = Refused { name, key, reason, command, since_us };
             self.0.insert(place.unwrap_or(self.0.len()), (refused, now_us));
         }
@@ -51,7 +52,8 @@ mod tests {
 
     #[test]
     fn the_first_machines_stay_until_they_are_admitted_or_silent() {
-        let (mut refusals, denied) = (Refusals::default(), Err(Error::denied("no")));
+        let mut refusals = Refusals::default();
+        let denied = Err(Error::denied("no"));
         for n in 0..100 {
             refusals.note(&PublicKey([n; 32]), &format!("m{n}"), &denied, 5);
         }

@@ -83,7 +83,8 @@ impl HubOptions {
                 self.address
             ))
         })?;
-        let (options, key) = (self.clone(), known.key);
+        let options = self.clone();
+        let key = known.key;
         blocking(move || options.trust(key)).await?;
         Ok(known)
     }
@@ -156,7 +157,8 @@ mod tests {
     #[test]
     fn the_first_key_is_pinned_until_the_owner_sets_another_key_or_address() {
         let dir = tempfile::tempdir().unwrap();
-        let (first, second) = (PublicKey([1; 32]), PublicKey([2; 32]));
+        let first = PublicKey([1; 32]);
+        let second = PublicKey([2; 32]);
         let pin_file = dir.path().join("hub.pin");
         let hub = HubOptions { address: "a:1".parse().unwrap(), key: None, pin_file };
         hub.trust(first).unwrap();

@@ -17,7 +17,8 @@ async fn result(node: &Arc<Spokes>, name: &str, device: &str, id: u64) -> Value 
 }
 
 async fn pair() -> ((Machine, Arc<Spokes>), Machine, Line) {
-    let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
+    let hub = Machine::new(HUB).await;
+    let spoke = Machine::new(SPOKE).await;
     hub.admit(SPOKE, "shed").await;
     let at_hub = hub.start(Role::Hub, "hall");
     let line = Line::to(&at_hub).await;

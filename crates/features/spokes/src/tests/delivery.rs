@@ -40,7 +40,8 @@ async fn until_same(hub: &Arc<Spokes>, spoke: &Arc<Spokes>) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_day_of_readings_arrives_once_granted_without_writes_on_the_spoke() {
-    let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
+    let hub = Machine::new(HUB).await;
+    let spoke = Machine::new(SPOKE).await;
     fill(&spoke, now_us(), 24, 2).await;
     let written = spoke.signed_entries().await;
     let at_hub = hub.start(Role::Hub, "hall");
@@ -61,9 +62,11 @@ async fn a_day_of_readings_arrives_once_granted_without_writes_on_the_spoke() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_gets_all_again() {
-    let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
+    let hub = Machine::new(HUB).await;
+    let spoke = Machine::new(SPOKE).await;
     hub.admit(SPOKE, "shed").await;
-    let (at_hub, begun_us) = (hub.start(Role::Hub, "hall"), now_us());
+    let at_hub = hub.start(Role::Hub, "hall");
+    let begun_us = now_us();
     let line = Line::to(&at_hub).await;
     let at_spoke = spoke.start_spoke(&line);
     fill(&spoke, begun_us - 3 * HOUR_US, 2, 2).await;
@@ -90,7 +93,8 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
         spoke.submit(sys::put("/large", vec![n; 1_000_000])).await;
     }
     until("the log is cut", async || spoke.realm.first_kept().unwrap() > recorded).await;
-    let (at_hub, at_spoke) = (hub.start(Role::Hub, "hall"), spoke.start_spoke(&line));
+    let at_hub = hub.start(Role::Hub, "hall");
+    let at_spoke = spoke.start_spoke(&line);
     line.plug(Some(&at_hub));
     until_same(&at_hub, &at_spoke).await;
 
@@ -115,7 +119,8 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cursor_from_another_history_is_ignored() {
-    let (hub, spoke) = (Machine::new(HUB).await, Machine::new(SPOKE).await);
+    let hub = Machine::new(HUB).await;
+    let spoke = Machine::new(SPOKE).await;
     hub.admit(SPOKE, "shed").await;
     let at_hub = hub.start(Role::Hub, "hall");
     receive(&at_hub, pushes::sealed(SPOKE, &hub, &pushes::empty("shed"))).await.unwrap();
@@ -129,8 +134,9 @@ async fn a_cursor_from_another_history_is_ignored() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn another_hub_at_the_same_address_gets_nothing() {
-    let (hub, spoke, other) =
-        (Machine::new(HUB).await, Machine::new(SPOKE).await, Machine::new(9).await);
+    let hub = Machine::new(HUB).await;
+    let spoke = Machine::new(SPOKE).await;
+    let other = Machine::new(9).await;
     hub.admit(SPOKE, "shed").await;
     other.admit(SPOKE, "shed").await;
     let line = Line::to(&hub.start(Role::Hub, "hall")).await;

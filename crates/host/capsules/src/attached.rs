@@ -25,7 +25,8 @@ pub fn key(path: &str, name: &str) -> String {
 
 /// The names of the keys that were attached to `path` in the log entry `since`, or later. Blocks.
 pub fn names(view: &View, path: &str, since: u64) -> Result<Vec<String>> {
-    let (prefix, mut names) = (key(path, ""), Vec::new());
+    let prefix = key(path, "");
+    let mut names = Vec::new();
     kv::each(view, &prefix, None, |key, stored| {
         if stored.modify >= since {
             names.extend(str::from_utf8(&key[prefix.len()..]).map(str::to_owned));
@@ -75,7 +76,8 @@ impl Capsules {
             )));
         }
         for name in names {
-            let (old, new) = (key(from, &name), key(to, &name));
+            let old = key(from, &name);
+            let new = key(to, &name);
             let Some(stored) = kv::get(view, &old)? else { continue };
             change = change.expect(&old, Some(stored.modify));
             if let Some(record) = Record::open(&keys, old.as_bytes(), &stored.value)? {

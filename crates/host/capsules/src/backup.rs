@@ -89,7 +89,8 @@ impl Capsules {
 
     /// The paths of the capsules in `view` that have one of `roots`. Blocks.
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
-        let (mut paths, keys) = (Vec::new(), self.keyring.get(view).ok().flatten());
+        let mut paths = Vec::new();
+        let keys = self.keyring.get(view).ok().flatten();
         each_record(view, |path, value, links| {
             if links.iter().any(|link| roots.contains(&Root::of(link))) {
                 let open = |keys| Record::open_any(keys, path, value).ok()??.details.origin;

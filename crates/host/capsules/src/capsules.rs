@@ -79,7 +79,8 @@ impl Capsules {
     /// # Errors
     /// When the folder or the settings of the bucket cannot be used.
     pub fn start(context: NodeContext, options: Options) -> Result<Arc<Self>> {
-        let (realm, node) = (&Arc::clone(&context.realm), context.key.clone());
+        let realm = &Arc::clone(&context.realm);
+        let node = context.key.clone();
         let tasks = Tasks(context);
         let store = Arc::new(Store::open(tasks.clone(), &options)?);
         let spare = store.local_chunks.disk.spare_keys();

@@ -231,7 +231,8 @@ impl Capsules {
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
         let instructions = change.instructions(self.is_for_mount(&change).await?);
         change.check_holds(&self.realm, Freshness::Local).await?;
-        let (this, context) = (Arc::clone(self), context.clone());
+        let this = Arc::clone(self);
+        let context = context.clone();
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
             match context.authority.submit(&context.caller, instructions).await {

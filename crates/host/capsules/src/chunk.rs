@@ -122,7 +122,8 @@ pub(crate) fn unpack(keys: &Keys, stored: impl Into<Bytes>, size: u64) -> Result
         ZSTD => zstd::bulk::decompress(payload, size).ok().map(Bytes::from),
         LZ4 => lz4_flex::block::decompress(payload, size).ok().map(Bytes::from),
         PLAIN => {
-            let (start, length) = (HEAD_BYTES + LABEL_BYTES, payload.len());
+            let start = HEAD_BYTES + LABEL_BYTES;
+            let length = payload.len();
             Some(stored.freeze().slice(start..start + length))
         }
         _ => None,

@@ -46,7 +46,8 @@ impl Capsules {
         target.is_raw = target.rule.writer() == details.written_by;
         let is_too_plain = target.packing().encrypts() && !details.is_encrypted;
         let change = if target.transforms() || is_too_plain {
-            let (content_type, etag) = (Some(details.content_type), Some(details.etag));
+            let content_type = Some(details.content_type);
+            let etag = Some(details.etag);
             let attributes = Attributes { content_type, metadata: details.metadata, etag };
             target.announced.size = Some(record.size());
             target.announced.attributes = attributes.clone();
@@ -59,7 +60,8 @@ impl Capsules {
         if !source.is_old() {
             return Ok(change.expect(&source.path, Some(source.revision)));
         }
-        let (path, id) = (&source.path, source.version_id());
+        let path = &source.path;
+        let id = source.version_id();
         self.open_version(context, path, Some(id), false).await?.map(|_| change).ok_or_else(|| {
             Error::conflict(format!(
                 "file {path}: version {id} was just removed; copy another version"
@@ -84,7 +86,8 @@ impl Capsules {
         from: &str,
         to: &str,
     ) -> Result<Change> {
-        let (from, to) = (path::parse(from)?, path::rooted(to));
+        let from = path::parse(from)?;
+        let to = path::rooted(to);
         path::check_is_free(&from)?;
         if from == to {
             return Err(Error::invalid(format!(

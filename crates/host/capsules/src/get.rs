@@ -255,7 +255,8 @@ impl Capsules {
     /// # Errors
     /// `denied`, `guest-failed`, or a chunk that no node can supply.
     pub async fn read(&self, context: &Context, found: &Found, range: Range<u64>) -> Result<Body> {
-        let (context, path) = (context.clone(), found.path.clone());
+        let context = context.clone();
+        let path = found.path.clone();
         let needs: Vec<_> = found.paths().map(|path| need("get", path)).collect();
         for need in &needs {
             context.allow(need).await?;

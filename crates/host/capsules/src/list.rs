@@ -72,7 +72,8 @@ impl Capsules {
         selection.prefix = path::rooted(&selection.prefix);
         self.allow_listing(context, &selection.prefix).await?;
         let has_catalog = self.records.try_catch_up(context.read).await?;
-        let (is_raw, caller) = (selection.raw, context.clone());
+        let is_raw = selection.raw;
+        let caller = context.clone();
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection, has_catalog);
         let mut listing = self.inspect(Freshness::Local, page).await?;
         if is_raw {
@@ -101,7 +102,9 @@ impl Capsules {
         let has_catalog = self.records.try_catch_up(context.read).await?;
         let context = context.clone();
         let all = self.inspect(Freshness::Local, move |this, view| {
-            let (prefix, delimiter, limit) = ("/".into(), Some("/".into()), PAGE_ITEMS_MAX);
+            let prefix = "/".into();
+            let delimiter = Some("/".into());
+            let limit = PAGE_ITEMS_MAX;
             let mut selection =
                 Selection { prefix, delimiter, after: Some(String::new()), limit, raw: false };
             let mut folders = Vec::new();
@@ -129,7 +132,8 @@ impl Capsules {
         let mut next_ordinary = || self.next_ordinary(view, selection, &mut start, has_catalog);
         let mut mounted = Mounted::new(&self.records, view, selection)?;
         let mut ordinary = next_ordinary()?;
-        let (mut listing, mut last) = (Listing::default(), None);
+        let mut listing = Listing::default();
+        let mut last = None;
         loop {
             if last.is_some() && mounted.is_late() {
                 return Ok(Listing { next: last, ..listing });

@@ -11,7 +11,8 @@ const HOUR_US: u64 = 3_600_000_000;
 
 /// The keys of a mark in the last hour, this hour and the next hour. The clock of another member may be ahead.
 fn keys(found: &Found) -> [String; 3] {
-    let (details, hour) = (&found.record.details, now_us() / HOUR_US);
+    let details = &found.record.details;
+    let hour = now_us() / HOUR_US;
     let name = Hash::of(&json::encode(&(&found.path, details.id, details.modified_us)));
     [hour.saturating_sub(1), hour, hour + 1].map(|hour| format!("{MARKS}{hour:08x}/{name}"))
 }

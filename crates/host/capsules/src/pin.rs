@@ -43,7 +43,8 @@ impl Capsules {
         let ((view, keys), old) = (self.keyring.provide().await?, prefix.clone());
         let (mut change, trusted) =
             blocking(move || Ok((removal(&view, &old)?, trusted_keys(&view)?))).await?;
-        let (transforms, mut modules) = (mem::take(&mut policy.transform), HashMap::new());
+        let transforms = mem::take(&mut policy.transform);
+        let mut modules = HashMap::new();
         let mut rule = Rule { prefix, policy, ..Rule::default() };
         for mut transform in transforms {
             let named = |error: Error| error.at(format_args!("transform {}", transform.name));
@@ -131,7 +132,8 @@ pub(crate) fn trusted_keys(view: &View) -> Result<Vec<PublicKey>> {
 
 /// The change that removes the rule at `prefix` with its modules. Blocks.
 pub(crate) fn removal(view: &View, prefix: &str) -> Result<Change> {
-    let (key, images) = (Rule::key(prefix), Rule::images(prefix));
+    let key = Rule::key(prefix);
+    let images = Rule::images(prefix);
     let change = Change::default().expect(&key, Some(kv::revision(view, &key)?)).delete(&key);
     let names = kv::below(view, &images)?.into_iter();
     Ok(names.fold(change, |change, (name, _)| change.delete(&format!("{images}{name}"))))

@@ -139,7 +139,8 @@ impl Received {
             }
             _ => (etag_of(&hash), None),
         };
-        let (plan, new_id) = (self.plan.as_ref(), uuid::Builder::from_random_bytes(rand::random()));
+        let plan = self.plan.as_ref();
+        let new_id = uuid::Builder::from_random_bytes(rand::random());
         let details = Details {
             id: plan.map_or(new_id.into_uuid(), |plan| plan.id),
             hash,
@@ -227,11 +228,13 @@ impl Capsules {
     ) -> Result<Target> {
         let path = path::parse(path)?;
         access::allow_preparing(&self.realm, context, "put", &path).await?;
-        let (store, records) = (Arc::clone(&self.store), Arc::clone(&self.records));
+        let store = Arc::clone(&self.store);
+        let records = Arc::clone(&self.records);
         let find = move |view: View, keys| {
             store.check_is_known()?;
             mount::check_is_writable(&view, &path)?;
-            let (rule, announced) = (Rule::of(&view, &path)?, Announced::default());
+            let rule = Rule::of(&view, &path)?;
+            let announced = Announced::default();
             let versioning = Versioning::of(&view, &path)?;
             let is_mounted = mount::is_mounted(&view, &path)?;
             let rooms = Arc::new(records.rooms(&view)?);
@@ -256,7 +259,8 @@ impl Capsules {
         let sent = Arc::new(Mutex::new(blake3::Hasher::new()));
         let made = Arc::new(Mutex::new(Md5::new()));
         if target.transforms() {
-            let (sent, made) = (Arc::clone(&sent), Arc::clone(&made));
+            let sent = Arc::clone(&sent);
+            let made = Arc::clone(&made);
             let chain = self.chains.chain(&target.rule, Trigger::OnWrite).await?;
             let input = body.inspect_ok(move |piece| _ = sent.lock().update(piece)).boxed();
             let output = self.chains.run(&chain, Trigger::OnWrite, input).await?;

@@ -35,7 +35,8 @@ impl Bulk for Capsules {
 impl Capsules {
     /// The answer, as JSON.
     async fn reply(self: &Arc<Self>, question: Question) -> Result<Vec<u8>> {
-        let (care, records) = (&self.care, &self.records);
+        let care = &self.care;
+        let records = &self.records;
         Ok(match question {
             Question::Reads => encode(&care.reads.of_this_node()),
             Question::Complete { index, ids } => encode(&complete(records, index, ids).await?),

@@ -202,7 +202,8 @@ impl Capsules {
             let given_up = || Error::unavailable("upload: was abandoned");
             Ok(received.recv().await.ok_or_else(given_up)?.map(|piece| (piece, received)))
         };
-        let (this, body) = (Arc::clone(self), stream::try_unfold(received, next).boxed());
+        let this = Arc::clone(self);
+        let body = stream::try_unfold(received, next).boxed();
         let put = self.tasks.spawn(async move { this.store_for(target, body).await }).shared();
         let touched = Instant::now();
         all.insert(id.clone(), Upload { pieces, put, offset: 0, is_complete: false, touched });

@@ -26,7 +26,8 @@ impl Capsules {
             return Ok(());
         }
         let begun = Instant::now();
-        let (mut last_work, mut changed) = (None, begun);
+        let mut last_work = None;
+        let mut changed = begun;
         loop {
             let drained = self.care.survey_members(Freshness::Linearizable, Some(member)).await?;
             let health = &drained.health;
@@ -34,7 +35,8 @@ impl Capsules {
             if last_work.replace(work) != Some(work) {
                 changed = Instant::now();
             }
-            let (is_done, stands_still) = (work == [0; 4], changed.elapsed() >= STANDSTILL);
+            let is_done = work == [0; 4];
+            let stands_still = changed.elapsed() >= STANDSTILL;
             let is_busy = health.left_bytes + health.to_check + health.to_decide > 0;
             let is_stuck = stands_still && (!is_busy || obstacle(member, &drained).is_some());
             // One good copy is enough if the others cannot be made now, unless only room is missing.
@@ -100,7 +102,8 @@ fn refusal(member: u64, drained: &Drained) -> Error {
 }
 
 fn progress(member: u64, drained: &Drained) -> Error {
-    let (done, left) = (drained.health.done_bytes, drained.health.left_bytes);
+    let done = drained.health.done_bytes;
+    let left = drained.health.left_bytes;
     Error::conflict(format!(
         "member {member}: stays until the others have read their copies back ({} of {} so far); repeat the request \
          within a minute, or the work ends",

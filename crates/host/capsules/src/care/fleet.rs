@@ -170,7 +170,8 @@ impl Records {
             let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
             let mut labels: Labels = member.labels().into_iter().map(owned).collect();
             let free = labels.remove(space::LABEL).and_then(|free| free.parse().ok());
-            let (id, free_bytes) = (member.id, free.unwrap_or(u64::MAX));
+            let id = member.id;
+            let free_bytes = free.unwrap_or(u64::MAX);
             NodeFacts { id, labels, free_bytes, is_absent: roster.is_absent(id) }
         };
         Ok(self.realm.members()?.into_iter().filter(offers).map(facts).collect())
@@ -271,7 +272,8 @@ mod tests {
 
     #[test]
     fn a_member_stays_gone_under_a_new_leader_until_it_answers() {
-        let (mut roster, limit) = (Roster::default(), Duration::from_secs(600));
+        let mut roster = Roster::default();
+        let limit = Duration::from_secs(600);
         roster.note_silences(&[(2, limit), (3, limit / 2)].into(), limit);
         roster.note_silences(&[(2, Duration::ZERO)].into(), limit);
         assert_eq!((&roster.gone, roster.returning.len()), (&[2].into(), 0));

@@ -25,7 +25,8 @@ pub struct Inventory {
 /// # Errors
 /// When the state or the disk cannot be read.
 pub fn inventory(dir: &Path, view: &View) -> Result<Inventory> {
-    let (disk, mut found) = (Disk::new(dir.to_owned(), 0), Inventory::default());
+    let disk = Disk::new(dir.to_owned(), 0);
+    let mut found = Inventory::default();
     each_record(view, |path, _, links| {
         // Without a key, a capsule in the trash has no path to show.
         if Position::of_key(path).is_some() {
@@ -47,6 +48,6 @@ fn has_parts(disk: &Disk, links: Vec<Link>) -> Result<bool> {
         let Some(more) = stored.as_deref().and_then(chunk::unpack_list) else { return Ok(false) };
         leaves.extend(more);
     }
-    let names = Vec::from_iter(leaves.iter().map(|leaf| leaf.name));
+    let names: Vec<_> = leaves.iter().map(|leaf| leaf.name).collect();
     Ok(disk.forms(&names)?.iter().all(|forms| !forms.is_empty()))
 }

@@ -48,12 +48,14 @@ impl Known {
     /// Blocks.
     pub(super) fn read_in(records: &Records, view: &View, ids: Vec<Uuid>) -> Result<Vec<Self>> {
         let missing = || Error::unavailable("realm keys: have not reached this node yet");
-        let (keys, fleet) = (records.keyring.get(view)?.ok_or_else(missing)?, records.fleet(view)?);
+        let keys = records.keyring.get(view)?.ok_or_else(missing)?;
+        let fleet = records.fleet(view)?;
         let read = |id| {
             let records = records_of(records, view, &keys, id)?;
             let (row, revision) = Row::get(view, &keys, id)?;
             let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
-            let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
+            let layout = fleet.resolve(row.layout());
+            let index = view.applied().index;
             Ok(Self { id, records, row, revision, layout, index, keys: Arc::clone(&keys) })
         };
         ids.into_iter().map(read).collect()

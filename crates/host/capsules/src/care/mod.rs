@@ -111,7 +111,8 @@ impl Care {
         options: &Options,
     ) -> Self {
         let pace = Arc::new(Pace::new(options.background_bytes_per_second));
-        let (reads, steady_for) = (Arc::<ReadCounts>::default(), options.steady_for);
+        let reads = Arc::<ReadCounts>::default();
+        let steady_for = options.steady_for;
         let surplus = Surplus::new(records.clone(), store.clone(), pace.clone());
         let repair = Repair::new(surplus.clone());
         let collector = Collector::new(surplus.clone(), trash, results, options);

@@ -92,7 +92,8 @@ mod tests {
 
     #[test]
     fn a_hot_capsule_outlasts_a_backup_and_cools_within_two_days() {
-        let (mut reads, hot) = (Reads::default(), Uuid::max());
+        let mut reads = Reads::default();
+        let hot = Uuid::max();
         let start = reads.morning;
         (0..100).for_each(|_| reads.note(hot, start));
         (0..3 * COUNTED_MAX).for_each(|n| reads.note(Uuid::from_u128(n as u128), start));

@@ -117,8 +117,10 @@ impl Redundancy {
 
     /// The capacity of the keepers among `answering`. None if there are none, or one has not reported.
     pub fn capacity(&self, answering: &BTreeMap<u64, Option<Holding>>) -> Option<Capacity> {
-        let (fleet, mut free) = (&self.fleet, BTreeMap::new());
-        let (keepers, mut loads) = (fleet.keepers(), self.loads.clone());
+        let fleet = &self.fleet;
+        let mut free = BTreeMap::new();
+        let keepers = fleet.keepers();
+        let mut loads = self.loads.clone();
         for (id, word) in answering.iter().filter(|(id, _)| keepers.contains(id)) {
             let room = self.own_room.get(id).copied().or_else(|| word.as_ref()?.room_bytes)?;
             let blocked_bytes = word.map_or(0, |word| word.blocked_bytes);
@@ -319,7 +321,8 @@ mod tests {
 
     #[test]
     fn losing_the_only_keeper_loses_all_capsules() {
-        let (capsules, all) = (ten(&[1], None), whole(&[1, 2, 3]));
+        let capsules = ten(&[1], None);
+        let all = whole(&[1, 2, 3]);
         let lost = Exposure { lost: 10, unreadable: 10, refuses_puts: true, ..Exposure::default() };
         assert_eq!(capsules.without(&[1].into(), &all), lost);
         assert_eq!(capsules.without(&[2].into(), &all), Exposure::default());
@@ -329,7 +332,8 @@ mod tests {
     #[test]
     fn shards_tolerate_one_lost_member_per_parity_shard() {
         let layout = Layout { stripe: Some(Stripe { data: 2, parity: 1 }), members: vec![1, 2, 4] };
-        let (capsules, all) = (ten(&[1, 2, 3, 4, 5], Some(layout)), whole(&[1, 2, 3, 4, 5]));
+        let capsules = ten(&[1, 2, 3, 4, 5], Some(layout));
+        let all = whole(&[1, 2, 3, 4, 5]);
         let lost = |absent: [u64; 2]| capsules.without(&absent.into(), &all).lost;
         assert_eq!([lost([1, 5]), lost([1, 4])], [0, 10]);
     }
@@ -351,7 +355,8 @@ mod tests {
     #[test]
     fn a_new_keeper_that_cannot_fetch_the_capsules_does_not_count_as_having_them() {
         let empty = Holding { lacking: 10, unobtainable: 10, ..WHOLE };
-        let (capsules, answering) = (ten(&[1, 2], None), [(2, Some(empty))].into());
+        let capsules = ten(&[1, 2], None);
+        let answering = [(2, Some(empty))].into();
         assert_eq!(capsules.without(&[].into(), &answering).unreadable, 10);
         let at_risk = |id| capsules.without(&[id].into(), &answering).at_risk;
         assert_eq!([1, 2].map(at_risk), [10, 0]);

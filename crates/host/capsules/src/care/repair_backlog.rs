@@ -75,7 +75,8 @@ impl Care {
             Ok(())
         };
         blocking_with(self, look).await?;
-        let (mark, until) = (Mark::now(), Instant::now() + CHECK_WAIT);
+        let mark = Mark::now();
+        let until = Instant::now() + CHECK_WAIT;
         while self.has_due(mark) && Instant::now() < until {
             sleep(CHECK_POLL_INTERVAL).await;
         }
@@ -92,7 +93,8 @@ impl Care {
 
     fn backlog_at(&self, mark: Mark) -> RepairBacklog {
         let is_full = self.store.local_chunks.offered_bytes() == 0;
-        let (census, leads) = (&self.records.index().census, self.records.realm.leads());
+        let census = &self.records.index().census;
+        let leads = self.records.realm.leads();
         let jobs = |test: fn(&Job) -> bool| -> Sample {
             census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
         };

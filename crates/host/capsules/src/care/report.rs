@@ -120,10 +120,11 @@ impl Capsules {
             let needs_import = keys.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
             let keys = keys.ok().flatten().map_or(0, |keys| keys.all().len() as u64);
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;
-            let (free_bytes, full) =
-                (this.store.local_chunks.disk.free_bytes(), this.store.local_chunks.is_full());
+            let free_bytes = this.store.local_chunks.disk.free_bytes();
+            let full = this.store.local_chunks.is_full();
             let trash_cut_us = trash::recent_cut_us(view)?;
-            let (mounted, index) = (mounted(view)?, this.records.index());
+            let mounted = mounted(view)?;
+            let index = this.records.index();
             let census = &index.census;
             let is_there = |member| census.fleet.is_there(member);
             let count =

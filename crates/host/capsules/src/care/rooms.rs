@@ -73,7 +73,8 @@ impl Rooms {
     pub(super) fn takers(&self, seed: Uuid, size: u64, silent: &[u64]) -> Vec<u64> {
         let steady = self.free.iter().filter(|(id, _)| !self.fleet.often_off.contains(id));
         let usable = usable(steady.map(|(_, free)| *free), COPIES_MAX);
-        let mut takers = Vec::from_iter(self.free.iter().filter(|(_, free)| **free >= size.max(1)));
+        let mut takers: Vec<_> =
+            self.free.iter().filter(|(_, free)| **free >= size.max(1)).collect();
         takers.sort_by_cached_key(|&(id, free)| {
             (
                 silent.contains(id),
@@ -86,7 +87,7 @@ impl Rooms {
 
     /// All keepers that are not absent, the one with the most room first.
     pub(super) fn roomiest(&self) -> Vec<u64> {
-        let mut keepers = Vec::from_iter(self.free.keys().copied());
+        let mut keepers: Vec<_> = self.free.keys().copied().collect();
         keepers.sort_by_key(|id| Reverse(self.free[id]));
         keepers
     }

@@ -51,7 +51,8 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
 /// When the snapshot or the store cannot be read.
 pub async fn incomplete(options: &Options, snapshot: &Path, member: u64) -> Result<Vec<String>> {
     let local_chunks = LocalChunks::open(options, &Realm::of_snapshot(snapshot)?, member)?;
-    let (snapshot, mut paths) = (snapshot.to_owned(), Vec::new());
+    let snapshot = snapshot.to_owned();
+    let mut paths = Vec::new();
     for (path, links) in blocking(move || records(&snapshot)).await? {
         if !has_all(&local_chunks, links).await? {
             paths.push(path);

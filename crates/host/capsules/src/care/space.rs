@@ -88,7 +88,8 @@ impl DiskWatch {
 
     /// With up to three keepers and no placement program, nobody needs the label until a disk is full. Blocks.
     fn report_space(&self, has_programs: bool) -> Result<()> {
-        let (realm, free) = (&self.records.realm, self.store.local_chunks.offered_bytes());
+        let realm = &self.records.realm;
+        let free = self.store.local_chunks.offered_bytes();
         let members = realm.members()?;
         let keepers = Placement::of(&members).willing;
         let said = members.iter().find(|member| member.id == realm.me()).and_then(reported);

@@ -17,7 +17,8 @@ pub(super) struct Situation<'a> {
 impl Situation<'_> {
     /// The row after `answer`. None stands for a policy without a placement program.
     pub(super) fn step(&self, row: &Row, answer: Option<Placed>, is_blocked: bool) -> Row {
-        let (old, new) = (row.placed.as_ref(), answer.as_ref());
+        let old = row.placed.as_ref();
+        let new = answer.as_ref();
         let target = new.and_then(|placed| placed.layout.clone());
         if target.as_ref() == row.layout() {
             // Facts change all the time. The row changes only if a later step needs to know.

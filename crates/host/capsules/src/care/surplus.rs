@@ -64,7 +64,8 @@ impl Surplus {
     /// Returns a filter that excludes parts whose form every current layout assigns to this node. A pass uses memory
     /// for each part.
     pub(super) fn doubts(&self) -> impl Fn(Part) -> bool + use<> {
-        let (me, census) = (self.records.realm.me(), &self.records.index().census);
+        let me = self.records.realm.me();
+        let census = &self.records.index().census;
         let layouts = census.tally.keys().map(|it| census.fleet.resolve(it.layout.as_ref()));
         let own = |layout: Layout| layout.forms(false).find(|(member, _)| *member == me);
         let places: HashSet<_> = layouts.map(own).collect();
@@ -145,7 +146,8 @@ impl Surplus {
         next: &mut Option<Instant>,
     ) -> Result<Pass> {
         let mut pass = Pass::default();
-        let (witness, lines) = (self.store.ledger.witness(), self.call_witnesses(&mut pass).await?);
+        let witness = self.store.ledger.witness();
+        let lines = self.call_witnesses(&mut pass).await?;
         let names: HashSet<Hash> = parts.iter().map(|part| part.name).collect();
         let view = self.records.realm.view(Freshness::Linearizable).await?;
         let began = Instant::now();
@@ -187,7 +189,8 @@ impl Surplus {
     ) -> Result<(HashMap<Hash, Vec<Claim>>, Vec<Uuid>)> {
         let find = move |this: &Self| Ok((this.linked(&view, &names)?, names));
         let (linked, names) = blocking_with(self, find).await?;
-        let (mut claims, mut unread) = (HashMap::new(), Vec::new());
+        let mut claims = HashMap::new();
+        let mut unread = Vec::new();
         for (link, claim) in linked {
             let leaves = self.store.leaves(link).await.ok().flatten();
             unread.extend(leaves.is_none().then_some(claim.id));
@@ -207,7 +210,8 @@ impl Surplus {
 
     /// The links of all records that are lists, or that name one of `names`. Blocks.
     fn linked(&self, view: &View, names: &HashSet<Hash>) -> Result<Vec<(Link, Claim)>> {
-        let (fleet, mut linked) = (self.records.fleet(view)?, Vec::new());
+        let fleet = self.records.fleet(view)?;
+        let mut linked = Vec::new();
         if !fleet.may_shed(self.records.realm.me()) {
             return Err(Error::unavailable(
                 "node: the realm considers it absent, so it keeps its surplus copies for now",
@@ -265,8 +269,8 @@ impl Surplus {
 
     /// Asks the other members to record their holds. Every chunk stays readable even without a silent member's holds.
     async fn call_witnesses(&self, pass: &mut Pass) -> Result<Vec<Line>> {
-        let (mut others, fleet) =
-            (self.store.placement()?.members, self.records.index().census.fleet.clone());
+        let mut others = self.store.placement()?.members;
+        let fleet = self.records.index().census.fleet.clone();
         others.retain(|member| *member != self.records.realm.me() && fleet.is_there(*member));
         let call = |member| timeout(ANSWER_WAIT, witness::call(&self.store, member));
         let calls: Vec<_> = others.iter().copied().map(call).collect();

@@ -148,8 +148,9 @@ mod tests {
     #[test]
     fn a_capsule_is_deleted_unless_an_entry_or_recent_use_needs_it() {
         let dir = tempfile::tempdir().unwrap();
-        let (folder, id, name) =
-            (Folder::new(dir.path().into()), Hash([1; 32]), Hash::of(b"chunk"));
+        let folder = Folder::new(dir.path().into());
+        let id = Hash([1; 32]);
+        let name = Hash::of(b"chunk");
         let age = || File::open(folder.of(&id)).unwrap().set_modified(SystemTime::now() - GRACE);
         folder.put(&id, &name, b"chunk").unwrap();
         assert_eq!(folder.need(&id, 0), Ok(Need::Recent));

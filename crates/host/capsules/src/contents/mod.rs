@@ -59,7 +59,8 @@ impl Supplier {
         options: &Options,
         outside: Option<Arc<dyn Outside>>,
     ) -> Arc<Self> {
-        let (fellows, dir) = (opening.fellows(), options.dir.join("contents"));
+        let fellows = opening.fellows();
+        let dir = options.dir.join("contents");
         let supplier = Arc::new(Self {
             known: Known::open(fellows.realm, node, dir.join("keys.json")),
             fellows,

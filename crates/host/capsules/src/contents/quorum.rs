@@ -69,7 +69,9 @@ impl Leader {
         members.extend(self.supplier.fellows.others());
         let ask = |member| self.insist(member, until).map(move |answer| (member, answer));
         let mut answers: FuturesUnordered<_> = members.into_iter().map(ask).collect();
-        let (needed, mut ready, mut failures) = (voters.len() / 2 + 1, 0, Vec::new());
+        let needed = voters.len() / 2 + 1;
+        let mut ready = 0;
+        let mut failures = Vec::new();
         while ready < needed && failures.len() + needed <= voters.len() {
             match answers.next().await {
                 Some((member, _)) if !voters.contains(&member) => {}
@@ -85,7 +87,8 @@ impl Leader {
             return Ok(());
         }
         let reasons: Vec<_> = failures.iter().map(|error| error.message.clone()).collect();
-        let (all, reasons) = (voters.len(), reasons.join("; "));
+        let all = voters.len();
+        let reasons = reasons.join("; ");
         let message =
             format!("capsules of the call: {needed} of {all} voters must have them: {reasons}");
         Err(Error { message, ..failures.pop().unwrap_or_else(|| Error::unavailable("")) })
@@ -118,9 +121,11 @@ impl Leader {
         }
         let new_room = || Arc::new(Semaphore::new(ASKS_MAX));
         let room = Arc::clone(self.supplier.asks.0.lock().entry(member).or_insert_with(new_room));
-        let (place, this) = (turn(&room, "calls with capsules").await?, self.clone());
+        let place = turn(&room, "calls with capsules").await?;
+        let this = self.clone();
         let ask = async move {
-            let (_place, request) = (place, Request::Stock(Order::clone(&this.order)));
+            let _place = place;
+            let request = Request::Stock(Order::clone(&this.order));
             this.supplier.ask(member, &request).await?.hear().await
         };
         self.capsules.tasks.spawn(ask).await

@@ -39,7 +39,8 @@ impl Supplier {
         // Unpacking works in place, so a try with other keys reads the chunk again.
         let mut stored = Some(self.stored(wanted, link).await?);
         let plain = self.with_keys(move |keys| {
-            let (this, stored) = (Arc::clone(self), stored.take());
+            let this = Arc::clone(self);
+            let stored = stored.take();
             async move {
                 let stored = match stored {
                     Some(stored) => stored,
@@ -105,7 +106,8 @@ impl Supplier {
 
     /// None if all members say that they lack the chunk.
     async fn stored_elsewhere(&self, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
-        let (mut sources, last) = (self.fellows.others(), self.source.load(Ordering::Relaxed));
+        let mut sources = self.fellows.others();
+        let last = self.source.load(Ordering::Relaxed);
         sources.insert(0, STORE);
         sources.sort_by_key(|source| *source != last);
         let mut answer = Ok(None);

@@ -126,7 +126,9 @@ impl Supplier {
             );
             return Err(Error::exhausted(full).retry_after_ms(1_000));
         }
-        let (this, with, path) = (Arc::clone(self), Arc::clone(capsules), item.path.clone());
+        let this = Arc::clone(self);
+        let with = Arc::clone(capsules);
+        let path = item.path.clone();
         let job = capsules.tasks.spawn(async move {
             let outcome = this.stock_up(&with, id, links).await;
             this.stock.running.lock().remove(&id);
@@ -172,7 +174,8 @@ mod tests {
 
     #[test]
     fn a_node_remembers_the_newest_checks_and_notices_changed_files() {
-        let (stock, id) = (Stock::default(), |n: usize| Hash::of(&n.to_le_bytes()));
+        let stock = Stock::default();
+        let id = |n: usize| Hash::of(&n.to_le_bytes());
         for n in 0..=CHECKED_MAX {
             stock.note(id(n), 7);
         }

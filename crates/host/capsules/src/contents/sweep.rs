@@ -16,7 +16,8 @@ const PAUSE_FACTOR: u32 = 20;
 
 /// Sweeps only when the log is truncated or a grace period ends, so an idle node reads no directories.
 pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
-    let (mut swept_to, mut due) = (None, None);
+    let mut swept_to = None;
+    let mut due = None;
     loop {
         sleep(POLL_INTERVAL).await;
         let Ok(first_kept) = realm.first_kept() else { continue };
@@ -40,7 +41,8 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
 /// Returns whether any capsule is kept only because it was used recently.
 async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Result<bool> {
     let look = blocking_with(supplier, move |this| {
-        let (mut unneeded, mut has_more) = (Vec::new(), false);
+        let mut unneeded = Vec::new();
+        let mut has_more = false;
         for id in this.folder.list()? {
             match this.folder.need(&id, first_kept)? {
                 Need::Entry => {}

@@ -122,7 +122,8 @@ mod tests {
 
     /// The chunks and the record of two pieces.
     fn written(keys: &Keys, seed: u8) -> ([Vec<u8>; 2], Vec<u8>) {
-        let (key, seed) = (keys.newest_id(), [seed; 32]);
+        let key = keys.newest_id();
+        let seed = [seed; 32];
         let new = NewCapsule { path: PATH.into(), key, seed, index: 9, timestamp_us: 5 };
         let mut packer = Packer::new(keys.seeded(&new.key, Hash(seed)).unwrap(), new);
         let bytes = vec![7; PIECE_BYTES + 3];

@@ -80,14 +80,17 @@ impl Decisions {
             labels: attributes.metadata.clone(),
             reads_a_day: 0,
         };
-        let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
+        let id = target.announced.id();
+        let rule = target.rule.clone();
+        let silent = self.silent().await;
         let placed = self.records.inspect_with(self, Freshness::Local, move |this, view| {
             let draw = Draw { seed: id, old: None, silent: &silent, by_size: true };
             Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });
         let plan = placed.await?.map(|placed| {
             // Stored chunks never change. So the program's cipher holds even if its layout is impossible today.
-            let (policy, decision) = (target.packing(), placed.decision.as_ref());
+            let policy = target.packing();
+            let decision = placed.decision.as_ref();
             let packing = decision.map_or(policy, |decision| decision.packing(policy));
             Plan { id, placed, packing }
         });
@@ -102,7 +105,8 @@ impl Decisions {
         new_bytes: u64,
         body: Body,
     ) -> Result<(Plan, Body)> {
-        let (id, packing) = (target.announced.id(), target.packing());
+        let id = target.announced.id();
+        let packing = target.packing();
         let mut plan = failed.unwrap_or(Plan { id, placed: Placed::default(), packing });
         let (first, body) = first_bytes(body, SEED_BYTES).await?;
         let print =
@@ -129,7 +133,8 @@ impl Decisions {
 
 /// Peeks at up to `count` bytes. Returns them and the complete body.
 async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
-    let (mut body, mut first) = (body.fuse(), Vec::new());
+    let mut body = body.fuse();
+    let mut first = Vec::new();
     while first.len() < count
         && let Some(piece) = body.try_next().await?
     {

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 /// The bytes of files that fit into `rooms`, if each file goes to `width` different members.
 pub(crate) fn usable(rooms: impl IntoIterator<Item = u64>, width: usize) -> u64 {
-    let mut rooms = Vec::from_iter(rooms.into_iter().map(u128::from));
+    let mut rooms: Vec<_> = rooms.into_iter().map(u128::from).collect();
     rooms.sort_unstable_by_key(|room| Reverse(*room));
     // Even if the largest members take every file, the others must hold the remaining copies.
     let bound = |largest| rooms.iter().skip(largest).sum::<u128>() / (width - largest) as u128;

@@ -102,7 +102,8 @@ mod tests {
     const TWO_ONE: Scheme = Scheme::Erasure(Stripe { data: 2, parity: 1 });
 
     fn decision(scheme: Scheme) -> Decision {
-        let (require, avoid) = (Vec::new(), Vec::new());
+        let require = Vec::new();
+        let avoid = Vec::new();
         Decision { scheme, require, avoid, spread_by: None, compression: None, encryption: None }
     }
 
@@ -142,7 +143,8 @@ mod tests {
 
     #[test]
     fn each_disk_gets_shards_by_its_size_unless_the_capsule_had_an_even_draw() {
-        let (plain, mut sized) = (facts(6), facts(6));
+        let plain = facts(6);
+        let mut sized = facts(6);
         let sizes = [1, 1, 2, 4, 8, 8_u64];
         for (node, size) in sized.nodes.iter_mut().zip(sizes) {
             node.labels.insert(crate::SIZE_LABEL.into(), (size << 30).to_string());
@@ -186,7 +188,8 @@ mod tests {
     #[test]
     fn constraints_hold() {
         let spread = Decision { spread_by: Some("room".into()), ..decision(TWO_ONE) };
-        let (spread, facts) = (Decision { avoid: room("4"), ..spread }, facts(8));
+        let spread = Decision { avoid: room("4"), ..spread };
+        let facts = facts(8);
         let pair = Decision { require: room("2"), ..decision(Scheme::Replicate(2)) };
         for draw in draws() {
             let members = draw.layout(&spread, &facts).unwrap().members;

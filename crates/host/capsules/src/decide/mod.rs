@@ -171,7 +171,8 @@ mod tests {
 
     #[test]
     fn the_log_gets_one_warning_a_minute() {
-        let (last, start) = (LastWarning::default(), Instant::now());
+        let last = LastWarning::default();
+        let start = Instant::now();
         let times = [0, 1, 2, 3, 4].map(|halves| start + WARN_EVERY * halves / 2);
         assert_eq!(times.map(|now| last.may_warn(now)), [true, false, true, false, true]);
     }

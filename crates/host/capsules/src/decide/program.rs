@@ -64,7 +64,8 @@ impl Decisions {
 
     /// The inner error is the program's fault, and the same on every node. The outer one is this node's. Blocks.
     pub(crate) fn ask_image(&self, hash: &Hash, facts: &Facts) -> Result<Result<Decision>> {
-        let (image, facts) = (self.placement_program(hash)?, lower(facts));
+        let image = self.placement_program(hash)?;
+        let facts = lower(facts);
         let answer = self.records.realm.run_guest(move |_| {
             image.decide(&facts).map_err(|halt| Error::unavailable(halt.to_string()))
         })?;

@@ -105,7 +105,8 @@ impl Cache {
         let known = runs.remove(&result).map(|(_, run)| run);
         let is_new = known.is_none();
         let run = known.unwrap_or_else(|| {
-            let (progress, cache_bytes) = (watch::Sender::default(), Arc::clone(&self.bytes));
+            let progress = watch::Sender::default();
+            let cache_bytes = Arc::clone(&self.bytes);
             Arc::new(Run {
                 source,
                 file: OnceLock::new(),
@@ -120,8 +121,8 @@ impl Cache {
 
     /// Drops the results whose source `is_gone`. Blocks.
     pub(super) fn prune(&self, is_gone: impl Fn(Uuid) -> bool) {
-        let sources =
-            Vec::from_iter(self.runs.lock().iter().map(|(result, (_, run))| (*result, run.source)));
+        let sources: Vec<_> =
+            self.runs.lock().iter().map(|(result, (_, run))| (*result, run.source)).collect();
         for (result, _) in sources.into_iter().filter(|(_, source)| is_gone(*source)) {
             // The file is deleted outside the lock.
             let _pruned = self.runs.lock().remove(&result);
@@ -167,7 +168,8 @@ impl Entry {
     async fn write(&self, body: Body) -> Result<End> {
         let mut batches = body.ready_chunks(BLOCK_PIECES_MAX);
         while let Some(batch) = batches.next().await {
-            let (this, pieces) = (self.clone(), batch.into_iter().collect::<Result<Vec<Bytes>>>()?);
+            let this = self.clone();
+            let pieces = batch.into_iter().collect::<Result<Vec<Bytes>>>()?;
             if blocking(move || Ok(this.append(&pieces.concat()))).await?.is_none() {
                 return Ok(End::Partial);
             }
@@ -190,7 +192,8 @@ impl Entry {
         }
         let last = run.progress.borrow().blocks.last().cloned().unwrap_or_default();
         let behind = |range: Range<u64>, bytes: &[u8]| range.end..range.end + bytes.len() as u64;
-        let (in_result, in_file) = (behind(last.in_result, plain), behind(last.in_file, &stored));
+        let in_result = behind(last.in_result, plain);
+        let in_file = behind(last.in_file, &stored);
         let file = File::options().write(true).open(run.file.get()?).ok()?;
         file.write_all_at(&stored, in_file.start).ok()?;
         run.progress.send_modify(|progress| progress.blocks.push(Block { in_result, in_file }));
@@ -224,7 +227,8 @@ impl Entry {
         if range.is_empty() {
             return Err(End::Whole);
         }
-        let (this, block) = (self.clone(), self.block_at(range.start).await?);
+        let this = self.clone();
+        let block = self.block_at(range.start).await?;
         let Range { start, end } = block.in_result;
         let Ok(Some(plain)) = blocking(move || Ok(this.load(&block))).await else {
             self.forget();

@@ -109,7 +109,8 @@ impl Results {
         let is_news = found.measured.as_ref() != Some(&measured);
         if let Some(key) = found.result.as_ref().map(key).filter(|_| is_news) {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
-            let (this, change) = (Arc::clone(self), Change::default().put(&key, sealed));
+            let this = Arc::clone(self);
+            let change = Change::default().put(&key, sealed);
             // The measure is correct even if the realm is not accepting writes.
             drop(self.records.tasks.spawn(async move { this.records.commit(change).await }).await);
         }
@@ -117,13 +118,15 @@ impl Results {
     }
 
     async fn run_to_end(self: &Arc<Self>, found: &Found) -> Result<Measured> {
-        let (mut hasher, mut md5) = (Box::new(blake3::Hasher::new()), Md5::new());
+        let mut hasher = Box::new(blake3::Hasher::new());
+        let mut md5 = Md5::new();
         let mut body = self.bytes(found, WHOLE).await?;
         while let Some(piece) = body.try_next().await? {
             hasher.update(&piece);
             md5.update(&piece);
         }
-        let (hash, md5) = (hasher.finalize().to_string(), HEXLOWER.encode(&md5.finalize()));
+        let hash = hasher.finalize().to_string();
+        let md5 = HEXLOWER.encode(&md5.finalize());
         Ok(Measured::Whole { size: hasher.count(), hash, md5 })
     }
 

@@ -49,7 +49,8 @@ pub(crate) struct Results {
 
 impl Results {
     pub(crate) fn new(chains: Arc<Chains>, cache_bytes: u64) -> Self {
-        let (records, store) = (Arc::clone(&chains.records), Arc::clone(&chains.store));
+        let records = Arc::clone(&chains.records);
+        let store = Arc::clone(&chains.store);
         let cache = Arc::new(Cache::new(Arc::clone(&store.local_chunks.disk), cache_bytes));
         let elsewhere = Arc::new(Semaphore::new(ELSEWHERE_MAX));
         Self { records, store, chains, cache, elsewhere }
@@ -107,7 +108,9 @@ impl Results {
         range: Range<u64>,
     ) -> Result<Body> {
         let place = turn(&self.elsewhere, "transformed reads").await?;
-        let (path, index, result) = (found.path.clone(), found.index, result.to_string());
+        let path = found.path.clone();
+        let index = found.index;
+        let result = result.to_string();
         let request = Request::Run { path, index, result, range };
         let line = self.store.ask(keeper, &request).await;
         self.store.pulses.note(keeper, &line);
@@ -148,7 +151,8 @@ impl Results {
         } else {
             self.store.counters.cache_hits.add(1);
         }
-        let (this, found) = (Arc::clone(self), found.clone());
+        let this = Arc::clone(self);
+        let found = found.clone();
         // Transforms have no clock or randomness, so a second run can continue where the cache ends.
         entry.read(range, move |rest| this.compute(&found, rest))
     }
@@ -156,8 +160,9 @@ impl Results {
     /// A run of the transforms for one reader.
     fn compute(&self, found: &Found, range: Range<u64>) -> Body {
         let (before, after) = if found.rule.seekable { (range, WHOLE) } else { (WHOLE, range) };
-        let (chains, rule, input) =
-            (Arc::clone(&self.chains), found.rule.clone(), found.original(&self.store, before));
+        let chains = Arc::clone(&self.chains);
+        let rule = found.rule.clone();
+        let input = found.original(&self.store, before);
         let start = async move {
             let chain = chains.chain(&rule, Trigger::OnRead).await?;
             chains.run(&chain, Trigger::OnRead, input).await

@@ -126,7 +126,8 @@ impl Keys {
         plain: &[u8],
         out: &mut Vec<u8>,
     ) -> Result<()> {
-        let (secret, start) = (self.newest(), out.len());
+        let secret = self.newest();
+        let start = out.len();
         out.reserve_exact(LABEL_BYTES + plain.len() + TAG_BYTES);
         out.extend(secret.id);
         out.extend(self.salt::<SALT_BYTES>(context, plain));

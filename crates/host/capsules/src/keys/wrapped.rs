@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn only_the_named_node_of_the_same_realm_unwraps() {
-        let (realm, keys) = (RealmId([1; 32]), Keys::of(Secret::random()));
+        let realm = RealmId([1; 32]);
+        let keys = Keys::of(Secret::random());
         let [member, thief] = [2, 3].map(|seed| SecretKey::from_seed(&[seed; 32]));
         let mut wrapped = Wrapped::new(&realm, &keys, &[member.public()]).unwrap();
         assert_eq!(wrapped.open(&realm, &member).unwrap().newest().id, keys.newest().id);

@@ -45,7 +45,8 @@ impl<'a> Mounted<'a> {
         view: &'a View,
         selection: &'a Selection,
     ) -> Result<Self> {
-        let (prefix, after) = (&selection.prefix, selection.after.clone().unwrap_or_default());
+        let prefix = &selection.prefix;
+        let after = selection.after.clone().unwrap_or_default();
         let mounts = machine::mounts(view).map_err(halted)?;
         let mut mounts: Vec<_> =
             mounts.into_iter().map(|it| (format!("{}/", it.path), it)).collect();
@@ -54,7 +55,9 @@ impl<'a> Mounted<'a> {
                 && (after < *top || after.starts_with(top))
         });
         mounts.sort_by(|a, b| a.0.cmp(&b.0));
-        let (mounts, items, since) = (mounts.into(), VecDeque::new(), None);
+        let mounts = mounts.into();
+        let items = VecDeque::new();
+        let since = None;
         Ok(Self { records, view, selection, mounts, items, is_last_page: false, after, since })
     }
 

@@ -208,7 +208,9 @@ pub struct PutInput {
 async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Result<Concluded> {
     let PutInput { path, upload: name, size, content_type, metadata, if_revision, sign } = input;
     let attributes = Attributes { content_type, metadata, etag: None };
-    let (capsules, context, path) = (&capsules, &context, &path);
+    let capsules = &capsules;
+    let context = &context;
+    let path = &path;
     let write = |received: Received| async move {
         if attributes.metadata.contains_key(INGEST_SOURCE) {
             capsules.trash.refuse_hidden(path, &received.record(attributes.clone())).await?;

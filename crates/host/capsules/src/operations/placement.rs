@@ -135,7 +135,8 @@ async fn explain(
     let reads = reads.get(&found.record.details.id).copied();
     let explained = capsules.inspect(context.read, move |this, view| {
         let row = Row::in_force(&this.keyring, view, &found.record)?;
-        let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
+        let chosen = row.layout().cloned();
+        let is_settled = row.is_settled();
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
             let facts = facts(&found, reads, this.records.nodes(view)?, args.clone());
             let draw = row.draw(found.record.details.id);
@@ -202,7 +203,8 @@ fn again(decisions: &Decisions, run: &Run) -> Again {
 
 /// Asks all members which files they have. Nothing is read back: `verify` does that.
 async fn keepers(capsules: &Arc<Capsules>, found: &Found) -> Result<(Option<u64>, Vec<Keeper>)> {
-    let (store, mut names) = (&capsules.store, Vec::new());
+    let store = &capsules.store;
+    let mut names = Vec::new();
     for link in &found.record.links {
         if names.len() < CHUNKS_MAX {
             let Ok(Some(leaves)) = store.leaves(*link).await else { return Ok((None, Vec::new())) };
@@ -210,7 +212,8 @@ async fn keepers(capsules: &Arc<Capsules>, found: &Found) -> Result<(Option<u64>
         }
     }
     names.truncate(CHUNKS_MAX);
-    let (mut members, names) = (store.placement()?.members, &names);
+    let mut members = store.placement()?.members;
+    let names = &names;
     members.sort_unstable();
     let ask = |member| async move {
         Keeper { member, forms: store.forms_at(member, names).await.ok().map(count) }
@@ -281,7 +284,8 @@ pub struct Forecast {
 async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Result<Forecasts> {
     context.allow(&need(MEMBERS, "")).await?;
     let TestInput { image, prefix, args, after, limit } = input;
-    let (image, limit) = (image.parse::<Hash>()?, Selection::limit(limit)?);
+    let image = image.parse::<Hash>()?;
+    let limit = Selection::limit(limit)?;
     Placement::check_args(args.as_ref().unwrap_or(&Labels::new()))?;
     let selection = Selection { prefix, after, limit, ..Selection::default() };
     let listing = capsules.list(&context, selection).await?;
@@ -289,8 +293,9 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let forecasts = capsules.inspect(context.read, move |this, view| {
         // A bad image is the caller's error, not a warning for each capsule.
         this.decisions.placement_program(&image)?;
-        let (nodes, rooms, mut all) =
-            (this.records.nodes(view)?, this.records.rooms(view)?, Vec::new());
+        let nodes = this.records.nodes(view)?;
+        let rooms = this.records.rooms(view)?;
+        let mut all = Vec::new();
         for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();

@@ -149,7 +149,8 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
         } else {
             Ok(found.record.size())
         };
-        let (after_bytes, failure) = (after.clone().ok(), after.err().map(|error| error.message));
+        let after_bytes = after.clone().ok();
+        let failure = after.err().map(|error| error.message);
         samples.push(Sample { path: found.path, before_bytes, after_bytes, failure });
     }
     Ok(Trial { before, after: rule, capsules: count, samples, notes })
@@ -162,7 +163,8 @@ fn reach(
     context: &Context,
     prefix: &str,
 ) -> Result<(u64, Vec<Found>)> {
-    let (mut count, mut first) = (0, Vec::new());
+    let mut count = 0;
+    let mut first = Vec::new();
     let paths = Vec::from_iter(capsules.records.index().under(prefix));
     for path in paths.iter().filter(|path| path::has_policy(path)) {
         if Rule::nearest(view, path)?.prefix.len() <= prefix.len() {

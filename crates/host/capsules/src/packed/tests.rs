@@ -3,7 +3,8 @@ use althing_protocol::Hash;
 
 #[test]
 fn a_packed_map_agrees_with_a_plain_one() {
-    let (mut packed, mut plain) = (PackedMap::default(), BTreeMap::new());
+    let mut packed = PackedMap::default();
+    let mut plain = BTreeMap::new();
     let mut blocks_max = 0;
     for step in 0..8_000_u32 {
         let [folder, name, length, chance, size, tail, ..] = Hash::of(&step.to_le_bytes()).0;

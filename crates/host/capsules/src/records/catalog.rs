@@ -250,7 +250,8 @@ impl Records {
     /// Applies the changes of `entries` to the index. Blocks.
     fn follow(&self, keys: &Keys, entries: Vec<LogEntry>) -> Result<()> {
         for entry in entries {
-            let (changes, mut index) = (changed_keys(&entry)?, self.index());
+            let changes = changed_keys(&entry)?;
+            let mut index = self.index();
             for change in changes {
                 index.note(keys, &change.key, change.value.as_deref());
             }

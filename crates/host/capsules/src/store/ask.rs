@@ -41,7 +41,8 @@ impl Store {
         question: Question,
         own: BoxFuture<'_, Result<T>>,
     ) -> BTreeMap<u64, Result<T>> {
-        let (me, request) = (self.realm.me(), &Request::Care(question));
+        let me = self.realm.me();
+        let request = &Request::Care(question);
         let own = OptionFuture::from(waits.remove(&me).map(|_| own));
         let ask = |(member, wait)| {
             let answer = timeout(wait, async move {

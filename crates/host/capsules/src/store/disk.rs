@@ -94,7 +94,8 @@ impl Disk {
         if self.free_bytes().is_none_or(|free| free.saturating_sub(bytes) >= self.free_bytes_min) {
             return Ok(());
         }
-        let (dir, reserve) = (self.dir.display(), self.free_bytes_min);
+        let dir = self.dir.display();
+        let reserve = self.free_bytes_min;
         Err(Error::exhausted(format!(
             "disk under {dir}: is too full for more files, since {reserve} bytes must stay free; \
              add a machine or a larger disk, or delete files: `althing status` says what would help"

@@ -62,7 +62,8 @@ impl Store {
         let lane = Arc::clone(self.lanes.lock().entry(member).or_insert_with(new_lane));
         let bytes: usize = parts.iter().map(|(_, bytes)| bytes.len()).sum();
         let cost = bytes.clamp(LANE_BYTES_MAX / LANE_BATCHES_MAX, BATCH_BYTES);
-        let (place, this) = (lane.acquire_many_owned(cost as u32).await, Arc::clone(&self));
+        let place = lane.acquire_many_owned(cost as u32).await;
+        let this = Arc::clone(&self);
         let send = async move {
             let _place = place;
             let sent = match member == this.realm.me() {
@@ -90,7 +91,8 @@ impl Store {
     async fn serve_keep(&self, line: &mut Line, parts: Vec<Part>) -> Result<()> {
         let lacking = self.not_whole(parts).await;
         line.say(&lacking).await?;
-        let (mut parts, mut sum) = (Vec::new(), 0);
+        let mut parts = Vec::new();
+        let mut sum = 0;
         for part in lacking {
             let damaged = || Error::unavailable(format!("{part}: arrived damaged; try again"));
             let bytes = receive(line, part).await?.ok_or_else(damaged)?;
@@ -132,7 +134,8 @@ impl Store {
 
     /// The bytes of a part, checked. None if `member` does not have them.
     pub(super) async fn fetch_at(&self, member: u64, part: Part) -> Result<Option<Bytes>> {
-        let (begun, request) = (Instant::now(), Request::Parts(PartRequest::Fetch(part)));
+        let begun = Instant::now();
+        let request = Request::Parts(PartRequest::Fetch(part));
         let fetched = async { receive(&mut self.ask(member, &request).await?, part).await }.await;
         self.pulses.note(member, &fetched);
         if matches!(fetched, Ok(Some(_))) {

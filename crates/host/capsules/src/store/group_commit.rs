@@ -36,7 +36,8 @@ impl Disk {
             queue.waiting.push((parts, answer));
             if queue.writers < WRITERS_USUAL || queue.waiting.len() == GROUP_PARTS_MAX {
                 queue.writers += 1;
-                let (disk, group) = (Arc::clone(self), mem::take(&mut queue.waiting));
+                let disk = Arc::clone(self);
+                let group = mem::take(&mut queue.waiting);
                 spawn_blocking(move || disk.write_groups(group));
             }
         }

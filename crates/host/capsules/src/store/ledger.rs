@@ -252,7 +252,8 @@ mod tests {
         let hold = ledger.hold_state(Arc::new(roots));
         let hear = |witness: Witness| witness.retire(&HashSet::new(), 0);
         assert_eq!(hear(ledger.witness()).all_links()?.len(), 3);
-        let (running, ending) = (hear(ledger.witness()), ledger.witness());
+        let running = hear(ledger.witness());
+        let ending = ledger.witness();
         drop(hold);
         for held in [running, hear(ending)] {
             assert!(held.contains(&LINK));

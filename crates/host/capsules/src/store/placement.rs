@@ -106,7 +106,8 @@ mod tests {
             (&[1, 2, 3], &[2, 3], &[2, 3], 1),
             (&[1], &[1], &[1], 1),
         ] {
-            let (willing, often_off) = (keepers.to_vec(), often_off.to_vec());
+            let willing = keepers.to_vec();
+            let often_off = often_off.to_vec();
             let placement = Placement { willing, often_off, ..Placement::default() };
             let found = placement.copies_needed(|member| silent.contains(&member), |_| false);
             assert_eq!(found, needed, "{placement:?} without {silent:?}");

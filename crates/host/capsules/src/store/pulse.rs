@@ -88,7 +88,8 @@ mod tests {
 
     #[test]
     fn a_silent_member_is_waited_for_once_and_a_slow_member_gets_more_time() {
-        let (pulses, begun) = (Pulses::default(), Instant::now());
+        let pulses = Pulses::default();
+        let begun = Instant::now();
         assert_eq!(pulses.write_deadline(1, begun), begun + WRITE_PATIENCE);
         pulses.note::<()>(1, &Err(Error::unavailable("silent")));
         assert_eq!(pulses.write_deadline(1, begun), begun + SUSPECT_PATIENCE);

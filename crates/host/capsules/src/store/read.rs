@@ -38,7 +38,8 @@ impl Store {
         likely: Option<&Layout>,
         range: Range<u64>,
     ) -> Body {
-        let (store, hold) = (Arc::clone(self), self.ledger.hold(links));
+        let store = Arc::clone(self);
+        let hold = self.ledger.hold(links);
         let leaves = stream::iter(within(links, &range)).then(move |(link, range)| {
             let store = Arc::clone(&store);
             async move {
@@ -46,13 +47,16 @@ impl Store {
                 Ok::<_, Error>(stream::iter(within(&leaves, &range)).map(Ok))
             }
         });
-        let (store, keys) = (Arc::clone(self), Arc::clone(keys));
+        let store = Arc::clone(self);
+        let keys = Arc::clone(keys);
         // Reads of capsules with different layouts would mislead each other, so each read has its own trail.
         let trail =
             likely.map_or_else(|| self.trail.branch(), |it| Trail::along(it, self.realm.me()));
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
-            let (this, keys, trail) = (Arc::clone(&store), Arc::clone(&keys), trail.clone());
+            let this = Arc::clone(&store);
+            let keys = Arc::clone(&keys);
+            let trail = trail.clone();
             store.tasks.spawn(async move {
                 let plain = this.plain(keys, &trail, link).await?;
                 note_streamed(&plain);

@@ -22,7 +22,8 @@ impl Store {
             let answer = tokio::time::timeout(ANSWER_WAIT, self.room_at(member)).await;
             (member, answer.ok().and_then(Result::ok).flatten())
         };
-        let (mut needed, mut short) = (placement.copies_needed(|_| false, |_| true), None);
+        let mut needed = placement.copies_needed(|_| false, |_| true);
+        let mut short = None;
         let mut answers: FuturesUnordered<_> = placement.willing.into_iter().map(ask).collect();
         while needed > 0
             && let Some(answer) = answers.next().await

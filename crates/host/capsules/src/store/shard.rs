@@ -49,7 +49,8 @@ fn failed(error: rustfs_erasure_codec::Error) -> Error {
 
 /// All shards of a chunk, those of data first.
 pub(super) fn cut(chunk: &Chunk, stripe: Stripe) -> Result<Vec<Bytes>> {
-    let (codec, width) = (codec(stripe)?, payload_bytes(chunk.bytes.len(), stripe));
+    let codec = codec(stripe)?;
+    let width = payload_bytes(chunk.bytes.len(), stripe);
     let mut pieces = chunk.bytes.chunks(width);
     let begin = |index| {
         let mut shard = Vec::with_capacity(FRAME_BYTES + width);
@@ -93,7 +94,8 @@ pub(super) fn join(name: Hash, stripe: Stripe, shards: &Shards) -> Option<Vec<u8
 }
 
 fn decode(stripe: Stripe, shards: &Shards) -> Option<Vec<u8>> {
-    let (data, length) = (usize::from(stripe.data), chunk_bytes(shards.values().next()?)?);
+    let data = usize::from(stripe.data);
+    let length = chunk_bytes(shards.values().next()?)?;
     let width = payload_bytes(length, stripe);
     if shards.len() < data || shards.values().any(|shard| shard.len() != FRAME_BYTES + width) {
         return None;
@@ -138,7 +140,7 @@ mod tests {
         let chunk = Chunk::of(&b"althing"[..]);
         let payloads = |stripe| {
             let shards = cut(&chunk, stripe).unwrap();
-            Vec::from_iter(shards.iter().map(|shard| shard[payload(shard)].to_vec()))
+            shards.iter().map(|shard| shard[payload(shard)].to_vec()).collect::<Vec<_>>()
         };
         assert_eq!(payloads(TWO_ONE), [*b"alth", *b"ing\0", [113, 104, 82, 184]]);
         assert_eq!(payloads(FOUR_TWO), [*b"al", *b"th", *b"in", *b"g\0", [56, 27], [119, 126]]);
@@ -168,7 +170,8 @@ mod tests {
 
     #[test]
     fn a_corrupt_truncated_or_swapped_shard_is_rejected() {
-        let (chunk, other) = (noise(100), noise(99));
+        let chunk = noise(100);
+        let other = noise(99);
         let shard = &cut(&chunk, TWO_ONE).unwrap()[0];
         for at in 0..shard.len() {
             let mut flipped = shard.to_vec();

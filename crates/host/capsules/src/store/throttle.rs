@@ -67,7 +67,8 @@ impl Throttle {
         };
         // A put that fails, or a part of an upload, never writes its entry.
         *expected = (*expected + u64::from(announces)).min(log().1 + PUTS_MAX as u64);
-        let (is_alone, rest_ends) = (others.is_some(), Arc::clone(&self.rest_ends));
+        let is_alone = others.is_some();
+        let rest_ends = Arc::clone(&self.rest_ends);
         Step { is_alone, begun: Instant::now(), rest_ends, _places: [place, others] }
     }
 }

@@ -57,9 +57,11 @@ impl Store {
         let mut cutter = Box::<Cutter>::default();
         cutter.fill(&mut body).await?;
         to.is_sized |= cutter.has_ended;
-        let (to, hold) = (Arc::new(to), self.ledger.hold(&[]));
+        let to = Arc::new(to);
+        let hold = self.ledger.hold(&[]);
         let writer = Writer { store: Arc::clone(self), keys, packing, to, hold };
-        let (mut batches, mut links) = (VecDeque::new(), Vec::new());
+        let mut batches = VecDeque::new();
+        let mut links = Vec::new();
         loop {
             let is_first = batches.is_empty();
             let step = match cutter.buffer.len() > CHUNK_BYTES_MIN {
@@ -148,7 +150,8 @@ struct Writer {
 
 impl Writer {
     async fn store_batch(self, pieces: Vec<Bytes>, mut step: Option<Step>) -> Result<Vec<Link>> {
-        let (mut links, mut chunks) = (Vec::new(), Vec::new());
+        let mut links = Vec::new();
+        let mut chunks = Vec::new();
         for piece in pieces {
             // Under steady load, the log waits for one chunk rather than a whole batch.
             if let Some(step) = step.as_mut().filter(|step| step.is_alone && !chunks.is_empty()) {
@@ -172,7 +175,9 @@ impl Writer {
     }
 
     async fn chunk(&self, piece: Bytes) -> Result<(Link, Chunk)> {
-        let (keys, packing, size) = (Arc::clone(&self.keys), self.packing, piece.len() as u64);
+        let keys = Arc::clone(&self.keys);
+        let packing = self.packing;
+        let size = piece.len() as u64;
         self.store.counters.put_bytes.add(size);
         let (print, keys, piece) =
             compute(piece.len(), move || Ok((packing.print(&keys, &piece), keys, piece))).await?;

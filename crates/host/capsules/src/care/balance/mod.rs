@@ -135,12 +135,13 @@ impl Balancer {
             let is_join_noted = kv::revision(view, AFTER_JOIN)? > 0;
 
             let index = this.records.index();
-            let (census, trash_versions) = (&index.census, index.trash.count);
+            let census = &index.census;
+            let trash_versions = index.trash.count;
             let mut planner = Planner { rooms, silent, level: None };
             book_running_moves(census, &mut planner);
             planner.level = level(census, &planner.rooms, has_newcomer || is_join_noted);
-            let (concerned, moving) =
-                (concerned(census, &planner, trash_versions), census.moving.len());
+            let concerned = concerned(census, &planner, trash_versions);
+            let moving = census.moving.len();
             Ok(Some(Situation {
                 planner,
                 concerned,

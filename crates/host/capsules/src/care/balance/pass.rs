@@ -47,14 +47,15 @@ pub(super) async fn run(
     if !searches && blocked.is_empty() {
         return Ok(0);
     }
-    let ids = Vec::from_iter(blocked.keys().copied());
+    let ids: Vec<_> = blocked.keys().copied().collect();
     let snapshots =
         Arc::new(records.inspect(Freshness::Local, |_, view| Snapshots::of(view)).await?);
     let mut pass = Pass { records, planner, blocked, snapshots, moved: 0 };
     pass.decide(ids).await?;
     let mut from = searches.then(Uuid::nil);
     while let Some(first) = from.filter(|_| records.realm.leads()) {
-        let (planner, snapshots) = (pass.planner.clone(), Arc::clone(&pass.snapshots));
+        let planner = pass.planner.clone();
+        let snapshots = Arc::clone(&pass.snapshots);
         let mut ids;
         (ids, from) =
             blocking_with(records, move |records| Ok(search(records, &planner, &snapshots, first)))
@@ -73,7 +74,8 @@ fn search(
     first: Uuid,
 ) -> (Vec<Uuid>, Option<Uuid>) {
     let index = records.index();
-    let (mut entries, mut ids) = (index.census.sized_from(first), Vec::new());
+    let mut entries = index.census.sized_from(first);
+    let mut ids = Vec::new();
     for (id, shape, size) in entries.by_ref().take(SEARCHED_MAX) {
         let is_deleted = index.is_expiring(id, snapshots);
         ids.extend(

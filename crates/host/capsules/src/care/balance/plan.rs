@@ -106,7 +106,7 @@ impl Planner {
         }
 
         let is_fit = |id: &u64| self.rooms.free.contains_key(id) && !blocked.contains(id);
-        let mut to = Vec::from_iter(home.iter().copied().filter(is_fit));
+        let mut to: Vec<_> = home.iter().copied().filter(is_fit).collect();
         // These members have their copies, and so need no room.
         let earlier =
             source.filter(|it| it.stripe.is_none()).map(|it| it.members).unwrap_or_default();

@@ -12,7 +12,7 @@ const FILE_BYTES: u64 = 1 << 20;
 /// Members 1, 2 and so on, each with room for the given number of files.
 fn planner(rooms: &[u64], gone: &[u64]) -> Planner {
     let mut free = BTreeMap::from_iter((1..).zip(rooms.iter().map(|room| room * FILE_BYTES)));
-    let fleet = Fleet::of(&Vec::from_iter(free.keys().copied()), gone);
+    let fleet = Fleet::of(&free.keys().copied().collect::<Vec<_>>(), gone);
     free.retain(|id, _| !gone.contains(id));
     Planner { rooms: Rooms { fleet, free, are_reported: true }, ..Planner::default() }
 }
@@ -50,7 +50,8 @@ fn unequal_disks_fill_evenly_and_a_join_moves_the_minimum() {
         (&[300, 300, 300], 5_000),
         (&[50, 900, 900], 900),
     ] {
-        let (mut before, mut files) = (planner(disks, &[]), Vec::new());
+        let mut before = planner(disks, &[]);
+        let mut files = Vec::new();
         fill(&mut before, &mut files);
         let stored = files.len() as u64;
         assert!(stored * 100 >= usable(disks.iter().copied(), 3) * 97, "{stored} on {disks:?}");
@@ -64,7 +65,8 @@ fn unequal_disks_fill_evenly_and_a_join_moves_the_minimum() {
         after.level = capacity.gains_by_moving().then_some(capacity.balanced_bytes);
         let mut moved = 0;
         for (number, file) in (0..).zip(&files) {
-            let (shape, seed) = (shape(&file.members), Uuid::from_u64_pair(!number, 0));
+            let shape = shape(&file.members);
+            let seed = Uuid::from_u64_pair(!number, 0);
             if let Some(it) = after.next(Subject { seed, ..subject(&shape) }) {
                 moved +=
                     it.to.members.iter().filter(|id| !file.members.contains(id)).count() as u64;
@@ -102,7 +104,8 @@ fn a_file_waits_for_its_gone_members_but_not_for_removed_ones() {
 
 #[test]
 fn a_leaving_member_keeps_a_copy_that_has_no_other_place_unless_it_is_dead() {
-    let (mut planner, file) = (planner(&[9, 9, 9, 0], &[]), shape(&[1, 2, 3]));
+    let mut planner = planner(&[9, 9, 9, 0], &[]);
+    let file = shape(&[1, 2, 3]);
     planner.rooms.fleet.roster.leaving.insert(3, u64::MAX);
     planner.rooms.free.remove(&3);
     assert_eq!(target(&planner, subject(&file)), None);
@@ -133,7 +136,8 @@ fn the_trash_gives_up_one_copy_if_its_room_is_needed_and_an_undelete_asks_for_it
 
 #[test]
 fn files_on_the_first_keepers_get_no_layout_with_an_older_member() {
-    let (mut planner, first_keepers) = (planner(&[9; 5], &[2]), Shape::of(&Row::default()));
+    let mut planner = planner(&[9; 5], &[2]);
+    let first_keepers = Shape::of(&Row::default());
     assert!(planner.next(subject(&first_keepers)).is_some());
     planner.rooms.fleet.older.push(5);
     assert!(planner.next(subject(&first_keepers)).is_none() && !planner.rooms.has_choice());

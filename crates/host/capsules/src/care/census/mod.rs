@@ -373,7 +373,8 @@ impl Census {
 
     /// The bytes that the default placement gives each member, and the size of those capsules together.
     pub(super) fn default_loads(&self) -> (BTreeMap<u64, u64>, u64) {
-        let (mut loads, mut sum) = (BTreeMap::new(), 0);
+        let mut loads = BTreeMap::new();
+        let mut sum = 0;
         // A version with two copies neither moves nor gets a third.
         for (shape, tally) in self.tally.iter().filter(|(it, _)| it.copies == Some(COPIES_MAX)) {
             // A move's effect on disk usage is certain only once it has finished.

@@ -8,7 +8,8 @@ fn record(id: Uuid, size: u64) -> Record {
 
 #[test]
 fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
-    let (mut census, id) = (Census::default(), Uuid::max());
+    let mut census = Census::default();
+    let id = Uuid::max();
     let record = record(id, 0);
     let name = |path: &str| Name { path: path.into(), place: Place::Path };
     census.set_row(id, Some(&Row { moving_from: Some(Source { layout: None }), ..Row::default() }));
@@ -40,8 +41,9 @@ fn the_names_agree_with_a_plain_set() {
     let places = [Place::Path, Place::Hold("7".into()), position.map_or(Place::Path, Place::Trash)];
     let mut census = Census::default();
     let mut plain = BTreeSet::new();
-    let all =
-        |plain: &BTreeSet<Vec<u8>>| Vec::from_iter(plain.iter().filter_map(|it| Name::of_key(it)));
+    let all = |plain: &BTreeSet<Vec<u8>>| {
+        plain.iter().filter_map(|it| Name::of_key(it)).collect::<Vec<_>>()
+    };
     for step in 0..2_000_u32 {
         let [capsule, path, place, chance, ..] = Hash::of(&step.to_le_bytes()).0;
         let id = Uuid::from_u64_pair(0, u64::from(capsule % 4));

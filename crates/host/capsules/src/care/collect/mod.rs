@@ -68,7 +68,8 @@ impl Collector {
         results: Arc<Results>,
         options: &Options,
     ) -> Arc<Self> {
-        let (records, store) = (surplus.records.clone(), surplus.store.clone());
+        let records = surplus.records.clone();
+        let store = surplus.store.clone();
         let snapshot_dirs = options.snapshot_dirs.clone();
         let (collecting, making_room, has_leftovers) = Default::default();
         Arc::new(Self {
@@ -136,7 +137,8 @@ impl Collector {
         placement: &Placement,
         here: Arc<Vec<Stored>>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
-        let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
+        let witness = self.store.ledger.witness();
+        let mut others = Vec::new();
         let fleet = self.records.inspect(Freshness::Local, Records::fleet).await?;
         let mut skipped = Vec::new();
         for &member in placement.members.iter().filter(|member| **member != self.records.realm.me())
@@ -198,7 +200,8 @@ struct Recorded {
 /// deleted. `here` is sorted.
 fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
-    let (keys, mut is_linked) = (records.keyring.get(view)?, vec![false; here.len()]);
+    let keys = records.keyring.get(view)?;
+    let mut is_linked = vec![false; here.len()];
     each_record(view, |path, value, links| {
         let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {

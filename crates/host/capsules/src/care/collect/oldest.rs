@@ -20,7 +20,8 @@ impl Collector {
     /// The oldest versions that free `lack` bytes of this disk plus a margin. Empty if all together free too little.
     /// Blocks.
     pub(super) fn oldest(&self, view: &View, lack: u64, held: &Held) -> Result<Vec<Position>> {
-        let (disk, versions) = (&self.store.local_chunks.disk, self.expiring(view, held)?);
+        let disk = &self.store.local_chunks.disk;
+        let versions = self.expiring(view, held)?;
         if versions.is_empty() {
             return Ok(Vec::new());
         }
@@ -37,7 +38,8 @@ impl Collector {
         })?;
 
         let margin = (self.records.index().trash.bytes / MARGIN_DIVISOR).min(MARGIN_BYTES_MAX);
-        let (mut oldest, mut bytes) = (Vec::new(), 0);
+        let mut oldest = Vec::new();
+        let mut bytes = 0;
         for (position, mut names) in versions {
             names.retain(|name| freed_by.contains_key(name));
             oldest.extend((disk.stored_bytes(&names)? > 0).then_some(position));
@@ -52,7 +54,8 @@ impl Collector {
 
     /// The versions that nothing keeps or holds, each with its chunks. Blocks.
     fn expiring(&self, view: &View, held: &Held) -> Result<BTreeMap<Position, Vec<Hash>>> {
-        let (snapshots, mut versions) = (Snapshots::of(view)?, BTreeMap::new());
+        let snapshots = Snapshots::of(view)?;
+        let mut versions = BTreeMap::new();
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(versions) };
         let positions: Vec<_> = {
             let index = self.records.index();
@@ -72,7 +75,7 @@ impl Collector {
 
 /// The different chunks that `links` lead to. Each member of a layout has its lists. Blocks.
 fn chunks(disk: &Disk, links: &[Link]) -> Result<Vec<Hash>> {
-    let mut names = Vec::from_iter(links.iter().map(|link| link.name));
+    let mut names: Vec<_> = links.iter().map(|link| link.name).collect();
     for list in links.iter().filter(|link| link.is_list) {
         let leaves = disk.get(Part::copy(list.name))?.and_then(|stored| unpack_list(&stored));
         names.extend(leaves.into_iter().flatten().map(|leaf| leaf.name));

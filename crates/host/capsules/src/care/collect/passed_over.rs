@@ -39,7 +39,8 @@ pub(crate) fn is_behind(view: &View, me: u64, ledger: &Ledger) -> Result<bool> {
 
 /// Does nothing unless this node has been passed over.
 pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result<()> {
-    let (me, own) = (records.realm.me(), ledger.clone());
+    let me = records.realm.me();
+    let own = ledger.clone();
     if !records.inspect(Freshness::Local, move |_, view| is_behind(view, me, &own)).await? {
         return Ok(());
     }
@@ -56,7 +57,8 @@ pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result
 /// Fails if a state as fresh as `read` shows that a collection has passed this node over after the entry `since`.
 pub(crate) async fn check(realm: &Realm, read: Freshness, since: Option<u64>) -> Result<()> {
     let Some(since) = since else { return Ok(()) };
-    let (view, key) = (realm.view(read).await?, key(realm.me()));
+    let view = realm.view(read).await?;
+    let key = key(realm.me());
     if STATE_LOOKUPS.run(blocking(move || kv::revision(&view, &key))).await? <= since {
         return Ok(());
     }

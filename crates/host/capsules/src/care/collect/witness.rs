@@ -27,7 +27,8 @@ pub(crate) async fn call(store: &Store, member: u64) -> Result<Line> {
 pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<Vec<Link>> {
     let (index, names) = unrecorded.unzip();
     line.say(&index).await?;
-    line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
+    line.send_list(names.unwrap_or_default().iter().flat_map(|it| it.0).collect::<Vec<_>>())
+        .await?;
     line.await_reply::<()>().await?;
     let links = Link::decode_all(&line.list().await?);
     links.ok_or_else(|| Error::invalid("list of chunks: is truncated"))

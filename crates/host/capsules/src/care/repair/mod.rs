@@ -80,9 +80,11 @@ pub(crate) struct Repair {
 
 impl Repair {
     pub(super) fn new(surplus: Arc<Surplus>) -> Arc<Self> {
-        let (records, store, pace) =
-            (surplus.records.clone(), surplus.store.clone(), surplus.pace.clone());
-        let (obtains, progress) = (Throttle::new(OBTAINS_MAX), Mutex::default());
+        let records = surplus.records.clone();
+        let store = surplus.store.clone();
+        let pace = surplus.pace.clone();
+        let obtains = Throttle::new(OBTAINS_MAX);
+        let progress = Mutex::default();
         let ((checking, has_prints), started) = (Default::default(), Instant::now());
         Arc::new(Self {
             records,
@@ -164,7 +166,8 @@ impl Repair {
     /// With `reads_back`, all parts that the layout gives this node are due. Otherwise only the missing ones are.
     /// Also lets puts share the chunks, and notes the parts that the layout does not give this node.
     async fn survey(&self, known: &Known, reads_back: bool) -> Result<Survey> {
-        let (mut links, mut lost) = (known.links(), None);
+        let mut links = known.links();
+        let mut lost = None;
         for list in links.clone().into_iter().filter(|link| link.is_list) {
             match self.store.leaves(list).await? {
                 Some(leaves) => links.extend(leaves),
@@ -179,7 +182,8 @@ impl Repair {
             let names = links.iter().map(|link| link.name).collect();
             let here = links.iter().zip(self.store.local_chunks.forms(names).await?);
             self.surplus.note(here.flat_map(|(link, forms)| {
-                let (name, wanted) = (link.name, known.part(link, me));
+                let name = link.name;
+                let wanted = known.part(link, me);
                 let parts = forms.into_iter().map(move |form| Part { name, form });
                 parts.filter(move |part| Some(*part) != wanted)
             }));

@@ -81,7 +81,8 @@ impl Repair {
     /// Leaves the capsules that were queued again since `mark`. Blocks.
     fn clear_plain(&self, view: &View, mark: Mark) -> Result<()> {
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(()) };
-        let (chunks, me) = (&self.store.local_chunks, self.records.realm.me());
+        let chunks = &self.store.local_chunks;
+        let me = self.records.realm.me();
         let names = Names::on(&chunks.disk)?;
         each_record(view, |path, value, _| {
             let Ok(Some(record)) = Record::open_any(&keys, path, value) else { return Ok(()) };

@@ -126,7 +126,8 @@ impl Reviewer {
     }
 
     fn queue_due(&self, reviews: &mut Reviews) {
-        let (census, now) = (&mut self.records.index().census, Instant::now());
+        let census = &mut self.records.index().census;
+        let now = Instant::now();
         if !self.records.realm.leads() {
             reviews.queued = None;
             census.to_decide = Queue::default();
@@ -201,7 +202,8 @@ impl Reviewer {
         }
         let reads = self.reads_for_review().await;
         let changes = self.records.inspect_with(self, Freshness::Local, move |this, view| {
-            let (rooms, nodes) = (this.records.rooms(view)?, this.records.nodes(view)?);
+            let rooms = this.records.rooms(view)?;
+            let nodes = this.records.nodes(view)?;
             let situation =
                 Situation { fleet: &rooms.fleet, now_us: now_us(), steady_us: this.steady_us() };
             let review = Review {
@@ -258,13 +260,14 @@ struct Review<'a> {
 impl Review<'_> {
     /// None if a policy cannot be read. The data then stays where it is. Blocks.
     fn next_row(&self, known: &Known) -> Option<Row> {
-        let (row, reads) = (&known.row, self.reads.get(&known.id).copied().unwrap_or(0));
+        let row = &known.row;
+        let reads = self.reads.get(&known.id).copied().unwrap_or(0);
         let unblocked = self.without_full_targets(row);
         let draw = Draw { old: unblocked.as_ref().or(row.layout()), ..row.draw(known.id) };
         let mut answers = Vec::new();
         for (path, record) in known.records.iter().rev() {
-            let (rule, facts) =
-                (Rule::of(self.view, path).ok()?, CapsuleFacts::of(path, record, reads));
+            let rule = Rule::of(self.view, path).ok()?;
+            let facts = CapsuleFacts::of(path, record, reads);
             let answer = self.decisions.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
             let has_failed = answer.as_ref().is_some_and(|placed| placed.warning.is_some());
             let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();

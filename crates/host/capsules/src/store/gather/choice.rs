@@ -20,7 +20,8 @@ pub(super) fn choose(
     needed: impl Fn(Option<Stripe>) -> usize,
     is_suspect: impl Fn(u64) -> bool,
 ) -> Option<Vec<Offer>> {
-    let mut offers = Vec::from_iter(offers.iter().map(|offer| (is_suspect(offer.member), *offer)));
+    let mut offers: Vec<_> =
+        offers.iter().map(|offer| (is_suspect(offer.member), *offer)).collect();
     offers.sort_by_key(|(is_suspect, offer)| (*is_suspect, offer.form));
     let complete = |stripe: Option<Stripe>| {
         let mut forms: BTreeSet<_> =
@@ -49,7 +50,8 @@ mod tests {
         let form = |text: &&str| Form::of_shard(text).unwrap_or(Form::Copy);
         let offers = (1..).zip(offers).map(|(member, text)| Offer { member, form: form(text) });
         let needed = |stripe: Option<Stripe>| stripe.map_or(1, |stripe| stripe.data.into());
-        let (offers, counted) = (Vec::from_iter(offers), counted.iter().map(form).collect());
+        let offers = Vec::from_iter(offers);
+        let counted = counted.iter().map(form).collect();
         let chosen = choose(&offers, &counted, needed, |member| member == suspect)?;
         Some(chosen.iter().map(|offer| offer.member).collect())
     }

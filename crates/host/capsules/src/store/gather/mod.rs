@@ -148,7 +148,8 @@ impl<'a> Search<'a> {
 
     /// Reads the local parts. Returns the forms whose files are damaged.
     async fn read_here(&mut self) -> Vec<Form> {
-        let (store, mut damaged) = (self.store, Vec::new());
+        let store = self.store;
+        let mut damaged = Vec::new();
         let forms = store.local_chunks.forms(vec![self.name]).await;
         for form in forms.map_err(|error| self.failure = Some(error)).unwrap_or_default().concat() {
             match store.local_chunks.read(Part { name: self.name, form }).await {
@@ -178,7 +179,8 @@ impl<'a> Search<'a> {
             stripes.entry(stripe).or_default().insert(index, bytes.clone());
         }
         for (stripe, shards) in stripes {
-            let (name, count) = (self.name, shards.len());
+            let name = self.name;
+            let count = shards.len();
             if count >= self.needed(Some(stripe)) {
                 match blocking(move || Ok(shard::join(name, stripe, &shards))).await? {
                     Some(bytes) => return Ok(Some((bytes.into(), Some(stripe)))),
@@ -219,7 +221,8 @@ impl<'a> Search<'a> {
     fn survey(&mut self) -> Result<()> {
         if !std::mem::replace(&mut self.has_surveyed, true) {
             self.offers.clear();
-            let (members, me) = (self.store.placement()?.members, self.store.realm.me());
+            let members = self.store.placement()?.members;
+            let me = self.store.realm.me();
             let others = members.into_iter().filter(|member| *member != me);
             others.for_each(|member| self.ask((member, None)));
         }
@@ -227,7 +230,8 @@ impl<'a> Search<'a> {
     }
 
     fn ask(&mut self, question @ (member, form): Question) {
-        let (store, name) = (self.store, self.name);
+        let store = self.store;
+        let name = self.name;
         let answer = async move {
             Ok(match form {
                 Some(form) => {

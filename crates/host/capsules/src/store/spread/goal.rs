@@ -30,7 +30,8 @@ impl Goal {
     /// The default placement. Its layout leaves out absent and full members, so the keepers decide how many copies
     /// are `needed`.
     pub(super) fn of_default(layout: &Layout, needed: usize, willing: &[u64]) -> Self {
-        let (assignments, reserve) = (layout.forms(false).collect(), reserve(layout, willing));
+        let assignments = layout.forms(false).collect();
+        let reserve = reserve(layout, willing);
         Self {
             assignments,
             need: Need::Copies(needed),
@@ -47,7 +48,8 @@ impl Goal {
             Some(stripe) if is_list => Need::List(usize::from(stripe.parity) + 1),
             Some(_) => Need::Shards,
         };
-        let (assignments, reserve) = (layout.forms(is_list).collect(), reserve(layout, willing));
+        let assignments = layout.forms(is_list).collect();
+        let reserve = reserve(layout, willing);
         Ok(Self { assignments, need, reserve, width: layout.members.len() })
     }
 
@@ -95,7 +97,7 @@ impl Goal {
     /// Whether the put would succeed if the `full` members had room.
     pub(super) fn lacks_only_room(&self, flushed: &[Assignment], full: &[u64]) -> bool {
         let members = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member).chain(full));
-        let hoped = Vec::from_iter(members.into_iter().map(|member| (*member, Form::Copy)));
+        let hoped: Vec<_> = members.into_iter().map(|member| (*member, Form::Copy)).collect();
         self.is_met(&hoped) || self.is_bearable(&hoped)
     }
 

@@ -170,7 +170,8 @@ impl Batch<'_> {
 
     /// The running sends that are not overdue, and their earliest deadline. An overdue send keeps running.
     fn prompt(&self) -> (Vec<Assignment>, Option<Instant>) {
-        let (mut prompt, mut deadlines) = (Vec::new(), Vec::new());
+        let mut prompt = Vec::new();
+        let mut deadlines = Vec::new();
         for &(assignment @ (member, _), begun) in &self.running {
             let deadline = self.store.pulses.write_deadline(member, begun);
             if deadline > Instant::now() {

@@ -36,10 +36,10 @@ impl Store {
             let bytes = (to.bytes_left.load(Ordering::Relaxed) / shares).max(batch_bytes);
             Arc::clone(&to.reclaim).reclaim(member, Shortage { bytes, may_expire })
         };
-        let answers = join_all(Vec::from_iter(full.iter().map(|member| ask(*member, false)))).await;
-        let mut able = Vec::from_iter(
-            full.into_iter().zip(answers).filter_map(|(id, it)| it.ok().map(|()| id)),
-        );
+        let answers =
+            join_all(full.iter().map(|member| ask(*member, false)).collect::<Vec<_>>()).await;
+        let mut able: Vec<_> =
+            full.into_iter().zip(answers).filter_map(|(id, it)| it.ok().map(|()| id)).collect();
         let is_promising = able.len() >= needed;
         while let Some(missed) = self.send_batch(to, is_list, chunks.clone()).await? {
             error = missed.error;

@@ -62,7 +62,9 @@ async fn under_steady_load_steps_run_singly_for_a_third_of_the_time() {
 
 #[tokio::test(start_paused = true)]
 async fn puts_do_not_wait_for_their_own_entries() {
-    let (throttle, last, begun) = (Throttle::new(STEPS_MAX), Cell::new(0), Instant::now());
+    let throttle = Throttle::new(STEPS_MAX);
+    let last = Cell::new(0);
+    let begun = Instant::now();
     let put = async || {
         for _ in 0..ROUNDS {
             let _step = throttle.step(|| (last.get(), last.get()), true).await;
@@ -96,7 +98,8 @@ async fn neither_a_stuck_log_nor_a_stuck_step_stops_the_work() {
 
 #[tokio::test(start_paused = true)]
 async fn a_pause_within_a_step_is_not_repeated() {
-    let (throttle, log) = (Throttle::new(STEPS_MAX), writes(ms(1), ms(1)));
+    let throttle = Throttle::new(STEPS_MAX);
+    let log = writes(ms(1), ms(1));
     let first = throttle.step(&log, false).await;
     assert!(!first.is_alone);
     sleep(ms(30)).await;

@@ -29,7 +29,8 @@ pub struct NodeContext {
 
 impl NodeContext {
     pub(crate) fn new(realm: &Arc<Realm>, key: SecretKey) -> Self {
-        let (tracker, stopping) = (TaskTracker::new(), CancellationToken::new());
+        let tracker = TaskTracker::new();
+        let stopping = CancellationToken::new();
         Self { realm: Arc::clone(realm), key, tracker, stopping, statuses: Arc::default() }
     }
 
@@ -81,7 +82,8 @@ impl NodeContext {
     fn list_and_spawn(&self, name: String, task: BoxFuture<'static, ()>) {
         // A task outlives the call that may have started it.
         let span = tracing::warn_span!(parent: None, "task", name);
-        let (status, statuses) = (task::status(name), Arc::clone(&self.statuses));
+        let status = task::status(name);
+        let statuses = Arc::clone(&self.statuses);
         statuses.lock().push(Arc::clone(&status));
         self.tracker.spawn(async move {
             if task::run(&status, task).instrument(span).await {

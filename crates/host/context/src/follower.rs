@@ -75,7 +75,8 @@ mod tests {
             grants: Vec::new(),
         };
         Realm::create(&options(), founding).unwrap();
-        let (realm, mut last) = (Realm::open(options()).await.unwrap(), 0);
+        let realm = Realm::open(options()).await.unwrap();
+        let mut last = 0;
         for _ in 0..4 {
             last = realm.submit_as(&founder, vec![sys::put("/a", "b")]).await.unwrap()[0].index;
         }

@@ -63,7 +63,8 @@ impl NodeContext {
     /// `conflict` if another node has the lease. If this node knows that already, it writes nothing.
     pub async fn take_lease(&self, terms: &LeaseTerms) -> Result<Arc<Lease>> {
         let LeaseTerms { name, note, ttl } = terms;
-        let (view, own_name) = (self.realm.view(Freshness::Local).await?, name.to_owned());
+        let view = self.realm.view(Freshness::Local).await?;
+        let own_name = name.to_owned();
         let instruction = match blocking(move || find(&view, &own_name)).await? {
             None => leases::acquire(&v1::LeaseAcquire {
                 name: name.into(),
@@ -225,7 +226,8 @@ impl Lease {
     /// # Errors
     /// `conflict` for a former holder.
     pub async fn txn(&self, txn: v1::Txn, bind: bool) -> Result<Vec<u8>> {
-        let (name, fence) = (self.name.clone(), Some(self.fence));
+        let name = self.name.clone();
+        let fence = Some(self.fence);
         submit(&self.node, leases::txn(&v1::LeaseTxn { name, fence, txn: Some(txn), bind })).await
     }
 

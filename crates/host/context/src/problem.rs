@@ -32,7 +32,10 @@ impl Problem {
         reason: impl Into<String>,
         remedy: impl Into<String>,
     ) -> Self {
-        let (id, title, reason, remedy) = (id.into(), title.into(), reason.into(), remedy.into());
+        let id = id.into();
+        let title = title.into();
+        let reason = reason.into();
+        let remedy = remedy.into();
         Self { id, title, reason, since_us: None, remedy, command: None }
     }
 

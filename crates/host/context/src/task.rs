@@ -60,7 +60,8 @@ pub(crate) async fn run(status: &Shared, task: BoxFuture<'static, ()>) -> bool {
 
 /// Records a non-fatal error of the calling background task. Does nothing in any other task.
 pub fn note_error(error: &Error) {
-    let (kind, message) = (error.kind.name().into(), Some(error.message.clone()));
+    let kind = error.kind.name().into();
+    let message = Some(error.message.clone());
     let error = TaskError { kind, message, time_us: now_us() };
     let _ = CURRENT.try_with(|status| status.lock().last_error = Some(error));
 }

@@ -37,10 +37,12 @@ impl Feature for Recorded {
 #[tokio::test]
 async fn features_stop_in_reverse_and_go_on_after_an_error() {
     let node = TestHost::new(Vec::new()).node().await;
-    let (mut features, steps) = (Features::new(&node.realm, node.key.clone()), Steps::default());
+    let mut features = Features::new(&node.realm, node.key.clone());
+    let steps = Steps::default();
     for (name, fails) in [("a", false), ("b", true), ("c", true), ("d", false)] {
         features.add(|context| {
-            let (stopping, of_task) = (context.stopping().clone(), Arc::clone(&steps));
+            let stopping = context.stopping().clone();
+            let of_task = Arc::clone(&steps);
             context.spawn_graceful("a last step", async move {
                 stopping.cancelled().await;
                 of_task.lock().push(format!("task {name}"));

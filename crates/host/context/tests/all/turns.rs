@@ -61,10 +61,13 @@ async fn holder(node: &TestNode) -> Option<Vec<u8>> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
     let nodes = TestHost::new(lease::grants()).cluster(3).await;
-    let (workers, tries) = (Workers::default(), Arc::new(AtomicUsize::new(0)));
-    let features = Vec::from_iter(nodes.iter().map(|node| node.add(Bare::new)));
+    let workers = Workers::default();
+    let tries = Arc::new(AtomicUsize::new(0));
+    let features: Vec<_> = nodes.iter().map(|node| node.add(Bare::new)).collect();
     for (place, feature) in features.iter().enumerate() {
-        let (node, workers, tries) = (feature.0.clone(), workers.clone(), Arc::clone(&tries));
+        let node = feature.0.clone();
+        let workers = workers.clone();
+        let tries = Arc::clone(&tries);
         let ask = move || {
             tries.fetch_add(1, Ordering::Relaxed);
             ok(Some((LeaseTerms { name: LEASE.into(), note: "a test", ttl: TTL }, ())))
@@ -96,10 +99,13 @@ async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_leader_works_and_its_work_is_dropped_when_the_leadership_moves() {
-    let (nodes, workers) = (TestHost::new(Vec::new()).cluster(3).await, Workers::default());
+    let nodes = TestHost::new(Vec::new()).cluster(3).await;
+    let workers = Workers::default();
     for (place, node) in nodes.iter().enumerate() {
-        let (feature, workers) = (node.add(Bare::new), workers.clone());
-        let (node, work) = (feature.0.clone(), move || workers.clone().work(place));
+        let feature = node.add(Bare::new);
+        let workers = workers.clone();
+        let node = feature.0.clone();
+        let work = move || workers.clone().work(place);
         feature.0.spawn("leading", async move { node.while_leader(work).await });
     }
     // The first node leads twice, so its work must begin anew.

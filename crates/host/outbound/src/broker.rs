@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn each_address_that_parses_reads_back_the_same() {
-        let (mut chance, mut parsed) = (StdRng::seed_from_u64(1), 0);
+        let mut chance = StdRng::seed_from_u64(1);
+        let mut parsed = 0;
         let parts = ["a", "Z", "1", "65536", ":", "::", "[", "]", "/", ".", "@", "é", " "];
         for _ in 0..20_000 {
             let rest =

@@ -137,7 +137,8 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<ServerCertVerified, rustls::Error> {
         use CertificateError::{NotValidForNameContext, Other, UnknownIssuer};
         let is_trusted = self.trusted.iter().any(|it| it == shown);
-        let (parsed, all) = (ParsedCertificate::try_from(shown)?, self.algorithms.all);
+        let parsed = ParsedCertificate::try_from(shown)?;
+        let all = self.algorithms.all;
         match verify_server_cert_signed_by_trust_anchor(&parsed, &self.issuers, chain, now, all) {
             // rustls checks the dates first, so they still count.
             Err(InvalidCertificate(Other(_) | UnknownIssuer)) if is_trusted => {}

@@ -172,7 +172,8 @@ fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens
 
 /// Only an explicit rejection by the provider ends a grant. A failing server may return anything.
 fn refusal(answer: &Response, json: &Value) -> Refusal {
-    let (status, error) = (answer.status, json["error"].as_str().unwrap_or_default());
+    let status = answer.status;
+    let error = json["error"].as_str().unwrap_or_default();
     let may_pass = !FINAL.contains(&error) || !matches!(status.as_u16(), 200 | 400 | 401 | 403);
     let reason = if !may_pass {
         format!("the provider refused the grant ({error})")
@@ -190,7 +191,8 @@ mod tests {
     use serde_json::json;
 
     fn after(status: u16, body: &Value) -> Result<Tokens, Refusal> {
-        let (status, body) = (status.try_into().unwrap(), body.to_string().into_bytes());
+        let status = status.try_into().unwrap();
+        let body = body.to_string().into_bytes();
         let old = Tokens::new("a0".into(), Some("r0".into()), 0, Some(0));
         read(&Response { status, headers: http::header::HeaderMap::new(), body }, 0, Some(&old))
     }

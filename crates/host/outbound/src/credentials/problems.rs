@@ -28,7 +28,8 @@ fn problem(credential: &Credential, now_us: u64) -> Option<Problem> {
         ),
         CredentialState::Connected | CredentialState::Failing => return None,
     };
-    let (id, reason) = (format!("credential-{name}"), words::said(reason.as_deref()?));
+    let id = format!("credential-{name}");
+    let reason = words::said(reason.as_deref()?);
     let command = command.as_deref().unwrap_or("althing credentials list");
     Some(Problem::new(id, title, reason, remedy).since(*since_us).command(command))
 }

@@ -59,8 +59,8 @@ impl Receiver {
             USUAL_PORTS.into_iter().find(|(scheme, _)| *scheme == url.scheme())?;
         // The parser normalizes hosts only for web schemes.
         let web = Url::parse(&format!("http://{}", url.host_str()?)).ok()?;
-        let (host, port) =
-            (web.host_str()?.trim_matches(['[', ']']), url.port().unwrap_or(usual_port));
+        let host = web.host_str()?.trim_matches(['[', ']']);
+        let port = url.port().unwrap_or(usual_port);
         let fits = |b: u8| b.is_ascii_alphanumeric() || b"-._:".contains(&b);
         let is_good = port != 0 && host.len() <= HOST_BYTES_MAX && host.bytes().all(fits);
         is_good.then(|| Self { scheme, host: host.into(), port })

@@ -76,7 +76,8 @@ pub(super) struct Account {
 
 /// Returns usable tokens. While refreshes fail, the old access token is used until it expires.
 pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result<Tokens> {
-    let (name, seen) = (&account.name, read(outbound, account).await?);
+    let name = &account.name;
+    let seen = read(outbound, account).await?;
     if seen.tokens.due_us().is_none_or(|due_us| due_us > now_us()) {
         return usable(name, seen.tokens);
     }
@@ -119,10 +120,12 @@ pub(super) async fn renew(
             if read(outbound, account).await?.revision != revision {
                 return Ok(());
             }
-            let (own_outbound, account) = (Arc::clone(outbound), account.clone());
+            let own_outbound = Arc::clone(outbound);
+            let account = account.clone();
             // Runs as a task, so that a disconnecting caller cannot cause a new refresh token to be lost.
             let task = outbound.refreshes.tasks.spawn(async move {
-                let (_turn, work) = (turn, under_lease(&own_outbound, &account, revision));
+                let _turn = turn;
+                let work = under_lease(&own_outbound, &account, revision);
                 own_outbound.refreshes.abandoned.run_until_cancelled(Box::pin(work)).await
             });
             match task.await.ok().flatten().unwrap_or_else(|| Err(stopping())) {

@@ -104,7 +104,8 @@ pub(super) fn unseal<T: DeserializeOwned>(
 
 /// `command` stores the credential that the caller needs.
 pub(super) async fn open(capsules: &Arc<Capsules>, name: &str, command: String) -> Result<Sealed> {
-    let (key, name) = (key(name)?, name.to_owned());
+    let key = key(name)?;
+    let name = name.to_owned();
     // A deleted credential must not be used once more by a node that lags.
     let opened = capsules.inspect(Freshness::Linearizable, move |capsules, view| {
         let stored = kv::get(view, &key)?.ok_or_else(|| {

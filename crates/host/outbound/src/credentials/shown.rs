@@ -123,7 +123,8 @@ impl Credential {
             Sealed::ApiKey { .. } => Self { kind: CredentialKind::ApiKey, ..shown },
             Sealed::Oauth(grant) => {
                 let Newest { tokens, .. } = Newest::read(capsules, view, &shown.name, grant)?;
-                let (user, client) = (grant.user.clone(), Some(grant.client.clone()));
+                let user = grant.user.clone();
+                let client = Some(grant.client.clone());
                 Self { kind: CredentialKind::Oauth, user, client, ..shown }.with(&tokens)
             }
         })

@@ -146,7 +146,8 @@ mod tests {
 
     #[test]
     fn the_pause_after_a_failure_doubles_up_to_its_limit() {
-        let (mut tokens, mut times_s) = (tokens(true, Some(0)), Vec::new());
+        let mut tokens = tokens(true, Some(0));
+        let mut times_s = Vec::new();
         for _ in 0..10 {
             tokens = tokens.failed(String::new(), true, tokens.due_us().unwrap_or_default());
             times_s.extend(tokens.scheduled_us().map(|us| us / SECOND_US));

@@ -67,7 +67,8 @@ impl Reader {
     }
 
     async fn next(&mut self) -> Result<Option<Vec<u8>>> {
-        let (deadline, mut piece) = (self.deadline, Vec::new());
+        let deadline = self.deadline;
+        let mut piece = Vec::new();
         while piece.len() < PIECE_BYTES_MIN && !self.has_ended {
             let step = deadline.keep(self.step()).await?;
             self.decoded += step.len() as u64;

@@ -61,7 +61,8 @@ pub struct Bounds {
 pub async fn send(request: Request, bounds: Bounds) -> Result<Response> {
     let deadline = Deadline::after(bounds.time_max);
     let answer = begin(&request, None, deadline, "the address").await?;
-    let (status, headers) = (answer.status(), answer.headers().clone());
+    let status = answer.status();
+    let headers = answer.headers().clone();
     let body = Reader::new(answer, bounds.bytes_max, deadline)?.watched(Echo::default());
     Ok(Response { status, headers, body: collect("answer", body, usize::MAX).await? })
 }

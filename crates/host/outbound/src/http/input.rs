@@ -64,7 +64,8 @@ impl Input {
         })?;
         place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
         let body = optional_bytes("body", self.body.take(), self.body_base64.take())?;
-        let (method, headers) = (self.method()?, self.headers()?);
+        let method = self.method()?;
+        let headers = self.headers()?;
         Ok(Request { method, url, headers, body: body.unwrap_or_default() })
     }
 

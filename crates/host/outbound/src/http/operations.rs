@@ -30,7 +30,8 @@ use tokio::sync::Semaphore;
 
 /// Both operations. `guard` has the resolver.
 pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
-    let (outbound, rate) = (Arc::clone(outbound), RateLimit::per_minute(REQUESTS_PER_MINUTE));
+    let outbound = Arc::clone(outbound);
+    let rate = RateLimit::per_minute(REQUESTS_PER_MINUTE);
     let gateway = Arc::new(Gateway { outbound, guard, rate, turns: Mutex::default() });
     // A grant for a wildcard counts too, so the guard asks for the grant.
     vec![
@@ -137,7 +138,8 @@ impl Gateway {
         journey: &mut Journey,
         capsule: Option<String>,
     ) -> Result<Answer> {
-        let (turns, deadline) = (self.turns_of(context.caller.key), journey.deadline);
+        let turns = self.turns_of(context.caller.key);
+        let deadline = journey.deadline;
         let _turn = deadline.within(turns.acquire()).await.ok_or_else(|| {
             Error::exhausted(format!(
                 "the caller has {OPEN_PER_CALLER_MAX} open requests; wait until one ends"
@@ -146,7 +148,8 @@ impl Gateway {
         let head = journey.travel(self, context).await?;
         // An error page must not replace the caller's file.
         let capsule = capsule.filter(|_| head.status().is_success());
-        let (status, headers) = (head.status().as_u16(), shown(head.headers()));
+        let status = head.status().as_u16();
+        let headers = shown(head.headers());
         let bytes_max = if capsule.is_some() { CAPSULE_BYTES_MAX } else { INLINE_BYTES_MAX };
         let bytes =
             Reader::new(head, bytes_max, deadline)?.watched(std::mem::take(&mut journey.echo));

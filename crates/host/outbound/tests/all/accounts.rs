@@ -100,7 +100,8 @@ async fn the_grant_survives_a_provider_outage_and_the_leader_retries() {
     ];
     let node = Node::new().await;
     let account = async |(number, (fault, words)): (usize, (String, &str))| {
-        let (name, provider) = (format!("a{number}"), Provider::open().await);
+        let name = format!("a{number}");
+        let provider = Provider::open().await;
         let state = async || {
             let all = node.call(LIST, json!({})).await;
             all["credentials"].as_array().unwrap().iter().find(|one| one["name"] == name).unwrap()["state"].clone()
@@ -155,8 +156,9 @@ async fn a_revoked_grant_requests_a_reconnect_once() {
 
 #[tokio::test]
 async fn the_clients_secret_goes_only_to_its_endpoint() {
-    let (node, provider, other) =
-        (Node::new().await, Provider::open().await, Provider::open().await);
+    let node = Node::new().await;
+    let provider = Provider::open().await;
+    let other = Provider::open().await;
     let mut input = provider.input("work");
     input["client_secret"] = "sesame".into();
     node.call(CONNECT, input).await;

@@ -32,7 +32,8 @@ fn shown(service: &str, head: &str, body: &str) -> Option<String> {
             let content = text(&body["content"], 2_000)?;
             assert_eq!(body["allowed_mentions"], json!({"parse": []}));
             assert!(!content.contains("://"), "a link: {content}");
-            let (mut shown, mut rest) = (String::new(), content.chars());
+            let mut shown = String::new();
+            let mut rest = content.chars();
             while let Some(next) = rest.next() {
                 assert!(!"*_~|`[<#@".contains(next), "markup: {content}");
                 shown.push(if next == '\\' { rest.next()? } else { next });
@@ -56,7 +57,8 @@ async fn post(node: &Node, service: &str, format: Option<&str>, text: &str) -> R
     node.call(STORE, json!({"name": "phone", "secret": address, "format": format})).await;
     let serve = async {
         let mut stream = BufReader::new(listener.accept().await.unwrap().0);
-        let (mut head, mut body) = (String::new(), String::new());
+        let mut head = String::new();
+        let mut body = String::new();
         while !head.ends_with("\r\n\r\n") {
             assert_ne!(stream.read_line(&mut head).await.unwrap(), 0);
         }

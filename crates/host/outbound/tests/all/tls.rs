@@ -10,7 +10,8 @@ use rustls::{
 /// Marked as a CA, as `openssl req -x509` does.
 fn self_signed(names: &[&str], last_year: i32) -> (Certificate, KeyPair) {
     let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
-    let (mut params, key) = (CertificateParams::new(names).unwrap(), KeyPair::generate().unwrap());
+    let mut params = CertificateParams::new(names).unwrap();
+    let key = KeyPair::generate().unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.not_after = date_time_ymd(last_year, 1, 1);
     (params.self_signed(&key).unwrap(), key)

@@ -18,7 +18,8 @@ async fn server(node: &Node) -> TcpListener {
 
 /// Answers one request. The connection stays open for as long as the caller keeps it.
 async fn answer(listener: &TcpListener, answer: &str) -> (String, TcpStream) {
-    let (mut stream, mut request) = (listener.accept().await.unwrap().0, Vec::new());
+    let mut stream = listener.accept().await.unwrap().0;
+    let mut request = Vec::new();
     while !request.ends_with(b"}") {
         request.push(stream.read_u8().await.unwrap());
     }
@@ -79,7 +80,8 @@ async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
 
 #[tokio::test]
 async fn a_port_without_tls_produces_a_clear_error() {
-    let (node, listener) = (Node::new().await, TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let node = Node::new().await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("https://{}/sesame", listener.local_addr().unwrap());
     node.call(STORE, json!({"name": "hook", "secret": address})).await;
     tokio::spawn(async move {

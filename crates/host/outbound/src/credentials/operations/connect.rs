@@ -49,7 +49,8 @@ pub(super) async fn connect(
     context: Context,
     input: ConnectInput,
 ) -> Result<Concluded> {
-    let (key, receivers) = (key(&input.name)?, check_receivers(&input.receivers)?);
+    let key = key(&input.name)?;
+    let receivers = check_receivers(&input.receivers)?;
     check(&input)?;
     let ConnectInput {
         name, user, client, client_secret, code, verifier, redirect_uri, sign, ..

@@ -117,7 +117,8 @@ async fn delete(
     context: Context,
     input: DeleteInput,
 ) -> Result<Concluded> {
-    let (key, name) = (key(&input.name)?, input.name.clone());
+    let key = key(&input.name)?;
+    let name = input.name.clone();
     let change = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {
         kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!(

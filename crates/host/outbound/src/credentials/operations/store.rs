@@ -59,7 +59,8 @@ pub(super) async fn store(
     context: Context,
     input: StoreInput,
 ) -> Result<Concluded> {
-    let (name, sign) = (input.name.clone(), input.sign);
+    let name = input.name.clone();
+    let sign = input.sign;
     let sealed = checked(input)?;
     check_room(&outbound, &name).await?;
     let change = sealed::seal(&outbound.capsules, &key(&name)?, &sealed).await?;
@@ -81,8 +82,8 @@ fn checked(input: StoreInput) -> Result<Sealed> {
             ),
         };
     }
-    let (receivers, header) =
-        (check_receivers(&receivers)?, header.map(|it| it.to_ascii_lowercase()));
+    let receivers = check_receivers(&receivers)?;
+    let header = header.map(|it| it.to_ascii_lowercase());
     if input.format.is_some() {
         refused("only a webhook has a format; leave --format out")
     } else if !is_key {

@@ -46,7 +46,8 @@ struct World {
 
 impl World {
     async fn new() -> Self {
-        let (node, names) = (Node::new().await, Arc::<Mutex<Names>>::default());
+        let node = Node::new().await;
+        let names = Arc::<Mutex<Names>>::default();
         node.storing_capsules().await;
         let shared = names.clone();
         let resolver: http::Resolver = Arc::new(move |_| {
@@ -87,7 +88,9 @@ impl World {
 
     async fn grant_of(&self, program: &str, method: &str, prefix: &str) {
         let subject = format!("key:{}", key(CALLER).public());
-        let (program, method, prefix) = (program.into(), method.into(), prefix.into());
+        let program = program.into();
+        let method = method.into();
+        let prefix = prefix.into();
         let grant = v1::Grant { subject, program, method, prefix, ..v1::Grant::default() };
         self.node.submit(sys::grant(&grant)).await;
     }

@@ -87,7 +87,8 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 fn answer(path: &str, query: &str, request: &str) -> Vec<u8> {
     let with =
         |head: &str, body: &[u8]| [format!("HTTP/1.1 {head}\r\n\r\n").as_bytes(), body].concat();
-    let (zipped, sent) = ("200 OK\r\ncontent-encoding: gzip", header(request, "authorization"));
+    let zipped = "200 OK\r\ncontent-encoding: gzip";
+    let sent = header(request, "authorization");
     let filler = || vec![b'a'; query.parse().unwrap()];
     match path.rsplit('/').next().unwrap_or_default() {
         status @ ("302" | "303" | "307") => with(&format!("{status} x\r\nlocation: {query}"), b""),

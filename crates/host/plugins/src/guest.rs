@@ -70,8 +70,8 @@ impl<T: Send + 'static> Guest<T> {
         let stop = Arc::<Stop>::default();
         let clock = Arc::clone(&program.clock);
         let starting = clock.start()?;
-        let (program, state) =
-            (program.clone(), State::new(data, Arc::clone(lines), Arc::clone(&stop), bounds));
+        let program = program.clone();
+        let state = State::new(data, Arc::clone(lines), Arc::clone(&stop), bounds);
         thread::Builder::new()
             .name(name.into())
             .stack_size(THREAD_STACK_BYTES)
@@ -190,7 +190,8 @@ fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
 
 /// Only the root cause. The engine's added context describes its internals.
 fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
-    let (cause, memory) = (error.root_cause(), &store.data().memory);
+    let cause = error.root_cause();
+    let memory = &store.data().memory;
     if !memory.was_refused() {
         return cause.to_string();
     }

@@ -23,7 +23,8 @@ impl Engine {
         linker: &Linker<State<T>>,
         define: impl Fn(&mut Linker<State<T>>, &str) -> wasmtime::Result<()>,
     ) -> Result<Program<T>> {
-        let (component, mut linker) = (self.load_component(bytes)?, linker.clone());
+        let component = self.load_component(bytes)?;
+        let mut linker = linker.clone();
         let ty = component.component_type();
         let defined = ty.imports(self.wasmtime()).try_for_each(|(it, _)| define(&mut linker, it));
         defined
@@ -38,7 +39,8 @@ fn misfit(error: &wasmtime::Error) -> Error {
     // The linker has no typed error. Its first cause quotes the import, and its second the item in it.
     let causes: Vec<_> = error.chain().map(ToString::to_string).collect();
     let quoted = |at: usize, head: &str| causes.get(at)?.strip_prefix(head)?.split('`').nth(1);
-    let (import, item) = (quoted(0, "component ").unwrap_or("WASI"), quoted(1, "instance "));
+    let import = quoted(0, "component ").unwrap_or("WASI");
+    let item = quoted(1, "instance ");
     let reason = match error.root_cause().to_string().ends_with("is missing") {
         true => "which this kind of guest does not have",
         false => "which has another type here",

@@ -8,8 +8,8 @@ fn a_link_error_names_the_import_and_its_replacement() {
     let mut linker = engine.linker::<()>();
     let mut offered = linker.instance("our:own/clock").unwrap();
     offered.func_wrap("now", |_, (): ()| Ok((0_u64,))).unwrap();
-    let (lacks, differs) =
-        ("which this kind of guest does not have", "which has another type here");
+    let lacks = "which this kind of guest does not have";
+    let differs = "which has another type here";
     let sdk = "build it with the SDK of this version";
     for (import, function, reason, remedy) in [
         ("home:sensors/gpio-provider", "read", lacks, "a plugin imports althing:driver/gpio"),

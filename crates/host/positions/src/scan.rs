@@ -110,7 +110,7 @@ impl<'a> Scan<'a> {
         parts: &[Range<u64>],
         parse: fn(&mut Scan, Range<u64>) -> Result,
     ) -> Result {
-        let parts = Vec::from_iter(parts.iter().map(|part| overlap(part, &self.whole())));
+        let parts: Vec<_> = parts.iter().map(|part| overlap(part, &self.whole())).collect();
         let mut bytes = Vec::new();
         for part in &parts {
             if bytes.len() as u64 + length(part) > METADATA_BYTES_MAX {

@@ -169,7 +169,7 @@ fn checksums_and_syntax_stay_valid() {
 #[test]
 fn a_position_that_cannot_be_removed_is_refused() {
     let wide = b"\xff\xfe<\0g\0p\0x\0>\0";
-    let wide_xmp = Vec::from_iter(b"<rdf:RDF a:City='x'>".iter().flat_map(|byte| [*byte, 0]));
+    let wide_xmp: Vec<_> = b"<rdf:RDF a:City='x'>".iter().flat_map(|byte| [*byte, 0]).collect();
     for (file, obstacle) in [
         (video(&user_data(b"XMP_", &wide_xmp)), Obstacle::UnknownFormat),
         ([b"%!PS-Adobe", XMP].concat(), Obstacle::UnknownFormat),

@@ -41,7 +41,8 @@ pub(super) async fn grants_named(
 
 /// An id is made of the index and the position of the instruction that gave the grant.
 async fn grant_in_log(realm: &Realm, id: u64) -> Result<Option<v1::Grant>> {
-    let (index, position) = (id >> 8, usize::from(id as u8));
+    let index = id >> 8;
+    let position = usize::from(id as u8);
     let entries = match realm.entries(index, 1, usize::MAX).await {
         Err(error) if error.kind == Kind::NotFound => return Ok(None),
         entries => entries?,

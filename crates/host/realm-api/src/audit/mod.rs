@@ -41,7 +41,8 @@ pub(crate) async fn page(
     let limit = page_limit(search.limit, PAGE_RECORDS_MAX)?;
     let last = realm.view(read).await?.applied().index;
     let first_kept = realm.first_kept()?;
-    let (since, before) = (search.since.unwrap_or(0), search.before.unwrap_or(u64::MAX));
+    let since = search.since.unwrap_or(0);
+    let before = search.before.unwrap_or(u64::MAX);
     let left = since.max(first_kept).max(1)..before.min(last + 1);
     let mut scan = Scan { search, key, limit, left, ..Scan::default() };
     let mut window = WINDOW_ENTRIES;
@@ -148,7 +149,8 @@ impl Scan {
 
 /// The instructions of one entry that pass the filters.
 fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRecord>> {
-    let (search, mut records) = (&scan.search, Vec::new());
+    let search = &scan.search;
+    let mut records = Vec::new();
     let Some((timestamp_us, batch)) = item.signed()? else { return Ok(records) };
     let times_us = search.since_us.unwrap_or(0)..search.before_us.unwrap_or(u64::MAX);
     if !times_us.contains(&timestamp_us) || scan.key.is_some_and(|key| key != batch.author) {

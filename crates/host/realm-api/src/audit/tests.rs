@@ -6,7 +6,8 @@ use althing_protocol::sys;
 
 /// All pages of a search, and their number.
 async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, usize) {
-    let (mut records, mut pages) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut pages = 0;
     loop {
         let page = page(Arc::clone(realm), Freshness::Local, search.clone()).await.unwrap();
         let at = if search.is_backwards() { 0 } else { records.len() };
@@ -45,7 +46,8 @@ fn puts(keys: impl IntoIterator<Item = String>) -> v1::Instruction {
 async fn notes_outlast_a_restart_and_agree_with_a_replay() {
     let dir = tempfile::tempdir().unwrap();
     let realm = realm(dir.path()).await;
-    let (wide, narrow) = (grant(&realm, "/a").await, grant(&realm, "/a/b").await);
+    let wide = grant(&realm, "/a").await;
+    let narrow = grant(&realm, "/a/b").await;
     let three = puts(["/a/1", "/a/b/1", "/a/2"].map(String::from));
     realm.submit_as(&key(2), vec![sys::put("/a/b/c", ""), three]).await.unwrap();
     // The founder passes the intake, and gives up its own grant in the middle of the entry.

@@ -103,7 +103,8 @@ fn rights_at(table: &GrantTable, subject: Subject<'_>, path: &[u8], now_us: u64)
                 && is_shown(table, subject, need, now_us)
         };
         let mut add = |methods: Vec<String>, detour: Option<&str>| {
-            let (grant, detour) = (Grant::new(id, grant.clone()), detour.map(Into::into));
+            let grant = Grant::new(id, grant.clone());
+            let detour = detour.map(Into::into);
             rights.push(PathRight { subject: subject.to_string(), methods, grant, detour });
         };
         if let Some(place) = overlap(grant, path) {
@@ -175,11 +176,14 @@ async fn of_key(realm: Arc<Realm>, context: Context, input: KeyInput) -> Result<
             table.exclusive_grants(now_us).filter(|_| named.is_some()).filter_map(|reserved| {
                 let program = if reserved.program == "*" { SYS } else { &reserved.program };
                 let methods = BTreeSet::from_iter(reserved.method.split('|').chain(ON_KEYS));
-                let lost = Vec::from_iter(methods.into_iter().filter(|method| {
-                    let need = RequiredGrant::new(program, *method).at(reserved.prefix.clone());
-                    live.iter().any(|(_, grant)| grant.covers(&need))
-                        && !is_shown(&table, &key, &need, now_us)
-                }));
+                let lost: Vec<_> = methods
+                    .into_iter()
+                    .filter(|method| {
+                        let need = RequiredGrant::new(program, *method).at(reserved.prefix.clone());
+                        live.iter().any(|(_, grant)| grant.covers(&need))
+                            && !is_shown(&table, &key, &need, now_us)
+                    })
+                    .collect();
                 (!lost.is_empty()).then(|| {
                     format!("{}/{} at {}", reserved.program, lost.join("|"), prefix_text(reserved))
                 })

@@ -132,7 +132,8 @@ pub struct Page {
 
 fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool) -> Result<Item> {
     let pair = decode_pair(stored).map_err(internal)?;
-    let (create, modify) = (pair.create, pair.modify);
+    let create = pair.create;
+    let modify = pair.modify;
     let (value, value_base64) = match keys_only {
         true => (None, None),
         false => text::text_or_base64(pair.value.to_vec()),

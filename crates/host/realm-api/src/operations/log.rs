@@ -107,7 +107,9 @@ async fn backwards(
     only_changes: bool,
 ) -> Result<(Vec<LogEntry>, u64)> {
     let first_kept = realm.first_kept()?;
-    let (mut from, mut bytes, mut window) = (end, 0, WINDOW);
+    let mut from = end;
+    let mut bytes = 0;
+    let mut window = WINDOW;
     let mut found = Vec::new();
     while from > first_kept && end - from < SCANNED_MAX && found.len() < limit && bytes < PAGE_BYTES
     {

@@ -69,8 +69,10 @@ async fn describe(
     input: DescribeInput,
 ) -> Result<Description> {
     let view = realm.view(context.read).await?;
-    let (program, index) = (input.program, view.applied().index);
-    let (state, id) = (view.clone(), program.clone());
+    let program = input.program;
+    let index = view.applied().index;
+    let state = view.clone();
+    let id = program.clone();
     let info = blocking_with(&realm, move |it| catalog::find(it.machine(), &state, &id)).await?;
     // A disabled program has an active image too.
     let image = info.active.ok_or_else(|| {

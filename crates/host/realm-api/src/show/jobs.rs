@@ -103,7 +103,8 @@ fn offer(args: v1::JobOffer) -> Value {
 }
 
 fn claimed(job: v1::Job) -> Value {
-    let (spec, lease) = (job.spec.unwrap_or_default(), job.lease.unwrap_or_default());
+    let spec = job.spec.unwrap_or_default();
+    let lease = job.lease.unwrap_or_default();
     json!({"id": job.id, "type": spec.job_type, "attempt": job.attempt, "fence": lease.fence})
 }
 
@@ -158,7 +159,8 @@ mod tests {
         let offer = v1::JobOffer { name: "pc".into(), types, slots: 1, ..Default::default() };
         check(realm, jobs::offer(&offer), "offered the worker pc").await;
         let claim = async || {
-            let (worker, ttl_us) = ("pc".into(), 3_600_000_000);
+            let worker = "pc".into();
+            let ttl_us = 3_600_000_000;
             let claim = v1::JobClaim { worker, jobs_max: 1, ttl_us, ..Default::default() };
             let fence = check(realm, jobs::claim(&claim), "claimed job 1").await.index;
             Some(v1::JobHeld { id: 1, fence })
@@ -182,7 +184,9 @@ mod tests {
 
         let rules = v1::JobRulesChange { pause: vec!["*".into()], ..Default::default() };
         check(realm, jobs::configure(&rules), "changed the rules of the queue").await;
-        let (name, cron, zone) = ("night".into(), "@daily".into(), "UTC".into());
+        let name = "night".into();
+        let cron = "@daily".into();
+        let zone = "UTC".into();
         let schedule = v1::JobSchedule { name, cron, zone, spec, ..Default::default() };
         check(realm, jobs::schedule(&schedule), "set the schedule night").await;
         check(realm, jobs::unschedule("night"), "removed the schedule night").await;

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "member_invite" => decode(bytes, |args: v1::MemberInvite| {
-            let (invite, role) = (HEXLOWER.encode(&args.invite), args.role().to_string());
+            let invite = HEXLOWER.encode(&args.invite);
+            let role = args.role().to_string();
             json!({"invite": invite, "role": role, "expires_us": args.expires_us})
         }),
         "member_uninvite" => decode(
@@ -74,7 +75,8 @@ mod tests {
 
     #[test]
     fn member_instructions_are_shown_like_their_operations() {
-        let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
+        let ab = "ab".repeat(32);
+        let cd = "cd".repeat(32);
         let gpu = || vec![v1::Label { name: "gpu".into(), value: "yes".into() }];
         let invite = v1::MemberInvite {
             invite: vec![0xab; 32],

@@ -162,7 +162,8 @@ pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outc
 
 /// Everything except the summary, which is derived from the rest.
 fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
-    let (index, term) = (item.index, item.term);
+    let index = item.index;
+    let term = item.term;
     let mut shown = ShownEntry { index, term, kind: "engine".into(), ..Default::default() };
     let Some(bytes) = &item.entry else { return Ok(shown) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
@@ -214,7 +215,8 @@ fn show_instruction(
 ) -> ShownInstruction {
     let outcome = outcome.map(|outcome| show_outcome(instruction, outcome));
     let (args, args_base64) = show_bytes(instruction, &instruction.args, [sys::args, actor::args]);
-    let (program, method) = (instruction.program_id.clone(), instruction.method.clone());
+    let program = instruction.program_id.clone();
+    let method = instruction.method.clone();
     ShownInstruction { program, method, args, args_base64, outcome }
 }
 
@@ -225,7 +227,8 @@ pub(crate) fn outcomes(item: &LogEntry) -> Result<impl Iterator<Item = v1::Outco
 
 /// The JSON form of the outcome of `instruction`.
 pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> ShownOutcome {
-    let (index, fuel) = (outcome.index, outcome.fuel);
+    let index = outcome.index;
+    let fuel = outcome.fuel;
     let events = outcome.events.into_iter().map(show_event).collect();
     let mut shown = ShownOutcome { index, ok: true, events, fuel, ..Default::default() };
     match outcome.result {

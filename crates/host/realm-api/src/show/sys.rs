@@ -207,7 +207,8 @@ fn stage(stage: v1::Stage) -> Value {
     let Some(v1::ImageSignature { publisher, signature }) = stage.signature else {
         return shown.done();
     };
-    let (publisher, signature) = (HEXLOWER.encode(&publisher), HEXLOWER.encode(&signature));
+    let publisher = HEXLOWER.encode(&publisher);
+    let signature = HEXLOWER.encode(&signature);
     shown.with("signature", json!({"publisher": publisher, "signature": signature})).done()
 }
 
@@ -267,7 +268,8 @@ mod tests {
 
     #[test]
     fn program_management_is_shown_like_its_operation() {
-        let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
+        let ab = "ab".repeat(32);
+        let cd = "cd".repeat(32);
         let rules = v1::ProgramRules {
             program: "counter".into(),
             owner: Some(vec![0xab; 32]),

@@ -29,7 +29,8 @@ pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
 
 /// Whether an instruction is only housekeeping.
 pub(crate) fn is_upkeep_instruction(instruction: &v1::Instruction) -> bool {
-    let (method, args) = (instruction.method.as_str(), instruction.args.as_slice());
+    let method = instruction.method.as_str();
+    let args = instruction.args.as_slice();
     if instruction.program_id != SYS {
         return false;
     }

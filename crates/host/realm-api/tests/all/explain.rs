@@ -18,7 +18,8 @@ async fn deploy(world: &World) -> Hash {
     let image = world.realm.blobs().put(&counter()).unwrap();
     let bytes = image.0.to_vec();
     let manifest = Some(v1::Manifest { version: "1".into(), ..v1::Manifest::default() });
-    let (program, staged) = ("counter".to_owned(), bytes.clone());
+    let program = "counter".to_owned();
+    let staged = bytes.clone();
     let stage = v1::Stage { program: program.clone(), image: staged, manifest, signature: None };
     output(&world.run(sys::stage(&stage)).await);
     output(&world.run(sys::activate(&v1::Activate { program, image: bytes })).await);
@@ -148,7 +149,8 @@ async fn the_error_names_a_missing_image() {
     let image = deploy(&world).await;
     output(&world.run(increment(1)).await);
     let last = *world.realm.applied().borrow();
-    let (blobs, name) = (world.dir.path().join("realm/blobs/whole"), image.to_string());
+    let blobs = world.dir.path().join("realm/blobs/whole");
+    let name = image.to_string();
     std::fs::remove_file(blobs.join(&name[..2]).join(&name)).unwrap();
     let error = Arc::clone(&world.realm).explain(last, None, show_explanation).await.unwrap_err();
     assert_eq!(error.kind, Kind::Unavailable);

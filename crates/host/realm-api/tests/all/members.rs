@@ -28,7 +28,8 @@ async fn members_and_invitations_are_listed() {
     assert_eq!(listed, expected);
 
     let token = JoinToken { realm: world.realm.id(), secret: key(100), contacts: Vec::new() };
-    let (invite, author) = (token.invite().to_string(), world.founder.public().to_string());
+    let invite = token.invite().to_string();
+    let author = world.founder.public().to_string();
     let expires_us = u64::MAX;
     let input = json!({"invite": invite, "role": "learner", "expires_us": expires_us});
     let index = world.call("action:member.invite.v1", input).await.unwrap()["index"].clone();

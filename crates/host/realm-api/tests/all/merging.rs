@@ -93,7 +93,9 @@ async fn a_caller_that_goes_away_harms_no_other_call() {
         assert!((&mut call).now_or_never().is_none());
         call
     };
-    let (early, late, stays) = (begin("/early"), begin("/late"), begin("/stays"));
+    let early = begin("/early");
+    let late = begin("/late");
+    let stays = begin("/stays");
     drop(early);
     // The queue's task signs the other two.
     tokio::spawn(async {}).await.unwrap();
@@ -107,7 +109,8 @@ async fn a_caller_that_goes_away_harms_no_other_call() {
 async fn revoked_flooding_and_trapping_callers_do_not_affect_the_others() {
     let world = World::new().await;
     world.deploy("traps", &contract("(unreachable)", DONE)).await;
-    let (revoked, floods) = (10, 11);
+    let revoked = 10;
+    let floods = 11;
     let grant = |n: u8| json!({ "subject": format!("key:{}", key(n).public()), "program": "sys", "method": "put" });
     let mut grants = Vec::new();
     for n in 10..109 {
@@ -152,7 +155,8 @@ async fn without_a_quorum_a_queue_fails_as_one_and_a_retry_succeeds() {
     }
     // Each needs an envelope of its own, and each envelope would be tried for seconds.
     let calls = || (0..300).map(|n| sys::put("/same", n.to_string()));
-    let (key, patience) = (founder(), std::time::Duration::from_secs(90));
+    let key = founder();
+    let patience = std::time::Duration::from_secs(90);
     for answer in tokio::time::timeout(patience, at_once(&first, &key, calls())).await.unwrap() {
         assert_eq!(answer.unwrap_err().kind, Kind::Unavailable);
     }

@@ -13,7 +13,8 @@ async fn intake_reports_the_required_switch_and_writes_no_entry() {
     let realm = found_at(dir.path(), 1).await;
     // Opens the session, which is an entry of its own.
     run(&realm, sys::put("/before", "1")).await;
-    let (head, mut stages) = (realm.head(), Vec::new());
+    let head = realm.head();
+    let mut stages = Vec::new();
     for (program, words) in [("wc", "imports `capsules`"), ("placement", "a placement program")] {
         let component = althing_testing::component(&format!("guests/{program}"));
         let stage = sys::stage(&v1::Stage {

@@ -20,7 +20,8 @@ async fn deploy(world: &World, n: u8, publisher: Option<&SecretKey>) -> Hash {
     let claim = ImageClaim { program: "counter", image: &image, version: &version };
     let signature = publisher.map(|key| claim.sign(key));
     let manifest = Some(v1::Manifest { version: version.clone(), ..v1::Manifest::default() });
-    let (program, bytes) = ("counter".to_owned(), image.0.to_vec());
+    let program = "counter".to_owned();
+    let bytes = image.0.to_vec();
     let stage = v1::Stage { program: program.clone(), image: bytes.clone(), manifest, signature };
     output(&world.run(sys::stage(&stage)).await);
     output(&world.run(sys::activate(&v1::Activate { program, image: bytes })).await);
@@ -75,10 +76,12 @@ async fn a_program_is_shown_with_its_managers() {
     let input = json!({"program": "counter", "count_keys": true});
     let mut shown = ask(&world.realm, "query:program.show.v1", input).await.unwrap();
     let fields = |info: &Value, fields: [&str; 3]| fields.map(|field| info[field].clone());
-    let (two, publisher) = (json!(two.to_string()), json!(publisher.public().to_string()));
+    let two = json!(two.to_string());
+    let publisher = json!(publisher.public().to_string());
     let of_image = ["image", "version", "publisher"];
     assert_eq!(fields(&shown["active"], of_image), [two, json!("2"), publisher.clone()]);
-    let (one, founder) = (json!(one.to_string()), json!(world.founder.public().to_string()));
+    let one = json!(one.to_string());
+    let founder = json!(world.founder.public().to_string());
     assert_eq!(fields(&shown["versions"][0], of_image), [one, json!("1"), Value::Null]);
     assert_eq!(
         fields(&shown, ["owner", "role", "publishers"]),

@@ -58,8 +58,10 @@ async fn level(node: &Realm, leader: &Realm) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_voter_switches_and_rolls_back_from_the_snapshot() {
-    let (dir, again) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (realm, file) = (found_at(dir.path(), 1).await, way_back(dir.path()));
+    let dir = tempfile::tempdir().unwrap();
+    let again = tempfile::tempdir().unwrap();
+    let realm = found_at(dir.path(), 1).await;
+    let file = way_back(dir.path());
     run(&realm, sys::put("/before", "1")).await;
     assert_eq!(ask(&realm, CHECK, json!({"to": 2})).await.unwrap()["from"], 1);
     refused(&realm, json!({"to": 99}), Kind::Invalid, "99").await;
@@ -118,7 +120,8 @@ async fn the_log_shows_explains_and_verifies_the_switch() {
 async fn a_silent_voter_stops_the_switch_and_a_silent_learner_catches_up() {
     let dir = tempfile::tempdir().unwrap();
     let first = found_at(dir.path(), 1).await;
-    let (second, third) = (join(&first, dir.path(), 2).await, join(&first, dir.path(), 3).await);
+    let second = join(&first, dir.path(), 2).await;
+    let third = join(&first, dir.path(), 3).await;
     let voters = || second.standing().unwrap().members.voters.len();
     until("three voters", async || voters() == 3).await;
     level(&second, &first).await;
@@ -138,11 +141,14 @@ async fn a_silent_voter_stops_the_switch_and_a_silent_learner_catches_up() {
 
     // A client signs, sends the envelope to a follower, and sends it again.
     let client = key(9);
-    let (subject, method) = (format!("key:{}", client.public()), "semantics".into());
+    let subject = format!("key:{}", client.public());
+    let method = "semantics".into();
     let grant = v1::Grant { subject, program: "sys".into(), method, ..v1::Grant::default() };
     run(&first, sys::grant(&grant)).await;
     let send = async |session, instruction| {
-        let (realm, author, instructions) = (first.id(), client.public(), vec![instruction]);
+        let realm = first.id();
+        let author = client.public();
+        let instructions = vec![instruction];
         let envelope = sign(&client, Batch { realm, author, session, sequence: 1, instructions });
         second.submit(envelope).await.unwrap().remove(0)
     };

@@ -145,8 +145,9 @@ async fn replay(realm: Arc<Realm>, context: Context, input: ReplayInput) -> Resu
     let view = realm.view(context.read).await?;
     let runner = Arc::clone(&realm);
     let run = move |deadline| {
-        let (machine, actor, from) =
-            (realm.machine(), input.actor.as_str(), input.from.unwrap_or(1));
+        let machine = realm.machine();
+        let actor = input.actor.as_str();
+        let from = input.from.unwrap_or(1);
         let info = machine.actor(&view, actor).map_err(outcome)?;
         let done = machine.actor_replay(&view, actor, from, input.to, state, deadline);
         let done = done.map_err(outcome)?;

@@ -134,7 +134,8 @@ fn page(machine: &Machine, view: &View, input: &ListInput) -> Result<(Vec<v1::Ac
     program.map(ProgramId::new).transpose()?;
     let after = input.after.as_deref();
     after.map(ActorId::new).transpose()?;
-    let (mut actors, mut below) = (Vec::new(), String::new());
+    let mut actors = Vec::new();
+    let mut below = String::new();
     if let Some(under) = &input.under {
         // The actor with exactly this id comes first, then the actors below it.
         below = format!("{under}/");

@@ -32,7 +32,8 @@ pub(super) fn list(queue: &Queue, input: ListInput) -> Result<JobPage, Fault> {
         (None, Some(state)) => Listed::State(state.into()),
         (None, None) => Listed::All,
     };
-    let (mut jobs, mut bytes) = (Vec::new(), 0);
+    let mut jobs = Vec::new();
+    let mut bytes = 0;
     let next = queue.walk(listed, cursor, |job| {
         let has_type = |name: &String| job.spec.as_ref().is_some_and(|spec| spec.job_type == *name);
         if input.state.is_none_or(|state| state == job.state().into())

@@ -26,7 +26,8 @@ const GROUPS_READ_MAX: usize = 10_000;
 const STUCK_US_MIN: u64 = 60_000_000;
 
 pub(super) fn overview(queue: &Queue, _: Nothing) -> Result<JobsOverview, Fault> {
-    let (tables, survey) = (queue.tables(), Survey::of(queue)?);
+    let tables = queue.tables();
+    let survey = Survey::of(queue)?;
     let totals = tables.totals()?;
     let groups = tables.groups(GROUPS_READ_MAX)?.into_iter();
     let mut groups: Vec<_> = groups.map(|(name, group)| JobGroup::new(name, group)).collect();
@@ -82,7 +83,8 @@ pub(super) fn group(queue: &Queue, NameInput { name }: NameInput) -> Result<JobG
 }
 
 pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault> {
-    let (survey, mut schedules) = (Survey::of(queue)?, Vec::new());
+    let survey = Survey::of(queue)?;
+    let mut schedules = Vec::new();
     for row in queue.tables().schedules()? {
         let spec = row.schedule.as_ref().and_then(|schedule| schedule.spec.clone());
         let obstacle = survey.fitting(spec)?.err();

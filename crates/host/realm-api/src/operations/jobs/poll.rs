@@ -71,7 +71,8 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
         Error::unavailable(format!("entry {seen}: this node has not applied it; try another node"))
     })??;
     let mut applied = polls.realm.applied();
-    let (mut known, mut recheck) = (CheckedCounts::default(), Instant::now() + RECHECK);
+    let mut known = CheckedCounts::default();
+    let mut recheck = Instant::now() + RECHECK;
     loop {
         let is_last = Instant::now() >= asked.ends;
         let (polled, deferred) = polls.check(&asked, &mut known).await?;

@@ -55,7 +55,8 @@ pub(super) fn labels(spec: &v1::JobSpec) -> JobWait {
 }
 
 pub(super) fn grant(worker: &Worker, need: &RequiredGrant) -> JobWait {
-    let (method, path) = (&need.method, String::from_utf8_lossy(&need.path));
+    let method = &need.method;
+    let path = String::from_utf8_lossy(&need.path);
     let mut text = format!("worker {} lacks a grant for sys/{method}", worker.name);
     let mut command =
         format!("althing grant key:{} sys/{method}", HEXLOWER.encode(&worker.row.key));

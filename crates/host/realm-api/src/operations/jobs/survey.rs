@@ -73,7 +73,9 @@ impl<'a> Survey<'a> {
     ) -> Result<Result<Vec<&Worker>, JobWait>, Halt> {
         let Queue { grants, now_us, .. } = self.queue;
         let spec = spec.unwrap_or_default();
-        let (mut present, mut away, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
+        let mut present = Vec::new();
+        let mut away = Vec::new();
+        let mut misfits = Vec::new();
         for worker in self.workers.values() {
             match self.queue.tables().misfit(grants, &worker.row, &spec, *now_us)? {
                 Some(misfit) => misfits.push((worker, misfit)),
@@ -111,7 +113,7 @@ impl<'a> Survey<'a> {
         if fitting.iter().all(|worker| !worker.running.is_empty()) {
             return Ok(reasons::busy(fitting));
         }
-        let idle = Vec::from_iter(fitting.iter().copied().filter(|one| one.running.is_empty()));
+        let idle: Vec<_> = fitting.iter().copied().filter(|one| one.running.is_empty()).collect();
         // While jobs change, an idle worker may be between two jobs.
         let last_us = idle.iter().map(|one| one.row.offered_us).fold(self.changed_us, u64::max);
         if self.queue.now_us.saturating_sub(last_us) < CLAIM_US_MAX {
@@ -132,12 +134,15 @@ fn workers(queue: &Queue) -> Result<BTreeMap<(String, Vec<u8>), Worker>, Halt> {
     let mut workers = BTreeMap::new();
     for row in queue.tables().workers()? {
         let Some(offer) = &row.offer else { continue };
-        let (name, slots, is_away) = (offer.name.clone(), offer.slots, row.is_away(queue.now_us));
+        let name = offer.name.clone();
+        let slots = offer.slots;
+        let is_away = row.is_away(queue.now_us);
         let key = (name.clone(), row.key.clone());
         workers.insert(key, Worker { row, name, slots, is_away, running: Vec::new() });
     }
     queue.walk(Listed::State(v1::JobState::Running), None, |job| {
-        let (lease, spec) = (job.lease.unwrap_or_default(), job.spec.unwrap_or_default());
+        let lease = job.lease.unwrap_or_default();
+        let spec = job.spec.unwrap_or_default();
         if let Some(worker) = workers.get_mut(&(job.worker, lease.holder)) {
             worker.running.push(RunningJob {
                 id: job.id,

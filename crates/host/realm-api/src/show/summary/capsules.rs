@@ -120,7 +120,8 @@ mod tests {
             |key: &str| json!({"put": {"key": key, "value_base64": encode_base64(RECORD)}});
         let put = |key: &str| json!({"put": {"key": key, "value": "v"}});
         let delete = |key: &str| json!({"delete": {"key": key}});
-        let (policy, image) = ("/.althing/policies/photos", "/.althing/images/1/2");
+        let policy = "/.althing/policies/photos";
+        let image = "/.althing/images/1/2";
         for (ops, words) in [
             (vec![capsule("/a")], Some("put the file /a")),
             (vec![capsule("/a"), delete("/b")], Some("moved /b to /a")),

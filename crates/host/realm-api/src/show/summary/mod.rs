@@ -172,7 +172,8 @@ fn of_grants(method: &str, args: &Value) -> Option<Deed> {
     let role = || text(args, "role");
     Some(match method {
         "grant" => {
-            let (program, method) = (text(args, "program"), text(args, "method"));
+            let program = text(args, "program");
+            let method = text(args, "method");
             let at = match text(args, "prefix") {
                 prefix if prefix.is_empty() => String::new(),
                 prefix => format!(" at {prefix}"),

@@ -40,7 +40,8 @@ impl World {
     }
 
     async fn grant_worker(&self, method: &str) {
-        let (subject, method) = (format!("key:{}", worker().public()), method.into());
+        let subject = format!("key:{}", worker().public());
+        let method = method.into();
         let grant = v1::Grant { subject, program: "sys".into(), method, ..Default::default() };
         output(&self.run(sys::grant(&grant)).await);
     }
@@ -57,7 +58,8 @@ impl World {
     }
 
     async fn claim(&self) -> v1::JobHeld {
-        let (worker, ttl_us) = ("desk".into(), 3_600_000_000);
+        let worker = "desk".into();
+        let ttl_us = 3_600_000_000;
         let claim =
             jobs::claim(&v1::JobClaim { worker, jobs_max: 1, ttl_us, ..Default::default() });
         let job =
@@ -70,11 +72,11 @@ impl World {
 async fn pages_give_each_matching_job_once() {
     let world = World::new().await;
     let job = |id: u64| json!({"type": if id.is_multiple_of(2) { "x" } else { "y" }, "group": "g"});
-    world.act("dispatch_many", json!({"jobs": Vec::from_iter((1..=256).map(job))})).await;
+    world.act("dispatch_many", json!({"jobs": (1..=256).map(job).collect::<Vec<_>>()})).await;
     let cancelled = world.act("cancel_many", json!({"ids": [2, 999, 5]})).await;
     assert!(cancelled["jobs"][1]["id"] == 5 && cancelled["refused"][0]["position"] == 1);
     for (mut input, wanted) in [
-        (json!({"limit": 128}), Vec::from_iter((1..=256).rev())),
+        (json!({"limit": 128}), (1..=256).rev().collect::<Vec<_>>()),
         (json!({"type": "x", "limit": 7}), (1..=256).rev().step_by(2).collect()),
         (json!({"state": "cancelled", "limit": 1}), vec![5, 2]),
         (json!({"group": "g", "state": "cancelled", "type": "y"}), vec![5]),
@@ -95,7 +97,8 @@ async fn pages_give_each_matching_job_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_report_reaches_overview_logs_and_only_the_jobs_own_worker() {
     let world = World::new().await.staffed().await;
-    let (id, other) = (world.dispatch(json!({})).await, world.dispatch(json!({})).await);
+    let id = world.dispatch(json!({})).await;
+    let other = world.dispatch(json!({})).await;
     let report = jobs::progress(&v1::JobProgress {
         held: Some(world.claim().await),
         advance: Some(v1::JobAdvance { done: 1, total: 2, note: String::new() }),
@@ -164,9 +167,12 @@ async fn an_actor_is_notified_when_a_job_is_done() {
 async fn before_the_switch_every_entry_point_reports_that_it_is_required() {
     let dir = tempfile::tempdir().unwrap();
     let leader = found_at(dir.path(), 1).await;
-    let (follower, key) = (join(&leader, dir.path(), 2).await, founder());
+    let follower = join(&leader, dir.path(), 2).await;
+    let key = founder();
     let signed = |session, instruction| {
-        let (realm, author, instructions) = (leader.id(), key.public(), vec![instruction]);
+        let realm = leader.id();
+        let author = key.public();
+        let instructions = vec![instruction];
         sign(&key, Batch { realm, author, session, sequence: 9, instructions })
     };
     let opened = leader.submit(signed(0, sys::session_open("test"))).await.unwrap();
@@ -174,7 +180,8 @@ async fn before_the_switch_every_entry_point_reports_that_it_is_required() {
     for realm in [&leader, &follower] {
         let mut errors = vec![realm.submit(signed(session, offer("desk", 1))).await.unwrap_err()];
         for operation in althing_realm_api::operations(realm) {
-            let (name, example) = (&operation.descriptor().name, &operation.descriptor().example);
+            let name = &operation.descriptor().name;
+            let example = &operation.descriptor().example;
             if name.contains(":jobs.") || name.contains(":leases.") {
                 errors.push(call(realm, &key, name, json!(example)).await.unwrap_err());
             }

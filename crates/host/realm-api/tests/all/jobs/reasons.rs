@@ -35,7 +35,8 @@ async fn a_waiting_job_reports_the_requirement_that_no_worker_meets() {
 async fn a_job_with_a_matching_worker_reports_what_blocks_it() {
     let world = World::new().await.staffed().await;
     let first = world.dispatch(json!({"backoff_us": 21_600_000_000_u64})).await;
-    let (held, second) = (Some(world.claim().await), world.dispatch(json!({})).await);
+    let held = Some(world.claim().await);
+    let second = world.dispatch(json!({})).await;
     world.waits(second, "busy", "desk").await;
     world.act("configure", json!({"limit": {"*": 1}})).await;
     world.waits(second, "limit", "althing job rules --limit '*=2'").await;

@@ -98,7 +98,8 @@ impl Task {
         let v1::JobSpec { arguments, inputs, places, .. } =
             attempt.job.spec.clone().unwrap_or_default();
         let arguments = if arguments.is_empty() { "{}".into() } else { arguments };
-        let (id, number) = (attempt.job.id, attempt.job.attempt);
+        let id = attempt.job.id;
+        let number = attempt.job.attempt;
         let job = work::Job { id, attempt: number, arguments, inputs, places };
         let short = |text| cut(text, ERROR_TEXT_BYTES_MAX);
         let run = move |task: work::Guest, store: &mut Store<State<Gate>>| {
@@ -139,7 +140,8 @@ impl Task {
     ) -> Result<R> {
         let (worker, requests) = mpsc::sync_channel(REQUESTS_MAX);
         let gate = Gate::new(attempt, worker)?;
-        let (lines, ended) = (Arc::clone(&gate.lines), Arc::clone(&gate.ended));
+        let lines = Arc::clone(&gate.lines);
+        let ended = Arc::clone(&gate.ended);
         let bounds = althing_plugins::Bounds {
             memory_bytes_max: attempt.bounds.memory_bytes_max.try_into().unwrap_or(usize::MAX),
             ..althing_plugins::Bounds::default()
@@ -175,7 +177,8 @@ fn attend(
     lines: &Lines,
     serve: &mut impl FnMut(Request),
 ) -> bool {
-    let (begun, mut time_max) = (Instant::now(), attempt.bounds.time_max);
+    let begun = Instant::now();
+    let mut time_max = attempt.bounds.time_max;
     while begun.elapsed() < time_max {
         let request = requests.recv_timeout(TICK);
         let text: String = lines.take().into_iter().map(|line| line.text + "\n").collect();

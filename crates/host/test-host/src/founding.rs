@@ -32,8 +32,10 @@ impl TestHost {
 
     /// The only node of a new realm.
     pub async fn node(self) -> TestNode {
-        let (dir, secret) = (TempDir::new().unwrap(), key(self.node_key));
-        let (founder, node) = (key(OWNER).public(), secret.public());
+        let dir = TempDir::new().unwrap();
+        let secret = key(self.node_key);
+        let founder = key(OWNER).public();
+        let node = secret.public();
         let founding = Founding { name: "test".into(), founder, node, grants: self.grants.clone() };
         Realm::create_at(&self.options(&dir, &secret), founding, self.semantics).unwrap();
         TestNode::open(self, dir, secret).await
@@ -52,7 +54,8 @@ impl TestHost {
     }
 
     pub(crate) fn options(&self, dir: &TempDir, secret: &SecretKey) -> Options {
-        let (listen, address) = (Some("127.0.0.1:0".parse().unwrap()), "127.0.0.1:0".into());
+        let listen = Some("127.0.0.1:0".parse().unwrap());
+        let address = "127.0.0.1:0".into();
         let mut options = Options {
             identity: Some(Identity { key: secret.clone(), listen, address, labels: Vec::new() }),
             guest_instances_max: 16,
@@ -70,12 +73,14 @@ impl TestNode {
         let own = || self.realm.members().unwrap().into_iter().find(|it| it.id == self.realm.me());
         let known = async || own().map(|it| it.address).filter(|address| !address.is_empty());
         let address = until_some("the node has an address", known).await;
-        let (invite, role) = (key(200 + number).public().0.to_vec(), v1::MemberRole::Voter.into());
+        let invite = key(200 + number).public().0.to_vec();
+        let role = v1::MemberRole::Voter.into();
         self.submit(sys::member_invite(&v1::MemberInvite { invite, role, expires_us: u64::MAX }))
             .await;
         let contacts = vec![Contact { address, key: self.key.public() }];
         let token = JoinToken { realm: self.realm.id(), secret: key(200 + number), contacts };
-        let (dir, secret) = (TempDir::new().unwrap(), key(100 + number));
+        let dir = TempDir::new().unwrap();
+        let secret = key(100 + number);
         Realm::join(&self.host.options(&dir, &secret), &token).await.unwrap();
         Self::open(self.host.clone(), dir, secret).await
     }

@@ -81,7 +81,8 @@ impl Chain {
             Run { output, feeder: tokio::spawn(feed(input, first)), stop: Arc::default() };
         for (program, place) in self.programs.iter().cloned().zip(places) {
             let (sender, receiver) = pipe::new();
-            let (input, stop) = (mem::replace(&mut run.output, receiver), Arc::clone(&run.stop));
+            let input = mem::replace(&mut run.output, receiver);
+            let stop = Arc::clone(&run.stop);
             guest::spawn(move || {
                 let end = stage::run(&program, stop, input, &sender);
                 // The reader may be gone.

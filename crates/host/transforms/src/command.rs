@@ -137,7 +137,8 @@ impl Ends {
         if self.unsent.is_empty() {
             return Ok(());
         }
-        let (begun, piece) = (Instant::now(), self.unsent.split().freeze());
+        let begun = Instant::now();
+        let piece = self.unsent.split().freeze();
         block_on(self.output.send(Ok(Some(vec![piece])))).map_err(|_| pipe::broken())?;
         // The wait for a slow reader is not the command's time.
         self.deadline += begun.elapsed();

@@ -49,7 +49,8 @@ impl Transforms {
         transforms: Vec<Transform>,
         image: impl Fn(&Transform) -> Result<Vec<u8>>,
     ) -> Result<Chain> {
-        let (mut programs, mut is_seekable) = (Vec::new(), true);
+        let mut programs = Vec::new();
+        let mut is_seekable = true;
         for transform in transforms {
             transform.check()?;
             let named = |error| transform.named(error);

@@ -76,7 +76,8 @@ async fn the_deadline_stops_a_loop_in_any_call() {
 
 #[tokio::test]
 async fn waiting_for_a_slow_reader_costs_a_guest_no_time() {
-    let (time, bytes) = (Duration::from_secs(1), 8 << 20);
+    let time = Duration::from_secs(1);
+    let bytes = 8 << 20;
     let large = gives("(i32.const 0)", &format!("(i32.const {bytes})"));
     let code = format!(r#"{large} (func (export "finish") (result i64) i64.const 1)"#);
     let chain = Host::with_call_time(time).chain(&[module(128, &code)], "").unwrap();

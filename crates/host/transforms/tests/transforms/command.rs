@@ -93,7 +93,8 @@ async fn each_limit_stops_a_command_and_is_named() {
     let grow =
         "(loop $on (br_if $on (i32.ne (memory.grow (i32.const 1)) (i32.const -1)))) unreachable";
     let recurse = "(call 6)";
-    let (patient, hasty) = (Host::new(), Host::with_call_time(Duration::from_millis(50)));
+    let patient = Host::new();
+    let hasty = Host::with_call_time(Duration::from_millis(50));
     for (host, code, lines, words) in [
         (&hasty, LOOP, "", "took longer than 0.05 s"),
         (&hasty, SLEEP, "", "took longer than 0.05 s"),

@@ -106,7 +106,8 @@ fn a_refusal_has_the_text_of_the_guest_if_that_text_can_be_read() {
 
 #[test]
 fn a_module_without_configure_runs_with_args_and_gets_a_note() {
-    let (plain, args) = ([module(1, &same())], "  args: {width: 3}\n");
+    let plain = [module(1, &same())];
+    let args = "  args: {width: 3}\n";
     assert_eq!(run(&plain, args, b"abc").output, b"abc");
     let notes = |images: &[Vec<u8>], lines: &str| {
         let chain = Host::new().chain(images, lines).unwrap();

@@ -53,8 +53,8 @@ impl<T: Facts> Mirror<T> {
         read: Freshness,
     ) -> Result<OwnedMappedMutexGuard<State<T>, T>> {
         let goal = capsules.realm().view(read).await?.applied().index;
-        let (mut state, capsules) =
-            (Arc::clone(&self.state).lock_owned().await, Arc::clone(capsules));
+        let mut state = Arc::clone(&self.state).lock_owned().await;
+        let capsules = Arc::clone(capsules);
         let folder = Arc::clone(&self.folder);
         // A task, because a client that hangs up must not throw a scan away.
         let advanced = spawn(async move {
@@ -72,7 +72,9 @@ impl<T: Facts> State<T> {
     async fn advance(self, capsules: &Arc<Capsules>, folder: Arc<str>, goal: u64) -> Result<Self> {
         let log_is_shorter = goal - self.position <= FOLLOWER.entries_max.max(self.scanned);
         if self.position > 0 && log_is_shorter {
-            let (realm, first, folder) = (capsules.realm(), self.position + 1, Arc::clone(&folder));
+            let realm = capsules.realm();
+            let first = self.position + 1;
+            let folder = Arc::clone(&folder);
             let note = |entries: Vec<_>| {
                 capsules.inspect(Freshness::Local, move |capsules, view| {
                     self.follow(capsules, view, &folder, &entries)

@@ -176,7 +176,8 @@ impl Place {
         }
         // A caller may use one path for all its entries, so use exponential and binary search instead of counting up.
         let is_taken = |number| kv::get(view, &numbered(path, number)).map(|found| found.is_some());
-        let (mut taken, mut free) = (1_u64, 2);
+        let mut taken = 1_u64;
+        let mut free = 2;
         while free < 1 << 62 && is_taken(free)? {
             (taken, free) = (free, free * 2);
         }

@@ -61,7 +61,10 @@ impl Walk {
             None if !self.folder.ends_with('/') => self.folder.clone().into_bytes(),
             after => self.behind(after.as_deref().unwrap_or_default().max(&self.folder)),
         };
-        let (mut page, mut last, mut looks, mut bytes) = (EntryPage::default(), None, 0, 0);
+        let mut page = EntryPage::default();
+        let mut last = None;
+        let mut looks = 0;
+        let mut bytes = 0;
         let mut candidates = self.candidates(&check);
         let mut next_key = |start: &[u8]| match &mut candidates {
             Some(candidates) => candidates.next().transpose(),
@@ -85,8 +88,8 @@ impl Walk {
             } else if self.may_have_text(view, path)?
                 && let Some(mut loaded) = Loaded::at(capsules, view, path)?
             {
-                let (embedding, entry) =
-                    (loaded.head.embedding.take(), loaded.show(capsules, context)?);
+                let embedding = loaded.head.embedding.take();
+                let entry = loaded.show(capsules, context)?;
                 if takes(&entry, embedding.as_ref()) {
                     bytes += encode(&entry).len();
                     page.entries.push(clearance, entry);

@@ -85,8 +85,11 @@ fn all(
             key.strip_prefix(SIDECARS).and_then(|rest| rest.split_once('/'))
             && let Some(found) = capsules.find(view, &path)?
         {
-            let (name, writer, shown) = (name.to_owned(), writer.to_owned(), found.show(context));
-            let (size, modified_us) = (shown.size, shown.modified_us);
+            let name = name.to_owned();
+            let writer = writer.to_owned();
+            let shown = found.show(context);
+            let size = shown.size;
+            let modified_us = shown.modified_us;
             all.push((Sidecar { name, writer, path, size, modified_us }, found));
         }
     }

@@ -73,7 +73,8 @@ impl Facts for Reads {
             self.groups.extend((!paths.is_empty()).then_some((namespaces, paths)));
         }
         let Some(entry) = Loaded::at(capsules, view, path)? else { return Ok(()) };
-        let (hash, path) = (json!(entry.hash()), Arc::from(path));
+        let hash = json!(entry.hash());
+        let path = Arc::from(path);
         let current =
             entry.head.metadata.into_iter().filter(|(_, it)| it.get("content") == Some(&hash));
         let namespaces = Vec::from_iter(current.map(|(namespace, _)| namespace));

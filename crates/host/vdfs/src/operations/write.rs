@@ -94,13 +94,16 @@ struct CreateInput {
 async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result<Changed> {
     let place = Place::at(&context, &input.path, &["put"]).await?;
     let id = uuid::Builder::from_random_bytes(rand::random()).into_uuid();
-    let (name, entry_type, metadata) = (input.name, input.entry_type, input.metadata);
+    let name = input.name;
+    let entry_type = input.entry_type;
+    let metadata = input.metadata;
     let head = Head { id, name, entry_type, metadata, embedding: None };
     head.check()?;
     let data = text::optional_bytes("data", input.data, input.data_base64)?;
     let received = receive(&tree, &context, &place.path, data, input.upload).await?;
     let attributes = Attributes { content_type: input.content_type, ..Attributes::default() };
-    let (capsules, renames) = (&tree.capsules, input.on_conflict == OnConflict::Rename);
+    let capsules = &tree.capsules;
+    let renames = input.on_conflict == OnConflict::Rename;
     let prepare = || async {
         let place = place.clone();
         let path = capsules.inspect(Linearizable, move |_, view| place.free(view, renames)).await?;

@@ -122,7 +122,8 @@ impl Tree {
                 Ok(heads)
             });
             let heads = heads.await?;
-            let (mut change, count) = (Change::default(), heads.len() as u64);
+            let mut change = Change::default();
+            let count = heads.len() as u64;
             for (guard, path, head) in heads {
                 change = change.and(guard).and(head.write(&self.capsules, &path).await?);
             }

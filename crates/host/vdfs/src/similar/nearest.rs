@@ -122,17 +122,20 @@ impl Tree {
     ) -> Result<Similar> {
         within("limit", limit, 1..=SIMILAR_ENTRIES_MAX)?;
         let vectors = self.vectors.facts(&self.capsules, context.read).await?;
-        let (folder, context) = (folder(path), context.clone());
+        let folder = folder(path);
+        let context = context.clone();
         let found = self.capsules.inspect(Freshness::Local, move |capsules, view| {
             let check = |method| ReadCheck::of(capsules.realm(), &context, need(method, &folder));
-            let (get, list) = (check("get")?, check("list")?);
+            let get = check("get")?;
+            let list = check("list")?;
             let similarity = wanted.similarity();
             let steps = |vector: &Vector| (similarity(vector) * SCORE_STEPS) as i32;
             let ranked = vectors.ranked(&folder, steps);
             let ranked = ranked.filter(|path| except.as_deref() != Some(*path));
             let readable =
                 ranked.filter_map(|path| Some((get.present(path).and(list.present(path))?, path)));
-            let (mut similar, mut bytes) = (Similar::default(), 0);
+            let mut similar = Similar::default();
+            let mut bytes = 0;
             for (clearance, path) in readable.take(PAGE_LOOKS_MAX) {
                 let Some(entry) = Loaded::at(capsules, view, path)? else { continue };
                 let Some(embedding) = entry.embedding() else {

@@ -39,7 +39,8 @@ impl Vector {
 
     /// Returns a function that computes the cosine similarity to this vector.
     pub(super) fn similarity(&self) -> impl Fn(&Self) -> f32 + use<> {
-        let (wide, length) = (self.numbers.map(i16::from), self.length);
+        let wide = self.numbers.map(i16::from);
+        let length = self.length;
         move |other| (dot(&other.numbers, &wide) as f32 / (length * other.length)).clamp(-1.0, 1.0)
     }
 }
@@ -84,7 +85,8 @@ mod tests {
     fn rounding_hardly_moves_a_score() {
         let dot = |a: &[f32], b: &[f32]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f32>();
         for step in [0.1, 0.101, 0.3, 2.0, -0.1] {
-            let (a, b) = (wave(0.1), wave(step));
+            let a = wave(0.1);
+            let b = wave(step);
             let exact = dot(&a, &b) / (dot(&a, &a) * dot(&b, &b)).sqrt();
             let stored = Vector::try_from(String::from(Vector::new(&b).unwrap())).unwrap();
             assert!((Vector::new(&a).unwrap().similarity()(&stored) - exact).abs() < 0.003);

@@ -144,7 +144,8 @@ struct Outline<'a> {
 impl<'a> Outline<'a> {
     /// Reads as much of a truncated file as there is. None if `image` is not WebAssembly.
     fn read(image: &'a [u8]) -> Option<Self> {
-        let (mut outline, mut depth) = (None::<Self>, 0_u32);
+        let mut outline = None::<Self>;
+        let mut depth = 0_u32;
         for payload in Parser::new(0).parse_all(image).map_while(Result::ok) {
             match payload {
                 Payload::Version { .. } => depth += 1,

@@ -35,6 +35,6 @@ impl Stderr {
         let gap = if is_whole { "" } else { " [...] " };
         let bytes = [&self.head, gap.as_bytes(), &self.tail].concat();
         let text = String::from_utf8_lossy(&bytes).replace(char::is_control, " ");
-        Vec::from_iter(text.split_whitespace()).join(" ")
+        text.split_whitespace().collect::<Vec<_>>().join(" ")
     }
 }

@@ -49,7 +49,8 @@ pub(crate) fn sheet(number: u32, size: Size, source: OcrSource, mut pieces: Vec<
     let lines = rows
         .zip(0..)
         .flat_map(|(pieces, row)| pieces.into_iter().map(move |piece| line(piece, number, row)));
-    let (width, height) = (tenths(frame.width()), tenths(frame.height()));
+    let width = tenths(frame.width());
+    let height = tenths(frame.height());
     let rotation = tenths(wrap(turn, TAU).to_degrees());
     Sheet { page: OcrPage { number, width, height, rotation, source }, lines: lines.collect() }
 }
@@ -115,7 +116,8 @@ fn rows(placed: Vec<Placed>) -> Vec<Vec<Piece>> {
 
 fn is_row(part: &[Placed]) -> bool {
     let [top, .., bottom] = part else { return true };
-    let (a, b) = (top.piece.strip, bottom.piece.strip);
+    let a = top.piece.strip;
+    let b = bottom.piece.strip;
     let spread = (bottom.level - top.level) / a.size.height.midpoint(b.size.height);
     let is_stacked = (a.center.x - b.center.x).abs() < a.size.width.max(b.size.width) / 2.0;
     spread <= if is_stacked { ROW_SPREAD_MAX / 2.0 } else { ROW_SPREAD_MAX }
@@ -136,7 +138,8 @@ mod tests {
             order in Just(Vec::from_iter(0..60_u32)).prop_shuffle(),
         ) {
             let piece = |index: u32| {
-                let (row, x) = (f64::from(index / 2), [-200.0, 200.0][index as usize % 2]);
+                let row = f64::from(index / 2);
+                let x = [-200.0, 200.0][index as usize % 2];
                 let angle = bend * (row - 15.0);
                 let center = (x, 22.0 * row + x * angle).into();
                 let strip = Strip { center, size: Size::new(120.0, 20.0), angle };
@@ -144,7 +147,7 @@ mod tests {
             };
             let sheet = sheet(1, Size::ZERO, OcrSource::Pixels, order.into_iter().map(piece).collect());
             let found: Vec<_> = sheet.lines.into_iter().map(|line| (line.row, line.text)).collect();
-            prop_assert_eq!(found, Vec::from_iter((0..60).map(|index| (index / 2, index.to_string()))));
+            prop_assert_eq!(found, (0..60).map(|index| (index / 2, index.to_string())).collect::<Vec<_>>());
         }
     }
 }

@@ -42,8 +42,9 @@ Keep it in the folder of althing, and see `althing models --help`.
 ";
 
 fn main() -> ExitCode {
-    let args = Vec::from_iter(env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
-    match run(&Vec::from_iter(args.iter().map(String::as_str))) {
+    let args: Vec<_> =
+        env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned()).collect();
+    match run(&args.iter().map(String::as_str).collect::<Vec<_>>()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("{error}");

@@ -82,7 +82,8 @@ impl Server {
         let file = || self.frames.recv().unwrap_or_default();
         match request {
             Request::Load => {
-                let (first, second) = (file(), file());
+                let first = file();
+                let second = file();
                 match self.model.ok_or_else(|| Error::internal("this worker has no model"))? {
                     Model::Ocr => self.ocr = Some(pixels::Engine::load(first, second)?),
                     Model::Embeddings => {

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 pub(crate) fn takeout_date(file: &[u8]) -> Option<Moment> {
     // A title in another encoding must not make the date unreadable. Dropping zero bytes also handles UTF-16.
-    let ascii = Vec::from_iter(file.iter().copied().filter(|byte| matches!(byte, 1..0x80)));
+    let ascii: Vec<_> = file.iter().copied().filter(|byte| matches!(byte, 1..0x80)).collect();
     let notes: Value = serde_json::from_slice(&ascii).ok()?;
     // `creationTime` beside it is the time of the upload to Google.
     let timestamp = notes.pointer("/photoTakenTime/timestamp")?;
@@ -20,7 +20,7 @@ mod tests {
     fn the_date_is_read_in_any_encoding_and_also_before_1970() {
         let text =
             "\u{feff}{\"title\": \"Bäume\",\r\n\"photoTakenTime\": {\"timestamp\": \"-86400\"}}";
-        let utf16 = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        let utf16: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for file in [text.as_bytes(), &utf16] {
             let date = takeout_date(file).map(String::from);
             assert_eq!(date.as_deref(), Some("1969-12-31T00:00:00Z"));

@@ -12,7 +12,9 @@ use hayro::hayro_syntax::{
 use std::collections::HashSet;
 
 pub(crate) fn attachments(pdf: &Pdf) -> Result<Vec<OcrAttachment>> {
-    let (mut found, mut seen, mut size) = (Vec::new(), HashSet::new(), 0);
+    let mut found = Vec::new();
+    let mut seen = HashSet::new();
+    let mut size = 0;
     for (name, stream) in specifications(pdf).iter().filter_map(xml_file) {
         if !seen.insert(stream.obj_id()) {
             continue;
@@ -38,7 +40,8 @@ fn specifications(pdf: &Pdf) -> Vec<Dict<'_>> {
     let Some(catalog) = pdf.xref().get::<Dict>(pdf.xref().root_id()) else { return Vec::new() };
     let mut files = dictionaries(&catalog, "AF");
     let root = catalog.get::<Dict>("Names").and_then(|names| names.get::<Dict>("EmbeddedFiles"));
-    let (mut open, mut seen) = (Vec::from_iter(root), HashSet::new());
+    let mut open = Vec::from_iter(root);
+    let mut seen = HashSet::new();
     while let Some(node) = open.pop() {
         // A damaged tree may hold a cycle.
         if seen.insert(node.data()) {

@@ -33,8 +33,10 @@ const OUTLINE_CURVES_MIN: usize = 2000;
 /// The lines of `page`. None if the layer is missing or rubbish, or is only the caption of a scan.
 /// The hidden text of a scan is another program's guess, so its confidence is 0.
 pub(crate) fn text_layer(page: &Page<'_>) -> Option<Vec<Piece>> {
-    let (area, cache) = (size(page).to_rect(), InterpreterCache::new());
-    let (transform, settings) = (page.initial_transform(true), InterpreterSettings::default());
+    let area = size(page).to_rect();
+    let cache = InterpreterCache::new();
+    let transform = page.initial_transform(true);
+    let settings = InterpreterSettings::default();
     let mut context = Context::new(transform.to_kurbo(), area, &cache, page.xref(), settings);
     let mut marks = Marks { area, ..Marks::default() };
     interpret_page(page, &mut context, &mut marks);
@@ -76,7 +78,8 @@ impl Run {
             None => char::REPLACEMENT_CHARACTER.into(),
         };
         let at = |x, y| to_page * Point::new(x, y);
-        let (start, end) = (at(0.0, 0.0), at(advance.map_or(UNITS / 2.0, f64::from), 0.0));
+        let start = at(0.0, 0.0);
+        let end = at(advance.map_or(UNITS / 2.0, f64::from), 0.0);
         let along = (at(UNITS, 0.0) - start).normalize();
         Self { text, start, end, along, em: along.cross(at(0.0, UNITS) - start).abs() }
     }

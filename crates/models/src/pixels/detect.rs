@@ -92,7 +92,8 @@ impl Map {
         let mut cores = Vec::new();
         let mut open = Vec::new();
         for start in 0..self.values.len() {
-            let (mut core, mut sum) = (Vec::new(), 0.0);
+            let mut core = Vec::new();
+            let mut sum = 0.0;
             open.push((start % self.width, start / self.width));
             while let Some((x, y)) = open.pop() {
                 let value = std::mem::take(&mut self.values[y * self.width + x]);

@@ -102,7 +102,8 @@ impl Picture {
         let [across, down] = steps.map(|step| (step.round() as usize).max(1));
         let to_page = strip.to_page()
             * Affine::scale_non_uniform(steps[0] / across as f64, steps[1] / down as f64);
-        let (plane, share) = (width * height, 1.0 / (127.5 * (across * down) as f32));
+        let plane = width * height;
+        let share = 1.0 / (127.5 * (across * down) as f32);
         let mut values = vec![-1.0; 3 * plane];
         for y in 0..height * down {
             for x in 0..width * across {

@@ -39,7 +39,9 @@ impl Recogniser {
             return Err(failed("its output size does not match its alphabet"));
         }
         let steps: Vec<_> = output.into_data().chunks(self.alphabet.len()).map(likeliest).collect();
-        let (mut text, mut sum, mut count) = (String::new(), 0.0, 0);
+        let mut text = String::new();
+        let mut sum = 0.0;
+        let mut count = 0;
         // A character may last for several steps.
         for run in steps.chunk_by(|a, b| a.0 == b.0) {
             let character = &self.alphabet[run[0].0];

@@ -97,7 +97,8 @@ fn check_tools() -> Result<(), String> {
     let version = version.map_err(|_| format!("Node.js is missing; install version {WANTED}"))?;
     let version = String::from_utf8_lossy(&version.stdout).trim().to_owned();
     let mut parts = version.trim_start_matches('v').split('.').map(|part| part.parse().ok());
-    let (major, minor) = (parts.next().flatten(), parts.next().flatten());
+    let major = parts.next().flatten();
+    let minor = parts.next().flatten();
     let is_new = match (major.unwrap_or(0_u32), minor.unwrap_or(0_u32)) {
         (20, minor) => minor >= 19,
         (22, minor) => minor >= 12,
@@ -115,7 +116,8 @@ fn check_tools() -> Result<(), String> {
 /// Fetches the packages that build the page, unless the same ones are there from the last time.
 fn install(work: &Path) -> Result<Result<(), String>> {
     let wanted = [fs::read(work.join("package.json"))?, fs::read(work.join("package-lock.json"))?];
-    let (wanted, mark) = (wanted.concat(), work.join("node_modules/.installed"));
+    let wanted = wanted.concat();
+    let mark = work.join("node_modules/.installed");
     if fs::read(&mark).is_ok_and(|there| there == wanted) {
         return Ok(Ok(()));
     }
@@ -167,7 +169,8 @@ fn table(site: &Path, is_built: bool) -> Result<String> {
             true => format!("Some(include_bytes!({:?}))", format!("site/{name}.gz")),
             false => "None".to_owned(),
         };
-        let (bytes, is_hashed) = (format!("site/{name}"), is_built && name.starts_with("assets/"));
+        let bytes = format!("site/{name}");
+        let is_hashed = is_built && name.starts_with("assets/");
         writeln!(
             rows,
             "    File {{ path: {path:?}, bytes: include_bytes!({bytes:?}), gzip: {gzip}, \

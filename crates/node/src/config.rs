@@ -347,7 +347,7 @@ fn default_of(name: &str) -> Result<toml::Value> {
         known.retain(|key, _| key.starts_with(section_of(name)));
     }
     known.remove(name).ok_or_else(|| {
-        let known = Vec::from_iter(known.keys().cloned()).join(", ");
+        let known = known.keys().cloned().collect::<Vec<_>>().join(", ");
         Error::invalid(format!("setting {name}: unknown; valid settings are {known}"))
     })
 }

@@ -59,7 +59,9 @@ pub fn init_at(
     let (dir, (realm, node, local)) = make_directory(&options.dir, |building| {
         let (node, local) = build_machine(building, &options.settings)?;
         // The operator on this machine may do everything, until the founder takes it away.
-        let (subject, program, method) = (format!("key:{local}"), "*".into(), "*".into());
+        let subject = format!("key:{local}");
+        let program = "*".into();
+        let method = "*".into();
         let mut grants = vec![v1::Grant { subject, program, method, ..v1::Grant::default() }];
         grants.extend(crate::features::founding_grants(&[options.founder, local], recovery));
         let founding =

@@ -64,7 +64,8 @@ fn tasks(
     view: &View,
     offers: &Offers,
 ) -> Result<Vec<JobType>> {
-    let (folder, mut tasks) = (format!("{}/", jobs::TASKS), Vec::new());
+    let folder = format!("{}/", jobs::TASKS);
+    let mut tasks = Vec::new();
     kv::each(view, &folder, None, |key, _| {
         let path = String::from_utf8_lossy(&key);
         let name = &path[folder.len()..];

@@ -78,7 +78,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
         names.extend(called.get(&member.id).map(|name| Named::new(&member.key, name, "member")));
     }
     names.extend(founders(realm).await?);
-    let own = Vec::from_iter(own.iter().map(|(token, _)| token.key.to_string()));
+    let own: Vec<_> = own.iter().map(|(token, _)| token.key.to_string()).collect();
     names.extend(keys_in_labels(&members, &own));
     Ok(Names { names })
 }
@@ -87,10 +87,13 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
 fn keys_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     let called = of_machines(members);
     let told = |label: &str, prefix: &str| {
-        Vec::from_iter(members.iter().filter_map(|member| {
-            let key: PublicKey = member.labels.get(label)?.parse().ok()?;
-            Some(Named::new(key, format!("{prefix}{}", called.get(&member.id)?), "token"))
-        }))
+        members
+            .iter()
+            .filter_map(|member| {
+                let key: PublicKey = member.labels.get(label)?.parse().ok()?;
+                Some(Named::new(key, format!("{prefix}{}", called.get(&member.id)?), "token"))
+            })
+            .collect::<Vec<_>>()
     };
     let callers = told(LOCAL, "local at ").into_iter().filter(|named| !own.contains(&named.key));
     callers.chain(told(WORKER_KEY, "worker@")).collect()
@@ -159,7 +162,8 @@ pub(crate) mod tests {
     #[test]
     fn the_local_caller_of_another_machine_is_named_after_the_machine() {
         let key = |n: u8| althing_protocol::SecretKey::from_seed(&[n; 32]).public().to_string();
-        let (own, other) = (key(1), key(2));
+        let own = key(1);
+        let other = key(2);
         let members = [
             member(1, &[("name", "pi"), (LOCAL, &own)]),
             member(2, &[("name", "attic"), (LOCAL, &other)]),

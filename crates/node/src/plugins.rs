@@ -67,7 +67,8 @@ impl Feature for Plugins {
     }
 
     fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
-        let (dir, settings) = (self.dir.clone(), Arc::clone(&self.settings));
+        let dir = self.dir.clone();
+        let settings = Arc::clone(&self.settings);
         let present = move || Vec::from_iter(house::board::problem(&dir, &settings));
         Box::pin(blocking(move || Ok(Problems { present: present(), ..Problems::default() })))
     }
@@ -149,7 +150,8 @@ pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
 
 /// Records cycle by cycle, until the plugins end.
 async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement>>) {
-    let (mut was_told, mut refused) = (None, Ok(()));
+    let mut was_told = None;
+    let mut refused = Ok(());
     while let Some(cycle) = measured.recv().await {
         // While the realm is unavailable, each `record` waits for seconds, and the channel would overflow.
         if !measured.is_empty() {

@@ -75,7 +75,8 @@ impl RecordFeed {
         if !self.follow {
             return Ok(None);
         }
-        let (next, stopping) = (self.next, self.host.stopping.clone());
+        let next = self.next;
+        let stopping = self.host.stopping.clone();
         tokio::select! {
             () = stopping.cancelled() => Ok(None),
             // An entry that is decided is applied a moment later.

@@ -90,7 +90,8 @@ pub(crate) async fn open_copy(
     }
     let building = Building { data: dir.clone(), realm: dir.join("realm.recovering"), _lock: lock };
     remove_leftover(&building.realm)?;
-    let (from, to) = (data_dir::realm(dir), building.realm.clone());
+    let from = data_dir::realm(dir);
+    let to = building.realm.clone();
     let copying = move || copy(&from, &to, false).map_err(data_dir::failed("copy", &from));
     blocking(copying).await?;
 
@@ -108,7 +109,8 @@ fn copy(from: &Path, to: &Path, is_shared: bool) -> io::Result<()> {
     fs::create_dir(to)?;
     for entry in fs::read_dir(from)? {
         let name = entry?.file_name();
-        let (from, to) = (from.join(&name), to.join(&name));
+        let from = from.join(&name);
+        let to = to.join(&name);
         let is_one_of = |names: &[&str]| names.iter().any(|one| name == *one);
         if from.is_dir() {
             if !is_one_of(&LEFT_OUT) {

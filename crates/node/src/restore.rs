@@ -76,7 +76,9 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
     if !is_vacant(dir)? {
         return replace(dir, file, purpose).await;
     }
-    let (runtime, dir, file) = (tokio::runtime::Handle::current(), dir.to_owned(), file.to_owned());
+    let runtime = tokio::runtime::Handle::current();
+    let dir = dir.to_owned();
+    let file = file.to_owned();
     blocking(move || {
         let build = |building: &Path| {
             let (node, operator) = build_machine(building, &[])?;
@@ -138,7 +140,8 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
 
 /// Puts the realm in `building` in the place of the one in `dir`, which becomes `realm.before-WHY-N`.
 pub(crate) fn swap(dir: &Path, building: &Path, why: &str) -> Result<PathBuf> {
-    let (realm, previous) = (data_dir::realm(dir), free_name(dir, why)?);
+    let realm = data_dir::realm(dir);
+    let previous = free_name(dir, why)?;
     fs::rename(building, &previous).map_err(data_dir::failed("rename", building))?;
     // An atomic exchange: the path always holds a complete realm, and the old realm never has a name that a later
     // restore would remove.

@@ -56,7 +56,8 @@ impl Salvage {
         shared: u64,
         mut take: impl FnMut(Stranded) -> ControlFlow<()>,
     ) -> Result<()> {
-        let (node, capsules) = (data_dir::node_key(&self.dir)?, data_dir::capsules(&self.dir));
+        let node = data_dir::node_key(&self.dir)?;
+        let capsules = data_dir::capsules(&self.dir);
         Stranded::each(&self.replayed, shared, &node, &capsules, |it| {
             if is_of_devices(&it.path) { ControlFlow::Continue(()) } else { take(it) }
         })

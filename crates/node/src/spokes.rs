@@ -26,6 +26,7 @@ pub(crate) fn start(
             Command::Led { index, colour } => drivers.hold_led(index, colour),
         })
     });
-    let (role, name) = (settings.cluster.role(dir)?, names::wish(&settings.node.labels));
+    let role = settings.cluster.role(dir)?;
+    let name = names::wish(&settings.node.labels);
     Ok(Spokes::new(node, Options { role, name, obey }))
 }

@@ -103,7 +103,8 @@ async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Ti
 
 async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<Nothing> {
     let TitleInput { kind, id, title, keep } = input;
-    let (id, title) = (id.to_ascii_lowercase(), title.trim());
+    let id = id.to_ascii_lowercase();
+    let title = title.trim();
     titles::check(title)?;
     let all = store.0.read(Freshness::Linearizable, move |view| kind.list(view)).await?;
     let exists = all.contains_key(&id);

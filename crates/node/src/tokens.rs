@@ -148,7 +148,8 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
 
 async fn create(callers: Arc<Callers>, _: Context, input: TokenInput) -> Result<Shown> {
     let created = blocking(move || callers.create(&input.name)).await?;
-    let (caller, token) = (created.caller, created.token.to_string());
+    let caller = created.caller;
+    let token = created.token.to_string();
     Ok(Shown { name: caller.name, key: caller.key.to_string(), token })
 }
 
@@ -167,9 +168,11 @@ async fn issue(tokens: Arc<Tokens>, context: Context, input: IssueRequest) -> Re
     }
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
     let token = AccessToken::new(&althing_client::generate()?.seed(), realm.id(), Vec::new());
-    let (key, now_us) = (AccessToken::key_of(token.secret()).public(), realm.grants()?.1);
+    let key = AccessToken::key_of(token.secret()).public();
+    let now_us = realm.grants()?.1;
     let ends_us = ttl_seconds.map_or(0, |seconds| now_us + u64::from(seconds) * 1_000_000);
-    let (path, add) = (prefix.unwrap_or_default(), |role: &str| sys::role_add(&member(role, &key)));
+    let path = prefix.unwrap_or_default();
+    let add = |role: &str| sys::role_add(&member(role, &key));
     let mut steps = vec![add(&TokenRole::Name(&name).role())];
     steps.extend(ttl_seconds.map(|_| add(&TokenRole::End(ends_us).role())));
     if role == GUEST {
@@ -212,8 +215,8 @@ pub(crate) async fn end(realm: &Arc<Realm>, context: &Context, key: &PublicKey) 
     let view = realm.view(Freshness::Linearizable).await?;
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;
     let ((table, now_us), subject) = (realm.grants()?, format!("key:{key}"));
-    let ids = Vec::from_iter(grants.iter().filter(|it| it.1.subject == subject).map(|it| it.0));
-    let mut steps = Vec::from_iter(reservations(&grants, &ids, now_us).iter().map(sys::grant));
+    let ids: Vec<_> = grants.iter().filter(|it| it.1.subject == subject).map(|it| it.0).collect();
+    let mut steps: Vec<_> = reservations(&grants, &ids, now_us).iter().map(sys::grant).collect();
     steps.extend(ids.into_iter().map(sys::revoke));
     steps.extend(presets::removals(key, table.roles(key).collect()));
     context.submit_each(steps).await

@@ -25,9 +25,10 @@ impl Feature for Workers {
             let realm = &self.0.realm;
             let offers = realm.job_offers(realm.view(Freshness::Local).await?).await?;
             let members = realm.members()?;
-            let (mut here, mut outside) = (BTreeMap::new(), Vec::new());
+            let mut here = BTreeMap::new();
+            let mut outside = Vec::new();
             for (offer, _) in offers.iter().filter(|(_, is_away)| !is_away) {
-                let machines = Vec::from_iter(members.iter().filter(|it| runs_on(offer, it)));
+                let machines: Vec<_> = members.iter().filter(|it| runs_on(offer, it)).collect();
                 if machines.is_empty() {
                     outside.extend(duties_of(offer));
                 } else if machines.iter().any(|member| member.id == realm.me()) {

@@ -43,7 +43,8 @@ impl Cluster {
     /// # Errors
     /// `invalid`, naming the key that does not fit the role.
     pub(crate) fn role(&self, dir: &Path) -> Result<Role> {
-        let (url, key) = (self.hub_url.trim(), self.hub_key.trim());
+        let url = self.hub_url.trim();
+        let key = self.hub_key.trim();
         match self.role {
             ClusterRole::Spoke => {
                 let key = (!key.is_empty()).then(|| key.parse::<PublicKey>()).transpose();

@@ -22,8 +22,9 @@ pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String>
 
 /// The line replaces the commented-out default, so that it stays next to its explanation.
 fn with_new_key(text: &str, section: &str, name: &str, line: &str) -> String {
-    let (header, comment) = (format!("[{section}]"), format!("# {name} = "));
-    let mut lines = Vec::from_iter(text.split('\n'));
+    let header = format!("[{section}]");
+    let comment = format!("# {name} = ");
+    let mut lines: Vec<_> = text.split('\n').collect();
     let on = lines.iter().position(|it| it.trim_start().starts_with(&header));
     let Some(at) = on.or(lines.iter().position(|it| section_off(it) == Some(section))) else {
         return format!("{text}\n{header}\n{line}\n");

@@ -60,7 +60,8 @@ impl Config {
     pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
         let next = Self::load(&self.dir, &self.overrides)?.settings;
         let key = split_entry(&key).0.to_owned();
-        let (default, own) = (default_of(&key)?, flat(&next)?.remove(&key));
+        let default = default_of(&key)?;
+        let own = flat(&next)?.remove(&key);
         let needs_restart = flat(&self.settings)?.remove(&key) != own;
         let value = match own.as_ref().unwrap_or(&default) {
             value if key.ends_with(".secret_key") && *value != default => "(hidden)".into(),
@@ -74,7 +75,8 @@ impl Config {
 
     /// Writes `input` into the file, unless a node would refuse the new file.
     pub fn set(&self, ConfigSetInput { key, value }: ConfigSetInput) -> Result<Setting> {
-        let (path, mut overrides) = (self.overrides.path(&self.dir), self.overrides.clone());
+        let path = self.overrides.path(&self.dir);
+        let mut overrides = self.overrides.clone();
         let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
         // A node that has such a place already must still start, so `check` lets it pass.
         if key == "backup.to" && value.as_deref().is_some_and(|to| is_inside(to, &self.dir)) {

@@ -22,8 +22,10 @@ pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
     }
     let existing = dir.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
     let read = |table| fs::read_to_string(table).unwrap_or_default();
-    let (wanted, mounted) = (read("/etc/fstab"), read("/proc/self/mounts"));
-    let (wanted, mounted) = (mount_point(&wanted, &existing), mount_point(&mounted, &existing));
+    let wanted = read("/etc/fstab");
+    let mounted = read("/proc/self/mounts");
+    let wanted = mount_point(&wanted, &existing);
+    let mounted = mount_point(&mounted, &existing);
     // A bind mount, as in a container, has no device of its own to show.
     let is_in_empty_bay = lacks_disk(&existing) && !mounted.as_deref().is_some_and(lacks_disk);
     if !is_in_empty_bay && (mounted.is_none() || wanted <= mounted) {

@@ -55,9 +55,10 @@ fn of_members(notes: &mut Notes, members: &Members) -> bool {
     }
     let (middle_us, _) = clocks[clocks.len() / 2];
     let is_off = |us: i64| us.abs_diff(middle_us) > DIFFERENCE_US_MAX;
-    let off = Vec::from_iter(clocks.iter().filter(|(us, _)| is_off(*us)));
+    let off: Vec<_> = clocks.iter().filter(|(us, _)| is_off(*us)).collect();
     if off.is_empty() || off.len() * 2 >= clocks.len() {
-        let (ahead, behind) = (members.name(last), members.name(first));
+        let ahead = members.name(last);
+        let behind = members.name(first);
         let finding = format!(
             "The clock of {ahead} is {} ahead of the clock of {behind}. No majority tells which clock \
              is right, so a machine with a wrong clock may become the leader.",
@@ -69,7 +70,8 @@ fn of_members(notes: &mut Notes, members: &Members) -> bool {
     }
     for (us, id) in &off {
         let side = if *us > middle_us { "ahead of" } else { "behind" };
-        let (name, by) = (members.name(*id), span(us.abs_diff(middle_us)));
+        let name = members.name(*id);
+        let by = span(us.abs_diff(middle_us));
         let finding =
             format!("The clock of {name} is {by} {side} the clocks of the other members.");
         notes.find(format!("member-{id}-clock"), finding, SET, SET_COMMAND);

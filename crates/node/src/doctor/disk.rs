@@ -19,8 +19,9 @@ pub(super) type Probe = Result<Vec<Duration>, String>;
 /// Appends pages to a file in `dir` and flushes each one, as the log does. The file has no name. Blocks.
 pub(super) fn probe(dir: &Path) -> Probe {
     let measure = || -> io::Result<Vec<Duration>> {
-        let (mut file, mut times, begun) =
-            (tempfile::tempfile_in(dir)?, Vec::new(), Instant::now());
+        let mut file = tempfile::tempfile_in(dir)?;
+        let mut times = Vec::new();
+        let begun = Instant::now();
         while times.len() < FLUSHES && (times.is_empty() || begun.elapsed() < PROBE_TIME) {
             file.write_all(&[1; 4 << 10])?;
             let before = Instant::now();
@@ -51,7 +52,8 @@ pub(super) fn check(free_bytes: Option<u64>, low_water_bytes: u64, probe: &Probe
 }
 
 fn space(notes: &mut Notes, free_bytes: u64, low_water_bytes: u64) {
-    let (free, mark) = (size(free_bytes), size(low_water_bytes));
+    let free = size(free_bytes);
+    let mark = size(low_water_bytes);
     notes.see(format!("{free} are free."));
     let remedy = "Delete or move other files on this disk, or remove files from the realm and free their space.";
     let (id, finding) = if free_bytes < low_water_bytes {

@@ -24,7 +24,8 @@ const NOTE_EVERY: Duration = Duration::from_hours(24);
 /// # Errors
 /// `conflict` when the clock has leapt ahead since the node in `dir` ran.
 pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
-    let (last_us, now_us) = (read(dir), now_us());
+    let last_us = read(dir);
+    let now_us = now_us();
     if let Some(leap) = leap(last_us, now_us) {
         return Err(Error::conflict(format!(
             "clock of this machine: {leap}; if the clock is wrong, set it, because a start would end \

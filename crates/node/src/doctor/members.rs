@@ -56,7 +56,8 @@ pub(super) fn quorum(house: &House, members: &Members) -> Notes {
 
 pub(super) fn quorum_at_rest(members: &Members, forks: &[Fork]) -> Notes {
     let voters = members.all.iter().filter(|member| member.role == "voter").count() as u64;
-    let (all, needed) = (counted(voters, "voter"), voters / 2 + 1);
+    let all = counted(voters, "voter");
+    let needed = voters / 2 + 1;
     let mut notes = Notes::new(format!("The realm has {all}, and writes need {needed}."));
     if members.all.len() > 1 {
         notes.see("A stopped node does not ask the other members, so histories were not compared.");
@@ -108,7 +109,7 @@ pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
         let finding = format!("This binary runs only semantics {SEMANTICS}.");
         notes.find("binary-too-old", finding, remedy, None);
     }
-    let binaries = Vec::from_iter(members.answering().filter_map(Binary::of));
+    let binaries: Vec<_> = members.answering().filter_map(Binary::of).collect();
     let unoptimised = binaries.iter().filter(|it| it.build.is_unoptimised);
     let unoptimised = Vec::from_iter(unoptimised.map(|it| members.name(it.member)));
     if !unoptimised.is_empty() {

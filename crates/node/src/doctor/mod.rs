@@ -53,7 +53,7 @@ fn as_sentence(error: &althing_protocol::Error) -> String {
     let is_drawing = |line: &&str| {
         line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit()).starts_with('|')
     };
-    let lines = Vec::from_iter(error.message.lines().filter(|line| !is_drawing(line)));
+    let lines: Vec<_> = error.message.lines().filter(|line| !is_drawing(line)).collect();
     format!("{}.", lines.join(": ").trim_end_matches('.'))
 }
 

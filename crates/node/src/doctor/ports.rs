@@ -72,7 +72,8 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
     }
     let hidden = members.all.iter().filter(|it| it.role == "voter" && it.address.is_none());
     if let [first, second, ..] = Vec::from_iter(hidden)[..] {
-        let (first, second) = (members.name(first.id), members.name(second.id));
+        let first = members.name(first.id);
+        let second = members.name(second.id);
         notes.find(
             "voters-without-port",
             format!(

@@ -128,7 +128,8 @@ impl Doctor {
         found.extend(hidden.findings.iter().cloned());
         if !hidden.findings.is_empty() && hidden.since.elapsed() >= RECHECK {
             hidden.since = Instant::now();
-            let (this, house) = (Arc::clone(self), house.clone());
+            let this = Arc::clone(self);
+            let house = house.clone();
             spawn(async move { this.check_thoroughly(&house).await });
         }
         found.retain(|it| house.needs.iter().all(|problem| finding_id(house, problem) != it.id));
@@ -256,8 +257,8 @@ fn findings(checks: Checks) -> Vec<Finding> {
 }
 
 fn unchecked(error: &Error) -> Checks {
-    let (mut notes, finding) =
-        (Notes::default(), format!("The checks failed: {}", as_sentence(error)));
+    let mut notes = Notes::default();
+    let finding = format!("The checks failed: {}", as_sentence(error));
     notes.find("unchecked", finding, "Fix the cause.", Some("althing doctor"));
     vec![("node", notes)]
 }
@@ -286,7 +287,7 @@ pub(super) fn with_problems(mut checks: Checks, house: &House) -> Diagnosis {
 
 /// The check to which a problem belongs.
 fn check_of(id: &str) -> &'static str {
-    match Vec::from_iter(id.split('-'))[..] {
+    match id.split('-').collect::<Vec<_>>()[..] {
         ["stopped" | "refused"] => "node",
         ["member", _, "disk"] => "disk",
         ["member", _, "clock"] | ["clocks", ..] => "clocks",

@@ -38,7 +38,8 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     let mut node = Notes::new("The node is stopped.");
     let settings = settings(&mut node, dir, overrides);
     let found = open(&mut node, dir);
-    let (examined, now_us) = (found.as_ref().map(|found| &found.examined), now_us());
+    let examined = found.as_ref().map(|found| &found.examined);
+    let now_us = now_us();
     let mut diagnosis = Diagnosis::default();
     diagnosis.add("node", node);
     if let Some(found) = &found {
@@ -48,8 +49,8 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     let clocks = Clocks { now_us, last_run_us: last_run::read(dir), lead, members: None };
     diagnosis.add("clocks", clocks::check(&clocks));
     let low_water_bytes = settings.as_ref().map_or(0, |it| it.data.disk_low_water_bytes);
-    let (free_bytes, probe) =
-        (examined.and_then(|it| it.free_bytes), disk::probe(&data_dir::realm(dir)));
+    let free_bytes = examined.and_then(|it| it.free_bytes);
+    let probe = disk::probe(&data_dir::realm(dir));
     diagnosis.add("disk", disk::check(free_bytes, low_water_bytes, &probe));
     if let Some(found) = &found {
         diagnosis.add("versions", members::versions(found.examined.semantics, &found.members));

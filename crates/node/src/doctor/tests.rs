@@ -58,7 +58,8 @@ fn only_a_long_gap_after_a_valid_clock_counts_as_a_leap() {
 
 #[test]
 fn a_disk_is_slow_only_if_each_flush_is() {
-    let (quick, slow) = (disk::FLUSH_MAX, disk::FLUSH_MAX + Duration::from_millis(1));
+    let quick = disk::FLUSH_MAX;
+    let slow = disk::FLUSH_MAX + Duration::from_millis(1);
     for (free_bytes, probe, expected) in [
         (200, Ok(vec![quick, slow, slow]), &[][..]),
         (199, Ok(vec![slow]), &["disk-short", "disk-slow"]),
@@ -103,7 +104,8 @@ fn a_different_commit_is_a_finding_but_a_different_profile_is_not() {
 
 #[test]
 fn a_certificate_must_last_two_more_weeks() {
-    let (now_s, left_s) = (NOW_US / SECOND_US, ports::LEFT_US_MIN / SECOND_US);
+    let now_s = NOW_US / SECOND_US;
+    let left_s = ports::LEFT_US_MIN / SECOND_US;
     for (from_s, until_s, expected) in [
         (now_s, now_s + left_s, &[][..]),
         (0, now_s + left_s - 1, &["certificate-ends"]),

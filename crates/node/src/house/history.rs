@@ -31,7 +31,8 @@ pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: 
     let name = |id| name(id).unwrap_or_else(|| format!("member {id}"));
     let Fork { shared, ours, theirs } = *fork;
     let side = |ForkSide { member, last, last_us }| {
-        let (name, until) = (name(member), words::time(last_us, now_us));
+        let name = name(member);
+        let until = words::time(last_us, now_us);
         format!("{name} has its own entries {} to {last}, written until {until}", shared + 1)
     };
     let title = format!("{} and {} have different writes", name(ours.member), name(theirs.member));

@@ -15,8 +15,8 @@ pub(super) fn problems(troubles: JobTroubles, now_us: u64) -> impl Iterator<Item
         problem.since(since_us).command(format!("althing job show {id}"))
     });
     let refused = counted(refused_schedules, "schedule is", "schedules are").map(|some| {
-        let (title, reason) =
-            (format!("{some} not creating jobs"), "The realm refused the last firing.");
+        let title = format!("{some} not creating jobs");
+        let reason = "The realm refused the last firing.";
         let remedy = "See why, then fix the cause or remove the schedule.";
         Problem::new("jobs-schedules", title, reason, remedy).command("althing job schedule list")
     });

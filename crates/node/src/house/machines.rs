@@ -8,7 +8,8 @@ pub(super) const BEHIND_MAX: u64 = 1_000;
 
 impl Machine {
     pub(super) fn of(facts: &Facts, member: &MemberFacts) -> Self {
-        let (shown, live) = (&member.shown, member.shown.live.as_ref());
+        let shown = &member.shown;
+        let live = member.shown.live.as_ref();
         let leads = facts.leader == Some(shown.id);
         let (state, says) = condition(facts, member, leads);
         let heard_ms_ago = live.and_then(|live| live.heard_ms_ago);

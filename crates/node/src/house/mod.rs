@@ -242,7 +242,8 @@ impl Quorum {
     fn of(facts: &Facts) -> Self {
         let voters = facts.members.iter().filter(|member| member.is_voter());
         let answering = voters.clone().filter(|member| member.silent_since_us.is_none());
-        let (voters, answering) = (voters.count() as u64, answering.count() as u64);
+        let voters = voters.count() as u64;
+        let answering = answering.count() as u64;
         Self { voters, answering, needed: voters / 2 + 1 }
     }
 
@@ -287,8 +288,8 @@ impl House {
     pub(crate) fn of(facts: &Facts) -> Self {
         let quorum = Quorum::of(facts);
         let problems = problems::all(facts, quorum);
-        let machines =
-            Vec::from_iter(facts.members.iter().map(|member| Machine::of(facts, member)));
+        let machines: Vec<_> =
+            facts.members.iter().map(|member| Machine::of(facts, member)).collect();
         let may_fail = if facts.is_in_touch() { outlook::may_fail(facts) } else { 0 };
         Self {
             name: facts.name.clone(),

@@ -157,7 +157,8 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
     if member.is_owner && !facts.answering().any(|other| other.is_owner) {
         remedy.push_str(" No other machine is an owner: `althing own` makes this one an owner, with the 24 words.");
     }
-    let (id, title) = (member.shown.id, format!("{} is offline", member.name));
+    let id = member.shown.id;
+    let title = format!("{} is offline", member.name);
     let problem = Problem::new(format!("member-{id}-away"), title, reason, remedy).since(since_us);
     Some(problem.command(format!("althing status --without {id}")))
 }
@@ -167,7 +168,8 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Problem> {
     if member.silent_since_us.is_some() || only_went_back {
         return None;
     }
-    let (id, name) = (member.shown.id, &member.name);
+    let id = member.shown.id;
+    let name = &member.name;
     let is_here = id == facts.me;
     let is_own_disk_low = is_here && facts.is_disk_low;
     let cause = member.unfit_cause().or(is_own_disk_low.then_some(UnfitCause::DiskLow))?;
@@ -224,7 +226,8 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
     if let Some(problem) = spoke.and_then(|spoke| althing_spokes::away(spoke, facts.now_us)) {
         return Some(problem);
     }
-    let (node, since_us) = (&first.node, silences.iter().map(|silence| silence.since_us).max()?);
+    let node = &first.node;
+    let since_us = silences.iter().map(|silence| silence.since_us).max()?;
     let (title, below) = match &silences[..] {
         [only] => {
             (format!("{} at {node} is silent", only.plugin), format!("{node}/{}", only.plugin))
@@ -242,7 +245,7 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
     let problem = Problem::new(format!("silent-{below}"), title, reason, remedy).since(since_us);
     // The machine's folder may have the readings of sensors that work.
     let delete = |plugin| format!("althing kv del --prefix /readings/{node}/{plugin}/");
-    Some(problem.command(Vec::from_iter(plugins.iter().map(delete)).join("; ")))
+    Some(problem.command(plugins.iter().map(delete).collect::<Vec<_>>().join("; ")))
 }
 
 /// A plugin that keeps reporting that it has no value.
@@ -260,8 +263,8 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Problem> {
             format!("althing plugins log {plugin}"),
         ),
     };
-    let (id, title) =
-        (format!("failing-{node}/{plugin}"), format!("{plugin} at {node} has no values"));
+    let id = format!("failing-{node}/{plugin}");
+    let title = format!("{plugin} at {node} has no values");
     let problem =
         Problem::new(id, title, format!("Since {since}, it has been reporting: {reason}."), remedy);
     Some(problem.since(*since_us).command(command))

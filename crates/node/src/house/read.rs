@@ -99,7 +99,8 @@ impl Reader {
         doctor: Arc<Doctor>,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
-        let (last, started) = (Mutex::default(), Instant::now());
+        let last = Mutex::default();
+        let started = Instant::now();
         let _reporter = Reporter::start(&realm, features.clone());
         Arc::new(Self { realm, features, doctor, observer, last, started, _reporter })
     }
@@ -169,7 +170,8 @@ impl Reader {
         // A status may have to be read from the disk.
         let read = blocking(move || Ok((realm.status()?, realm.newest_letter_us())));
         let (status, newest_letter_us) = read.await?;
-        let (mut unknown, local) = (Unknown::default(), Freshness::Local);
+        let mut unknown = Unknown::default();
+        let local = Freshness::Local;
         let silences = last.sensors.now(&self.realm).await;
         let mut silences =
             unknown.unless("sensors", silences, &["silent-*", "failing-*", "spoke-away-*"]);
@@ -193,7 +195,8 @@ impl Reader {
         let stars = unknown.unless("prefixes", stars::problems(&self.realm).await, &[stars::ID]);
         let mut of_features = vec![(Urgency::Data, stars)];
         for feature in all.iter() {
-            let (kinds, problems) = (feature.problem_kinds(), feature.problems(now_us()).await);
+            let kinds = feature.problem_kinds();
+            let problems = feature.problems(now_us()).await;
             of_features.push((kinds.urgency, unknown.unless(feature.name(), problems, kinds.ids)));
         }
         // If the status cannot be read, the problems of the backups are unknown too, and say so.

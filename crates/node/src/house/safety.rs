@@ -32,7 +32,8 @@ fn apart(facts: &Facts) -> Option<Problem> {
 fn stalled(facts: &Facts) -> impl Iterator<Item = Problem> {
     facts.answering().filter(|member| member.unfit().is_none()).filter_map(|member| {
         member.shown.live.as_ref()?.stalled_ms.filter(|ms| *ms >= STALL_MS_MAX)?;
-        let (id, title) = (member.shown.id, format!("{} is not accepting log entries", member.name));
+        let id = member.shown.id;
+        let title = format!("{} is not accepting log entries", member.name);
         let reason = "It responds, but is not catching up, so it cannot stand in for another machine.";
         let remedy = "If its node is receiving a snapshot, wait. Otherwise restart that node, and then the leader.";
         Some(Problem::new(format!("member-{id}-stalled"), title, reason, remedy).command("althing members"))
@@ -52,13 +53,15 @@ fn single_copy(facts: &Facts) -> Option<Problem> {
 
 fn elections(facts: &Facts) -> Option<Problem> {
     let Elections { count, timeout, slowest } = facts.elections;
-    let (minutes, timeout_ms) = (Elections::WINDOW.as_secs() / 60, timeout.as_millis());
+    let minutes = Elections::WINDOW.as_secs() / 60;
+    let timeout_ms = timeout.as_millis();
     let mut reason = format!(
         "There were over {ELECTIONS_MAX} elections in {minutes} minutes, and each holds up the writes. The \
          election timeout is {timeout_ms} ms."
     );
     if let Some((member, took)) = slowest {
-        let (member, ms) = (name(facts, member), took.as_millis());
+        let member = name(facts, member);
+        let ms = took.as_millis();
         reason += &format!(" The slowest response, from {member}, took {ms} ms.");
     }
     let remedy = "Take load off the slow machine. Or run the command on each voter, and start its node again.";

@@ -33,7 +33,7 @@ impl Unknown {
     /// One problem for all parts, because they usually fail for one reason.
     pub(super) fn problem(&self) -> Option<Problem> {
         let (_, reason) = self.parts.first()?;
-        let parts = Vec::from_iter(self.parts.iter().map(|(part, _)| *part));
+        let parts: Vec<_> = self.parts.iter().map(|(part, _)| *part).collect();
         let title = format!("This machine cannot check the state of: {}", parts.join(", "));
         let remedy = "Fix the cause. Until then, a fault there goes unnoticed.";
         Some(Problem::new("unknown", title, words::said(reason), remedy).command("althing doctor"))

@@ -39,7 +39,8 @@ impl<'a> Votes<'a> {
                 reached.count() >= self.majority()
             })
         };
-        let (surely, perhaps) = (has_leader(false), has_leader(true));
+        let surely = has_leader(false);
+        let perhaps = has_leader(true);
         (surely == perhaps).then_some(surely)
     }
 

@@ -44,7 +44,8 @@ impl Outlook {
 
 /// Ids take precedence over names, because ids are unique.
 fn find<'a>(facts: &'a Facts, wanted: &str) -> Result<&'a MemberFacts> {
-    let (members, wanted) = (|| facts.members.iter(), wanted.trim());
+    let members = || facts.members.iter();
+    let wanted = wanted.trim();
     let by_name = || members().find(|it| it.name.to_lowercase() == wanted.to_lowercase());
     members().find(|it| wanted.parse() == Ok(it.shown.id)).or_else(by_name).ok_or_else(|| {
         let names = Vec::from_iter(members().map(|it| it.name.as_str())).join(", ");

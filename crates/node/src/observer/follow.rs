@@ -98,7 +98,8 @@ pub(super) struct Records(Vec<u8>);
 impl Records {
     pub(super) fn take(&mut self, piece: &[u8]) -> Result<Vec<v1::LogRecord>> {
         self.0.extend_from_slice(piece);
-        let (mut records, mut rest) = (Vec::new(), &self.0[..]);
+        let mut records = Vec::new();
+        let mut rest = &self.0[..];
         loop {
             let mut behind = rest;
             // A length has ten bytes at most; with fewer, the rest of it may still come.

@@ -89,7 +89,9 @@ impl Observer {
 
     /// Gives an opening realm its sources of read indices, images and results.
     pub(crate) fn guide(self: &Arc<Self>, opening: &Opening) {
-        let (guide, images, results) = (Arc::clone(self), Arc::clone(self), Arc::clone(self));
+        let guide = Arc::clone(self);
+        let images = Arc::clone(self);
+        let results = Arc::clone(self);
         opening.observes_by(
             Box::new(move || {
                 let observer = Arc::clone(&guide);

@@ -24,7 +24,8 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
     let told: Offered = json(node, "/v1/state").await?;
     let decode = |field: &str| BASE64.decode(field.as_bytes()).unwrap_or_default();
     let offer = Offer::decode(&decode(&told.offer))?;
-    let (node_key, signature) = (contact.key.0.to_vec(), decode(&told.signature));
+    let node_key = contact.key.0.to_vec();
+    let signature = decode(&told.signature);
     offer.values().verify(&realm.id(), &v1::CheckpointSignature { node: node_key, signature })?;
     confirm(observer, &offer, at).await?;
     let index = offer.applied.index;
@@ -53,7 +54,8 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
 /// chains that they sign from then on are compared in any case.
 async fn confirm(observer: &Observer, offer: &Offer, at: usize) -> Result<()> {
     let applied = &offer.applied;
-    let (mut same, mut other) = (1, 0);
+    let mut same = 1;
+    let mut other = 0;
     for (place, (node, contact)) in observer.nodes.iter().enumerate() {
         if place == at {
             continue;

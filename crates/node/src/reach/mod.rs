@@ -205,7 +205,8 @@ pub(crate) mod tests {
 
     #[test]
     fn hosts_of_a_node_on_loopback() {
-        let (reach, way) = (reach(3000), way("127.0.0.1", false));
+        let reach = reach(3000);
+        let way = way("127.0.0.1", false);
         for own in
             ["127.0.0.1:3000", "localhost:3000", "LOCALHOST:3000", "[::1]:3000", "127.0.0.9:3000"]
         {
@@ -240,7 +241,8 @@ pub(crate) mod tests {
 
     #[test]
     fn hosts_of_a_node_that_others_reach() {
-        let (reach, way) = (reach(3000), way("192.168.1.4", true));
+        let reach = reach(3000);
+        let way = way("192.168.1.4", true);
         for own in ["192.168.1.4:3000", "pi:3000", "Pi.Lan:3000", "pi.local", "pi.example.org:8443"]
         {
             assert!(reach.is_own(own, &way), "{own}");

@@ -215,7 +215,8 @@ mod tests {
     #[test]
     fn certificates_of_a_clock_that_was_ahead_are_replaced() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, names) = (dir.path().join("tls.toml"), names(&["pi.lan"]));
+        let path = dir.path().join("tls.toml");
+        let names = names(&["pi.lan"]);
         let mut early = Own::load(&path, &names).unwrap();
         early.expires_s += 365 * DAY_S;
         early.authority.expires_s += 365 * DAY_S;

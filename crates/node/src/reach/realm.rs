@@ -36,7 +36,7 @@ pub(super) fn leaves(
     let kept = kept.unwrap_or_default();
 
     let at_home = BTreeSet::from_iter(own.iter().chain(realm.all()).filter(|name| is_home(name)));
-    let at_home = Vec::from_iter(at_home.into_iter().cloned());
+    let at_home: Vec<_> = at_home.into_iter().cloned().collect();
     let beyond = realm.beyond_home().map(|name| vec![name.clone()]);
     let leaf = |names: Vec<String>| match kept.leaves.iter().find(|leaf| leaf.fits(&names)) {
         Some(leaf) => Ok(leaf.clone()),

@@ -179,7 +179,8 @@ impl Certified {
             .with_single_cert(chain, secret)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let signature = CertificateClaim(&certificate).sign(node);
-        let (config, names) = (Arc::new(config), names.to_vec());
+        let config = Arc::new(config);
+        let names = names.to_vec();
         Ok(Arc::new(Self { config, certificate, signature, names }))
     }
 }

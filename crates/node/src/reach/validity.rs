@@ -24,8 +24,8 @@ impl Validity {
         };
         let parsed = ParsedCertificate::try_from(certificate).map_err(|e| unreadable(&e))?;
         let limit_passed_at = |time_s| {
-            let (time, roots) =
-                (UnixTime::since_unix_epoch(Duration::from_secs(time_s)), RootCertStore::empty());
+            let time = UnixTime::since_unix_epoch(Duration::from_secs(time_s));
+            let roots = RootCertStore::empty();
             let refusal =
                 verify_server_cert_signed_by_trust_anchor(&parsed, &roots, &[], time, &[]);
             match refusal {

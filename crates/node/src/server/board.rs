@@ -79,13 +79,15 @@ pub struct PageOutput {
 }
 
 pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
-    let (tickets, drivers) = (Arc::clone(tickets), drivers.cloned());
+    let tickets = Arc::clone(tickets);
+    let drivers = drivers.cloned();
     let operation = Operation::needing(
         "action:plugin.page.v1",
         "Renders the page of a plugin, and returns a single-use address for showing it in a browser frame.",
         required_grant(),
         move |_, input: PageInput| {
-            let (tickets, drivers) = (Arc::clone(&tickets), drivers.clone());
+            let tickets = Arc::clone(&tickets);
+            let drivers = drivers.clone();
             async move {
                 let drivers = drivers.ok_or_else(|| {
                     Error::not_found(format!(

@@ -47,7 +47,8 @@ pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<Ope
 /// When the client has gone.
 pub(super) fn way(stream: &TcpStream) -> io::Result<Way> {
     let ip = |address: SocketAddr| address.ip().to_canonical();
-    let (local, peer) = (ip(stream.local_addr()?), ip(stream.peer_addr()?));
+    let local = ip(stream.local_addr()?);
+    let peer = ip(stream.peer_addr()?);
     let is_from_here = peer.is_loopback() || peer == local;
     Ok(Way { is_encrypted: false, is_from_here, local })
 }

@@ -144,7 +144,8 @@ fn log_entry(kept: althing_realm::LogEntry) -> LogEntry {
 
 fn key_change(news: &News) -> Option<KeyChange> {
     let What::Change(change) = &news.what else { return None };
-    let (key, value) = (change.key.clone(), change.value.clone());
+    let key = change.key.clone();
+    let value = change.value.clone();
     Some(KeyChange { index: news.index, position: news.position, key, value })
 }
 
@@ -205,7 +206,8 @@ async fn submit_all(
             }
             arrived = arrivals.next(), if !arrivals.is_done() => match arrived {
                 Some((place, Ok(envelope))) => {
-                    let (host, caller) = (Arc::clone(&host), caller.clone());
+                    let host = Arc::clone(&host);
+                    let caller = caller.clone();
                     under_way.push_back(async move {
                         let reply = match host.knows(&caller) {
                             true => answer(&host, &caller, envelope).await,

@@ -113,7 +113,8 @@ fn admit(
 /// Where to send a person who has typed the address of a page without `https://`. A program gets the refusal that
 /// explains itself, and so does a request with a token.
 fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Option<String> {
-    let (headers, uri) = (request.headers(), request.uri());
+    let headers = request.headers();
+    let uri = request.uri();
     let host = headers.get(header::HOST)?.to_str().ok()?;
     let is_visit = request.method() == Method::GET
         && (uri.path() == "/" || uri.path().starts_with(own_pages::PAGES))
@@ -250,7 +251,8 @@ mod tests {
 
     #[test]
     fn a_browser_is_redirected_to_https() {
-        let (from_here, names) = (way("192.168.1.4", false), Names::default());
+        let from_here = way("192.168.1.4", false);
+        let names = Names::default();
         let from_elsewhere = Way { is_from_here: false, ..from_here };
         let visit = |host: &str, path: &str| Request::get(path).header(header::HOST, host);
         let sent = |request: axum::http::request::Builder, way: &Way| {

@@ -109,7 +109,8 @@ impl Live {
             if let Some(event) = self.ready.pop_front() {
                 return Ok(Some(event));
             }
-            let (told, log_from) = (self.told, self.log_from);
+            let told = self.told;
+            let log_from = self.log_from;
             let applied = &mut self.applied;
             let news = async {
                 sleep_until(log_from).await;

@@ -78,8 +78,9 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
         };
         match (accepted, Arc::clone(&room).try_acquire_owned()) {
             (Ok((stream, _)), Ok(place)) => {
-                let (host, router, watcher) =
-                    (Arc::clone(host), router.clone(), graceful.watcher());
+                let host = Arc::clone(host);
+                let router = router.clone();
+                let watcher = graceful.watcher();
                 connections.spawn(async move {
                     host.metrics.connections.inc();
                     serve(&host, router, stream, watcher).await;

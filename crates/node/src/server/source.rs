@@ -91,7 +91,8 @@ pub(super) async fn state(
             "state {file:?}: is not offered any more; ask GET /v1/state for a new one"
         ))
     })?;
-    let (start, size) = (start(&headers)?, outgoing.offer().bytes);
+    let start = start(&headers)?;
+    let size = outgoing.offer().bytes;
     let pieces = stream::try_unfold(start, move |offset| {
         let outgoing = Arc::clone(&outgoing);
         async move {

@@ -136,7 +136,8 @@ impl Recent {
         if next < self.from {
             return Since::Before;
         }
-        let (news, end) = (&self.news, self.next);
+        let news = &self.news;
+        let end = self.next;
         let told = self.told.entry((Arc::clone(watched), next));
         Since::Here(Arc::clone(told.or_insert_with(|| choose(news, watched, next, end))))
     }
@@ -145,7 +146,8 @@ impl Recent {
 /// Selects the matching updates from entry `next` on, up to `end` or the batch limit.
 fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) -> Arc<NewsBatch> {
     let first = news.partition_point(|news| news.index < next);
-    let (mut chosen, mut bytes) = (Vec::new(), 0);
+    let mut chosen = Vec::new();
+    let mut bytes = 0;
     for news in news.range(first..).filter(|news| watched.has(&news.what)) {
         let is_full = bytes >= BATCH_BYTES_MAX;
         if is_full && chosen.last().is_some_and(|last: &Arc<News>| last.index < news.index) {
@@ -223,8 +225,10 @@ mod tests {
 
     #[test]
     fn watchers_of_one_target_share_batches_of_whole_entries() {
-        let (one, other) = (Watched::Prefix(b"/".to_vec()), Watched::Prefix(b"/".to_vec()));
-        let (one, other) = (Arc::new(one), Arc::new(other));
+        let one = Watched::Prefix(b"/".to_vec());
+        let other = Watched::Prefix(b"/".to_vec());
+        let one = Arc::new(one);
+        let other = Arc::new(other);
         let mut recent = Recent { from: 5, next: 5, ..Recent::default() };
         assert!(matches!(recent.since(&one, 5), Since::Nothing));
         recent.take(changes(5, &[BATCH_BYTES_MAX, 1]), 6);

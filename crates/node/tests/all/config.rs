@@ -18,7 +18,8 @@ async fn until_status(test: &TestNode, fits: impl Fn(&Value) -> bool) {
 
 #[tokio::test]
 async fn the_schedule_begins_moves_and_ends_without_a_restart() {
-    let (test, disk) = (TestNode::start().await, tempfile::tempdir().unwrap());
+    let test = TestNode::start().await;
+    let disk = tempfile::tempdir().unwrap();
     for folder in ["first", "second"] {
         let to = disk.path().join(folder).to_str().unwrap().to_owned();
         let set = test.output(SET, json!({"key": "backup.to", "value": to})).await;

@@ -86,7 +86,8 @@ async fn a_token_that_is_revoked_is_gone_and_never_shown_again() {
 async fn a_caller_does_what_its_key_is_granted() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
-    let (token, key) = (made["token"].as_str().unwrap(), made["key"].as_str().unwrap());
+    let token = made["token"].as_str().unwrap();
+    let key = made["key"].as_str().unwrap();
     assert_ne!(key, test.founder.public().to_string());
     assert_ne!(key, test.node.key().to_string());
     let grant = json!({

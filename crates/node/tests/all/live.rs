@@ -16,7 +16,8 @@ async fn event(stream: &mut Stream) -> (String, Option<u64>, Value) {
     if name == "refused" {
         return (name, None, serde_json::from_str(&line_with(stream, "data: ").await).unwrap());
     }
-    let (mut id, mut data) = (None, None);
+    let mut id = None;
+    let mut data = None;
     while id.is_none() || data.is_none() {
         let line = line_with(stream, "").await;
         if let Some(text) = line.strip_prefix("id: ") {

@@ -80,7 +80,8 @@ async fn a_watch_that_makes_no_sense_is_refused() {
 async fn a_grant_for_a_folder_shows_no_key_whose_name_merely_begins_alike() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
-    let (token, key) = (made["token"].as_str().unwrap(), made["key"].as_str().unwrap());
+    let token = made["token"].as_str().unwrap();
+    let key = made["key"].as_str().unwrap();
     let grant = json!({"subject": format!("key:{key}"), "program": "sys", "method": "list", "prefix": "/phone"});
     test.output("action:grant.add.v1", grant).await;
     let first = put(&test, "/phone-bills", "secret").await;

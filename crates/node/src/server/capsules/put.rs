@@ -39,7 +39,8 @@ pub(super) async fn put(
     head: &Parts,
     body: Body,
 ) -> Result<Response> {
-    let (capsules, body) = (&host.features.capsules, Lingering::of(body));
+    let capsules = &host.features.capsules;
+    let body = Lingering::of(body);
     check_headers(head)?;
     let given: Parameters = parameters(&head.uri)?;
     let metadata = serde_json::from_str(given.metadata.as_deref().unwrap_or("{}"));
@@ -51,7 +52,8 @@ pub(super) async fn put(
         // The first request of an upload tells these things to the placement program.
         let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
         let announced = Announced { size, attributes, upload: None };
-        let (id, offset) = (UploadId::new(&context, path, name)?, offset.unwrap_or(0));
+        let id = UploadId::new(&context, path, name)?;
+        let offset = offset.unwrap_or(0);
         let offset = capsules.append(&context, &id, raw, announced, offset, body).await?;
         return Ok(Json(Uploaded { offset }).into_response());
     }

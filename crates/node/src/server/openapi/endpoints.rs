@@ -78,7 +78,8 @@ fn operations() -> Value {
 }
 
 fn document() -> Value {
-    let (about, schema) = ("An OpenAPI document.", json!({ "type": "object" }));
+    let about = "An OpenAPI document.";
+    let schema = json!({ "type": "object" });
     of_node("Document", "Returns this document.", about, "application/json", schema)
 }
 

@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 /// All schemas, by name. An operation has two names that never change, and each refers to a type.
 pub(super) fn all(registry: &Registry) -> Object {
-    let (mut read, mut written) = (Types::read(), Types::written());
+    let mut read = Types::read();
+    let mut written = Types::written();
     let common = [
         ("Error", error()),
         ("MissingGrant", missing_grant()),
@@ -22,7 +23,8 @@ pub(super) fn all(registry: &Registry) -> Object {
     ];
     let mut schemas = Object::from_iter(common.map(|(name, schema)| (name.into(), schema)));
     for operation in registry.list() {
-        let (name, id) = (&operation.name, identifier(&operation.name));
+        let name = &operation.name;
+        let id = identifier(&operation.name);
         schemas.insert(format!("{id}Input"), read.add(name, operation.input_type));
         schemas.insert(format!("{id}Output"), written.add(name, operation.output_type));
     }
@@ -31,7 +33,7 @@ pub(super) fn all(registry: &Registry) -> Object {
 }
 
 fn error() -> Value {
-    let causes = Vec::from_iter(Cause::ALL.iter().map(|cause| format!("`{cause}`"))).join(", ");
+    let causes = Cause::ALL.iter().map(|cause| format!("`{cause}`")).collect::<Vec<_>>().join(", ");
     json!({
         "description": "Why a request failed.",
         "type": "object",

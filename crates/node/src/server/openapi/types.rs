@@ -62,10 +62,10 @@ impl Types {
 
 /// Adds each type to `schemas` under the first of its names that is free, and corrects all references.
 pub(super) fn name(read: Types, written: Types, schemas: &mut Object) {
-    let mut unnamed = Vec::from_iter(read.found.into_iter().chain(written.found));
+    let mut unnamed: Vec<_> = read.found.into_iter().chain(written.found).collect();
     let mut names = BTreeMap::new();
     for choice in 0..CHOICES {
-        let wanted = Vec::from_iter(unnamed.iter().map(|(_, it)| it.names[choice].clone()));
+        let wanted: Vec<_> = unnamed.iter().map(|(_, it)| it.names[choice].clone()).collect();
         unnamed.retain_mut(|(reference, it)| {
             let name = &it.names[choice];
             let is_taken = schemas.contains_key(name)

@@ -38,7 +38,8 @@ pub fn founder() -> SecretKey {
 
 pub fn make(dir: &Path) -> Initialised {
     let founder = founder().public();
-    let (dir, name) = (dir.to_owned(), "home".into());
+    let dir = dir.to_owned();
+    let name = "home".into();
     init(&InitOptions { dir, name, founder, settings: Vec::new() }).unwrap()
 }
 

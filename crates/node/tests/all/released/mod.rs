@@ -26,7 +26,7 @@ fn released(list: &str) -> String {
 
 fn assert_none_lost(list: &str, mut is_there: impl FnMut(&str) -> bool) {
     let list = released(list);
-    let lost = Vec::from_iter(list.lines().filter(|line| !is_there(line)));
+    let lost: Vec<_> = list.lines().filter(|line| !is_there(line)).collect();
     assert!(lost.is_empty(), "{lost:#?}");
 }
 

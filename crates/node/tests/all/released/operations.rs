@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 /// The facts that `then` loses or gains as `now`, if they hurt a caller. `part` is `input` or `output`.
 fn breaks(part: &str, then: &Value, now: &Value) -> Vec<String> {
-    let (then, now) = (facts(then, then), facts(now, now));
+    let then = facts(then, then);
+    let now = facts(now, now);
     let is_input = part == "input";
     let lost = then.difference(&now).filter(|fact| match fact.keyword.as_str() {
         "type" | "enum" => true,
@@ -17,7 +18,7 @@ fn breaks(part: &str, then: &Value, now: &Value) -> Vec<String> {
         _ => false,
     });
     let gained = now.difference(&then).filter(|fact| {
-        let before = Vec::from_iter(then.iter().filter(|old| old.path == fact.path));
+        let before: Vec<_> = then.iter().filter(|old| old.path == fact.path).collect();
         // A new field may have any rules.
         !before.is_empty() && if is_input { narrows(fact, &before) } else { fact.keyword == "type" }
     });

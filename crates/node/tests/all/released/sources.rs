@@ -28,7 +28,9 @@ fn methods_fields_and_variants_in_rust_stay() {
 
 /// Each line of a `.wit` or `.proto` file, after the blocks around it: `world board > import i2c`.
 fn declarations(file: &str) -> BTreeSet<String> {
-    let (text, mut blocks, mut found) = (read(file), Vec::new(), BTreeSet::new());
+    let text = read(file);
+    let mut blocks = Vec::new();
+    let mut found = BTreeSet::new();
     for line in text.lines().map(|line| line.split("//").next().unwrap().trim()) {
         if line.starts_with('}') {
             blocks.pop();
@@ -47,7 +49,9 @@ fn members(path: &Path) -> BTreeSet<String> {
         let entries = fs::read_dir(path).unwrap();
         return entries.flat_map(|entry| members(&entry.unwrap().path())).collect();
     }
-    let (text, mut head, mut found) = (fs::read_to_string(path).unwrap(), "", BTreeSet::new());
+    let text = fs::read_to_string(path).unwrap();
+    let mut head = "";
+    let mut found = BTreeSet::new();
     for line in text.lines() {
         if ["impl", "pub ", "}"].iter().any(|start| line.starts_with(start)) {
             head = line;

@@ -48,7 +48,8 @@ impl Operation {
         let requirement = grant.into();
         let descriptor =
             describe::<I, O>(name, OperationKind::Query, false, summary, (&requirement).into());
-        let (run, need) = (Arc::new(run), Arc::new(need));
+        let run = Arc::new(run);
+        let need = Arc::new(need);
         let only_need = Arc::clone(&need);
         let needs: GrantForInput =
             Box::new(move |input| Ok(only_need(&decode(name, input)?)?.into()));

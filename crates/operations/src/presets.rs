@@ -136,7 +136,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
             )));
         }
     }
-    let copies = Vec::from_iter(own.into_iter().filter_map(|grant| below(path, grant)));
+    let copies: Vec<_> = own.into_iter().filter_map(|grant| below(path, grant)).collect();
     if copies.is_empty() {
         return Err(Error::invalid(format!(
             "role {role}: has no access to {path:?}; `althing grants` shows its grants and when they expire"

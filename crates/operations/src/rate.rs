@@ -43,7 +43,8 @@ impl<C: Clock + Clone> RateLimit<C> {
     }
 
     fn with_quota(quota: Quota, clock: C) -> Self {
-        let (authors, burst) = (Authors::default(), quota.burst_size());
+        let authors = Authors::default();
+        let burst = quota.burst_size();
         Self { limiter: RateLimiter::new(quota, authors.clone(), clock), authors, burst }
     }
 

@@ -42,7 +42,7 @@ pub fn time(us: u64) -> String {
 /// Formats a number with thousands separators.
 pub fn number(n: u64) -> String {
     let digits = n.to_string();
-    Vec::from_iter(digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy)).join(" ")
+    digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect::<Vec<_>>().join(" ")
 }
 
 /// Formats a count and a noun, adding an s for the plural.

@@ -85,7 +85,8 @@ pub struct CancelInput {
 }
 
 fn timer(name: String) -> Result<String> {
-    let (bytes, max) = (name.len(), limits::ACTOR_TIMER_BYTES_MAX);
+    let bytes = name.len();
+    let max = limits::ACTOR_TIMER_BYTES_MAX;
     if (1..=max).contains(&bytes) {
         return Ok(name);
     }

@@ -57,7 +57,8 @@ fn topic(input: TopicInput) -> Result<v1::ActorTopic> {
             "prefix: works only with program {SYS} and topic {KV}; leave it out"
         )));
     }
-    let (bytes, max) = (topic.len(), limits::TOPIC_BYTES_MAX);
+    let bytes = topic.len();
+    let max = limits::TOPIC_BYTES_MAX;
     if !(1..=max).contains(&bytes) {
         return Err(Error::invalid(format!("topic: expected 1 to {max} bytes, got {bytes}")));
     }

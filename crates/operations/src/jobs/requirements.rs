@@ -59,7 +59,8 @@ fn parse(text: &str) -> Result<v1::JobRequirement, &'static str> {
     const FORM: &str = "expected LABEL=VALUE or LABEL>=NUMBER, like gpu=yes or memory>=8GiB; a label \
                         name may only contain a-z 0-9 - _ .; a shell needs quotes around >=";
     let (left, value) = text.split_once('=').ok_or(FORM)?;
-    let (label, value) = (left.strip_suffix('>').unwrap_or(left).trim(), value.trim());
+    let label = left.strip_suffix('>').unwrap_or(left).trim();
+    let value = value.trim();
     let is_value = !value.is_empty() && !value.starts_with(['=', '<', '>']);
     if !is_label(label) || !is_value || value.contains(steers) {
         return Err(FORM);

@@ -68,7 +68,8 @@ fn inputs_become_instructions_with_canonical_json() {
 #[test]
 fn timers_and_topics() {
     let message = b"1".to_vec();
-    let (actor, timer) = ("a".to_owned(), "t".to_owned());
+    let actor = "a".to_owned();
+    let timer = "t".to_owned();
     let at = v1::ActorSendAt {
         actor: actor.clone(),
         timer: timer.clone(),

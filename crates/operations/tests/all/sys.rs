@@ -70,7 +70,8 @@ fn compare_and_swap() {
         (json!({"value_base64": "eA=="}), Expected::Value(b"x".to_vec())),
         (json!({"modify": 7}), Expected::Modify(7)),
     ] {
-        let (key, new_value) = (b"/a".to_vec(), b"b".to_vec());
+        let key = b"/a".to_vec();
+        let new_value = b"b".to_vec();
         let args = v1::CompareAndSwap { key, expected: Some(expected), new_value };
         let input = json!({"key": "/a", "expected": given, "value": "b"});
         assert_eq!(plan(name, input), Ok(vec![instructions::compare_and_swap(&args)]));
@@ -231,7 +232,8 @@ fn programs() {
 
 #[test]
 fn program_management() {
-    let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
+    let ab = "ab".repeat(32);
+    let cd = "cd".repeat(32);
     let counter = || "counter".to_owned();
     let rollback = |image| instructions::rollback(&v1::Rollback { program: counter(), image });
     let rules = |owner, role, publishers: Option<Vec<Vec<u8>>>| {
@@ -283,7 +285,8 @@ fn program_management() {
 fn members() {
     let ab = "ab".repeat(32);
     let invite = |role: v1::MemberRole| {
-        let (invite, role) = (vec![0xab; 32], role.into());
+        let invite = vec![0xab; 32];
+        let role = role.into();
         instructions::member_invite(&v1::MemberInvite { invite, role, expires_us: 7 })
     };
     let set = |change: v1::MemberSet| instructions::member_set(&v1::MemberSet { id: 2, ..change });
@@ -350,7 +353,8 @@ fn members() {
 
 #[test]
 fn a_signed_image() {
-    let (image, publisher) = ("cd".repeat(32), "ab".repeat(32));
+    let image = "cd".repeat(32);
+    let publisher = "ab".repeat(32);
     let stage = |signature: &str| {
         json!({
             "program": "counter", "image": image, "manifest": {"version": "1"},

@@ -105,7 +105,7 @@ impl FromStr for Version {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        match Vec::from_iter(text.splitn(3, '.').map(str::parse))[..] {
+        match text.splitn(3, '.').map(str::parse).collect::<Vec<_>>()[..] {
             [Ok(major), Ok(minor), Ok(patch)] => Ok(Self { major, minor, patch }),
             _ => Err(Error::invalid("version: expected three numbers, like 0.1.1")),
         }

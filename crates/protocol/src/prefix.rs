@@ -26,7 +26,11 @@ pub fn read(typed: &str) -> Result<String> {
 
 /// The text that [`read`] turns into `prefix`.
 pub fn escape(prefix: &str) -> String {
-    Vec::from_iter(prefix.split(SUBDOMAINS).map(|part| part.replace('*', r"\*"))).join(SUBDOMAINS)
+    prefix
+        .split(SUBDOMAINS)
+        .map(|part| part.replace('*', r"\*"))
+        .collect::<Vec<_>>()
+        .join(SUBDOMAINS)
 }
 
 /// Whether `prefix` contains a literal star.

@@ -52,7 +52,8 @@ impl ImageClaim<'_> {
 
     /// A program id contains no zero byte and an image hash is 32 bytes, so no two claims share a message.
     fn message(&self) -> Vec<u8> {
-        let (program, version) = (self.program.as_bytes(), self.version.as_bytes());
+        let program = self.program.as_bytes();
+        let version = self.version.as_bytes();
         [IMAGE_DOMAIN, program, &[0], self.image.as_bytes(), version].concat()
     }
 }

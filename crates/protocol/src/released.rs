@@ -134,7 +134,8 @@ pub enum Holder<'a> {
 
 /// A refusal of the realm, with the name of the `holder` in place of its `key`, also in the command at its end.
 pub fn naming_holder(refusal: Error, key: &PublicKey, holder: Holder<'_>) -> Error {
-    let (subject, in_command) = (format!("key {key}"), format!("key:{key}"));
+    let subject = format!("key {key}");
+    let in_command = format!("key:{key}");
     let message = match holder {
         Holder::Token(name) => refusal
             .message

@@ -50,7 +50,8 @@ fn javascript(number: f64) -> String {
     }
     let sign = if number < 0.0 { "-" } else { "" };
     let (digits, exponent) = shortest(number.abs());
-    let (len, point) = (digits.len() as i32, exponent + 1);
+    let len = digits.len() as i32;
+    let point = exponent + 1;
     let zeros = |count: i32| "0".repeat(count as usize);
     let shown = match point {
         _ if len <= point && point <= 21 => digits + &zeros(point - len),

@@ -151,7 +151,8 @@ fn instructions_that_manage_a_program() {
         role: Some(String::new()),
         publishers: Some(v1::Publishers { keys: vec![vec![0xcd; 32]] }),
     };
-    let (ab, cd) = ("ab".repeat(32), "cd".repeat(32));
+    let ab = "ab".repeat(32);
+    let cd = "cd".repeat(32);
     let rollback = |image| v1::Rollback { program: "counter".into(), image };
     let name = "0a07636f756e746572";
     for (instruction, method, args) in [

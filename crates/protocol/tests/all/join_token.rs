@@ -80,7 +80,8 @@ fn any_truncation_is_detected() {
 #[test]
 fn the_signature_of_a_join() {
     let join = join();
-    let (invite, key) = (SecretKey::from_seed(&[7; 32]).public(), SecretKey::from_seed(&[2; 32]));
+    let invite = SecretKey::from_seed(&[7; 32]).public();
+    let key = SecretKey::from_seed(&[2; 32]);
     let fields = [
         &[0x0a, 32][..],
         &invite.0,
@@ -121,7 +122,8 @@ proptest! {
     #[test]
     fn any_changed_character_is_found(at: prop::sample::Index, to in "[ -~]") {
         let text = token(2).text();
-        let (at, to) = (at.index(text.len()), to.as_bytes()[0]);
+        let at = at.index(text.len());
+        let to = to.as_bytes()[0];
         prop_assume!(text.as_bytes()[at] != to);
         let mut changed = text.as_bytes().to_vec();
         changed[at] = to;

@@ -29,7 +29,8 @@ const LOG_LINES: usize = 40;
 /// Options for polling: no retries, short timeouts.
 fn impatient() -> Options {
     let none = RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() };
-    let (connect_timeout, answer_timeout) = (Duration::from_secs(1), Duration::from_secs(2));
+    let connect_timeout = Duration::from_secs(1);
+    let answer_timeout = Duration::from_secs(2);
     Options { connect_timeout, answer_timeout, retry: none, ..Options::default() }
 }
 

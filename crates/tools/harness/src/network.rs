@@ -40,7 +40,8 @@ impl Network {
         ip(&format!("link add {bridge} type bridge"))?;
         ip(&format!("link set {bridge} up"))?;
         for place in 0..self.count {
-            let (space, end) = (self.space(place), self.end(place));
+            let space = self.space(place);
+            let end = self.end(place);
             ip(&format!("netns add {space}"))?;
             ip(&format!("link add {end} type veth peer name {CABLE} netns {space}"))?;
             ip(&format!("link set {end} master {bridge} up"))?;
@@ -113,7 +114,8 @@ impl Network {
 
     /// Drops traffic in one direction only.
     pub fn silence(&self, from: usize, to: usize) {
-        let (space, to) = (self.space(from), address(to));
+        let space = self.space(from);
+        let to = address(to);
         ip(&format!("-n {space} neigh replace {to} lladdr {NOWHERE} dev {CABLE} nud permanent"))
             .unwrap();
     }

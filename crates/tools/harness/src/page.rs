@@ -63,7 +63,8 @@ pub fn follow_as(user: &User, page: &str) {
         shell.env("CARGO_BUILD_BUILD_DIR", claim_rust_builds());
     }
     let ran = shell.arg("page.sh").output().unwrap();
-    let (out, err) = (String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
+    let out = String::from_utf8_lossy(&ran.stdout);
+    let err = String::from_utf8_lossy(&ran.stderr);
     assert!(ran.status.success(), "{page}: {}\n{out}\n{err}", ran.status);
 }
 

@@ -164,7 +164,8 @@ impl User {
     /// Deploys a guest that `cargo xtask guests` built.
     pub fn deploy(&self, guest: &str) {
         let (component, manifest) = package(guest);
-        let (component, manifest) = (component.to_str().unwrap(), manifest.to_str().unwrap());
+        let component = component.to_str().unwrap();
+        let manifest = manifest.to_str().unwrap();
         let deployed = self.json(&["deploy", component, "--manifest", manifest]);
         assert_eq!(deployed["state"], "activated");
         let again = self.json(&["deploy", component, "--manifest", manifest]);

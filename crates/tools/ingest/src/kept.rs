@@ -24,7 +24,7 @@ pub(crate) fn below<'a>(
             after_base64,
             ..input
         });
-        Result::<_>::Ok(Some((stream::iter(Vec::from_iter(page.items.iter().map(pair))), next)))
+        Result::<_>::Ok(Some((stream::iter(page.items.iter().map(pair).collect::<Vec<_>>()), next)))
     });
     pages.try_flatten()
 }

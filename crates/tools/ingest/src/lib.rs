@@ -103,7 +103,8 @@ impl Ingest {
 
     /// Brings the records of the touched files up to date.
     pub async fn touched(&mut self, touched: Touched, listener: Listener<'_>) -> Result<Summary> {
-        let (mut summary, start) = (self.options.summary(), Instant::now());
+        let mut summary = self.options.summary();
+        let start = Instant::now();
         let Options { tags, retag, dry_run, .. } = self.options;
         let (paths, settles_rules) = match touched {
             Touched::Paths(paths) => (paths, false),
@@ -170,7 +171,8 @@ impl Ingest {
         }
         let client = Arc::clone(&self.client);
         let mut diff = diff(&self.options, &client, path, reach);
-        let (mut batch, mut may_delete) = (Batch::default(), false);
+        let mut batch = Batch::default();
+        let mut may_delete = false;
         while let Some(change) = diff.next().await? {
             if matches!(change, Change::Deleted(_)) && !may_delete {
                 self.check_deletions(path, reach).await?;
@@ -235,7 +237,8 @@ fn diff<'a>(
 ) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<StoredPair>> + use<'a>> {
     let prefix = options.prefix.clone();
     // The path is a file or a directory, so at most one of these keys is valid.
-    let (file, directory) = (prefix.key(path, false), prefix.key(path, true));
+    let file = prefix.key(path, false);
+    let directory = prefix.key(path, true);
     let depth_max = if reach == Reach::Below { usize::MAX } else { 0 };
     let walk = Walk::new(prefix, path, depth_max, options.without.clone());
     // If the path is gone or no longer a directory, all records under it must go.

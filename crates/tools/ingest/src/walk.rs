@@ -168,7 +168,8 @@ impl Iterator for Walk {
 
 /// The reason why no record may have `key`.
 fn refusal(key: &str) -> Option<String> {
-    let (bytes, limit) = (key.len(), limits::KEY_BYTES_MAX);
+    let bytes = key.len();
+    let limit = limits::KEY_BYTES_MAX;
     if bytes > limit {
         return Some(format!("its key has {bytes} bytes, the limit is {limit}"));
     }

@@ -132,7 +132,8 @@ struct RootIdentity {
 impl RootIdentity {
     fn of(root: &Path) -> Self {
         let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
-        let (table, name) = (String::from_utf8_lossy(&table), root.to_string_lossy());
+        let table = String::from_utf8_lossy(&table);
+        let name = root.to_string_lossy();
         let name = name.replace(' ', r"\040");
         let mounts = table.lines().filter(|line| line.contains(&name)).map(str::to_owned).collect();
         Self { root: guard::identity(root), mounts }
@@ -152,8 +153,9 @@ impl Watch {
     /// `exhausted` if the system's watch limit is reached; `unavailable` if watching fails otherwise.
     pub fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
-        let (noted, ignored, watched) =
-            (Arc::clone(&shared), without.clone(), RootIdentity::of(root));
+        let noted = Arc::clone(&shared);
+        let ignored = without.clone();
+        let watched = RootIdentity::of(root);
         let note = move |event: notify::Result<Event>| {
             match event {
                 Ok(event) => noted.touched.lock().note(&event, ignored.as_deref()),
@@ -167,7 +169,8 @@ impl Watch {
         let config = Config::default().with_follow_symlinks(false);
         let mut watcher = RecommendedWatcher::new(note, config).map_err(|e| refused(root, &e))?;
         watcher.watch(root, RecursiveMode::Recursive).map_err(|e| refused(root, &e))?;
-        let (root, watcher) = (root.to_owned(), Some(watcher));
+        let root = root.to_owned();
+        let watcher = Some(watcher);
         Ok(Self { root, without, shared, watcher, watched, begun: Instant::now() })
     }
 

@@ -34,7 +34,8 @@ pub(super) struct Marks(Vec<u8>);
 
 impl Marks {
     pub(super) fn new(root: &Path, prefix: &str) -> Self {
-        let (machine, root) = (local::machine(), root.as_os_str().as_encoded_bytes());
+        let machine = local::machine();
+        let root = root.as_os_str().as_encoded_bytes();
         Self([machine.as_bytes(), root, prefix.as_bytes()].join(&0))
     }
 

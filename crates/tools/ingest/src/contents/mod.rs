@@ -69,7 +69,8 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
 
     /// Brings the capsules of the touched files up to date.
     pub async fn touched(&self, touched: Touched, listener: Listener<'_>) -> Result<Summary> {
-        let (start, root) = (Instant::now(), &self.options.root);
+        let start = Instant::now();
+        let root = &self.options.root;
         local::check_folder(root)?;
         let identity = guard::identity(root);
         let is_whole = touched == Touched::Everything;
@@ -97,7 +98,8 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
 
     /// The guard runs before any put, because a stray file on a mount point may have the name of a real one.
     async fn guarded_plan(&self, touched: Touched) -> Result<Plan> {
-        let (root, is_whole) = (&self.options.root, touched == Touched::Everything);
+        let root = &self.options.root;
+        let is_whole = touched == Touched::Everything;
         let deletes = self.options.delete;
         let check = |plan: &Plan| match folders::replaced(root, plan)
             .iter()

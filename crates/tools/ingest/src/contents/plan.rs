@@ -85,7 +85,8 @@ impl Plan {
         file: &Path,
         held: &mut BTreeMap<String, StoredCapsule>,
     ) -> Result<Option<Put>> {
-        let (path, stamp) = (path_of(options, file)?, Stamp::of(file)?);
+        let path = path_of(options, file)?;
+        let stamp = Stamp::of(file)?;
         let revision = match held.remove(&path) {
             None => 0,
             Some(held) if !held.is_own && options.replace => held.revision,

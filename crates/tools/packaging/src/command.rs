@@ -53,7 +53,8 @@ mod tests {
 
     #[test]
     fn progress_names_a_project_and_no_temporary_folder() -> std::io::Result<()> {
-        let (mut python, temporary) = (Command::new("/usr/bin/python"), tempfile::tempdir()?);
+        let mut python = Command::new("/usr/bin/python");
+        let temporary = tempfile::tempdir()?;
         assert_eq!(name_and_place(python.current_dir("guests/counter")), "python in counter");
         assert_eq!(name_and_place(python.current_dir(temporary.path())), "python");
         Ok(())

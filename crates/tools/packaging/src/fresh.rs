@@ -57,7 +57,8 @@ fn is_fresh(project: &Project, tools: &str, kept: &Path) -> Result<bool> {
 /// The hash of everything that goes into the component.
 fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
     let mut list = format!("{tools}\n");
-    let (sdk, wit) = (project.sdk(), project.wit());
+    let sdk = project.sdk();
+    let wit = project.wit();
     // A standalone project vendors the SDKs and all worlds. Only the SDK and the world that it uses are inputs.
     let is_support = |entry: &DirEntry| entry.path() == wit || Some(entry.path()) == sdk.parent();
     let of_others = PARTS.iter().filter(|(folder, _)| *folder != world).map(|(_, part)| *part);
@@ -99,7 +100,8 @@ mod tests {
         write("app.py", "1");
         write("vendor/sdk/python/sdk.py", "1");
         write("vendor/wit/contract/world.wit", "1");
-        let (component, builds) = (path("build/x.wasm"), Cell::new(0));
+        let component = path("build/x.wasm");
+        let builds = Cell::new(0);
         let build = |tools: &str, succeeds: bool| {
             let project = Project::open(dir.path()).unwrap();
             let build = || {

@@ -235,7 +235,8 @@ mod tests {
     fn component(imports: &[&str], exports: &[&str]) -> Vec<u8> {
         let imports = imports.iter().map(|name| format!("(import \"{name}\" (instance))"));
         let exports = exports.iter().map(|name| format!("(export \"{name}\" (instance $empty))"));
-        let (imports, exports) = (imports.collect::<String>(), exports.collect::<String>());
+        let imports = imports.collect::<String>();
+        let exports = exports.collect::<String>();
         wat::parse_str(format!("(component {imports} (instance $empty) {exports})")).unwrap()
     }
 

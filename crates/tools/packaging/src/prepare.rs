@@ -80,7 +80,8 @@ impl Guest {
     /// The message for a failed preparation.
     fn reason(&mut self, error: &Error) -> String {
         if let Some(unknown) = error.downcast_ref::<UnknownImportError>() {
-            let (module, name) = (unknown.module(), unknown.name());
+            let module = unknown.module();
+            let name = unknown.name();
             return format!("it calls {module} {name}, and there is no host yet");
         }
         if error.downcast_ref::<Trap>() == Some(&Trap::OutOfFuel) {
@@ -95,7 +96,8 @@ fn log(mut guest: Caller<'_, Vec<String>>, at: u32, len: u32) -> Result<()> {
     let Some(memory) = guest.get_export("memory").and_then(Extern::into_memory) else {
         bail!("it exports no memory");
     };
-    let (at, len) = (at as usize, len as usize);
+    let at = at as usize;
+    let len = len as usize;
     let text = memory.data(&guest).get(at..at.saturating_add(len)).unwrap_or_default();
     let line = String::from_utf8_lossy(text).into_owned();
     guest.data_mut().push(line);

@@ -128,7 +128,8 @@ fn installed(
 ) -> Result<PathBuf> {
     let name = format!("requirements-{}", Hash::of(project.as_os_str().as_encoded_bytes()));
     let dir = tools.dir().join(&name);
-    let (kept, packages) = (dir.join(REQUIREMENTS), dir.join("packages"));
+    let kept = dir.join(REQUIREMENTS);
+    let packages = dir.join("packages");
     if fs::read(&kept).is_ok_and(|old| old != list) {
         if_exists(fs::remove_dir_all(&dir)).map_err(|e| file_error(&dir, &e))?;
     }
@@ -183,7 +184,8 @@ mod tests {
     #[test]
     fn requirements_are_installed_again_only_after_a_change() {
         let dir = tempfile::tempdir().unwrap();
-        let (tools, installs) = (Tools::at(dir.path().into(), |_| {}), Cell::new(0));
+        let tools = Tools::at(dir.path().into(), |_| {});
+        let installs = Cell::new(0);
         let provide = |list: &str| {
             let install = |to: &Path| {
                 installs.set(installs.get() + 1);

@@ -23,7 +23,8 @@ const C_OPTIONS: [&str; 8] = [
 /// `invalid` when the source does not compile, `unavailable` when the compiler cannot be installed.
 pub fn compile_single_file(tools: &Tools, dir: &Path) -> Result<Option<Vec<u8>>> {
     let stem = dir.join(dir.file_name().unwrap_or_default());
-    let (c, text) = (stem.with_extension("c"), stem.with_extension("wat"));
+    let c = stem.with_extension("c");
+    let text = stem.with_extension("wat");
     let (compiler, options, source) = if c.is_file() {
         provide(tools, &["clang", "wasm-ld"], &["clang", "lld"])?;
         ("clang", C_OPTIONS.as_slice(), c)

@@ -111,7 +111,8 @@ mod tests {
     fn packaging_strips_component_exports_and_sections() {
         let package = package("x", &module("")).unwrap();
         wasmparser::Validator::new().validate_all(&package).unwrap();
-        let (mut exports, mut notes) = (Vec::new(), Vec::new());
+        let mut exports = Vec::new();
+        let mut notes = Vec::new();
         for payload in Parser::new(0).parse_all(&package) {
             match payload.unwrap() {
                 Payload::ExportSection(section) => {

@@ -55,7 +55,8 @@ impl Described {
     pub(super) fn read(source: &str) -> Result<Option<Self>, String> {
         match source.split_once('\0') {
             Some((calls, queries)) if !calls.is_empty() && !queries.is_empty() => {
-                let (calls, queries) = (methods(calls)?, methods(queries)?);
+                let calls = methods(calls)?;
+                let queries = methods(queries)?;
                 Ok(Some(Self { format: FORMAT, calls, queries }))
             }
             _ => Ok(None),
@@ -118,13 +119,15 @@ fn args_of(fields: &Fields) -> Result<Args, String> {
 }
 
 fn named(fields: &[&Field]) -> Result<Args, String> {
-    let (mut required, mut properties) = (Vec::new(), Vec::new());
+    let mut required = Vec::new();
+    let mut properties = Vec::new();
     for field in fields {
         let attributes = Attributes::read(&field.attrs)?;
         let own = field.ident.as_ref().map(|name| name.unraw().to_string()).unwrap_or_default();
         let mut schema = types::schema(&field.ty);
         let mut names = vec![own];
-        let (mut is_optional, mut is_skipped) = (types::is_option(&schema), false);
+        let mut is_optional = types::is_option(&schema);
+        let mut is_skipped = false;
         let mut default = is_optional.then_some(Value::Null);
         if attributes.is_conditional {
             return Ok(anything());

@@ -57,14 +57,16 @@ pub(crate) fn set(purchase: &Purchase, is_hard: bool, chance: &mut Chance) -> Pa
 
 impl Layout<'_> {
     fn invoice(&mut self, chance: &mut Chance) {
-        let (purchase, labels) = (self.purchase, &self.purchase.locale.labels);
+        let purchase = self.purchase;
+        let labels = &self.purchase.locale.labels;
         let number = chance.random_range(10_000..100_000);
         self.page.bold_row(&format!("{} R-{number}", labels.invoice), &[]);
         self.page.row(labels.date, &[purchase.date(self.date)]);
         self.page.row(labels.due, &[purchase.due_date(self.date)]);
         self.page.rule();
         for item in &purchase.items {
-            let (price, amount) = (self.price(item.price), self.price(item.quantity * item.price));
+            let price = self.price(item.price);
+            let amount = self.price(item.quantity * item.price);
             self.page.row(item.name, &[item.quantity.to_string(), price, amount]);
         }
         self.sums();
@@ -98,7 +100,8 @@ impl Layout<'_> {
     }
 
     fn sums(&mut self) {
-        let (purchase, labels) = (self.purchase, &self.purchase.locale.labels);
+        let purchase = self.purchase;
+        let labels = &self.purchase.locale.labels;
         self.page.rule();
         if purchase.adds_tax() {
             self.amount_row(labels.net, purchase.total() - purchase.tax());
@@ -108,7 +111,8 @@ impl Layout<'_> {
     }
 
     fn payment(&mut self, chance: &mut Chance) {
-        let (total, labels) = (self.purchase.total(), &self.purchase.locale.labels);
+        let total = self.purchase.total();
+        let labels = &self.purchase.locale.labels;
         if chance.random_bool(0.4) {
             return self.amount_row(labels.card, total);
         }
@@ -119,7 +123,8 @@ impl Layout<'_> {
 
     /// The tax as one row, or as a table.
     fn included_tax(&mut self, chance: &mut Chance) {
-        let (purchase, label) = (self.purchase, self.purchase.locale.labels.tax);
+        let purchase = self.purchase;
+        let label = self.purchase.locale.labels.tax;
         if chance.random_bool(0.5) {
             return self.amount_row(&format!("{label} {}", self.rate()), purchase.tax());
         }

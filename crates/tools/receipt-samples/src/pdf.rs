@@ -86,7 +86,8 @@ impl Page {
 
     pub(crate) fn rule(&mut self) {
         self.depth += ROW_HEIGHT / 2.0;
-        let (y, right) = (-self.depth, self.width - MARGIN);
+        let y = -self.depth;
+        let right = self.width - MARGIN;
         self.content += &format!("0.4 w {MARGIN} {y:.1} m {right} {y:.1} l S\n");
     }
 
@@ -97,7 +98,8 @@ impl Page {
     /// The page as a scanner saves it: `scan`, with poor OCR output as invisible text.
     pub(crate) fn finish_scanned(self, scan: &Scan) -> Vec<u8> {
         let mut page = Self::new(self.width, self.font);
-        let (width, height) = (self.width, self.depth + 2.0 * MARGIN);
+        let width = self.width;
+        let height = self.depth + 2.0 * MARGIN;
         page.content = format!("q {width} 0 0 {height} 0 -{height} cm /Scan Do Q 3 Tr\n");
         for row in &self.rows {
             let misread =
@@ -117,7 +119,8 @@ impl Page {
     }
 
     fn finish_with(self, picture: String) -> Vec<u8> {
-        let (width, height) = (self.width, self.depth + 2.0 * MARGIN);
+        let width = self.width;
+        let height = self.depth + 2.0 * MARGIN;
         let content = format!("1 0 0 1 0 {height} cm\n{}", self.content);
         let [regular, bold] = self.font.names.map(|name| {
             format!(

@@ -51,7 +51,8 @@ impl Purchase {
             items.push(Item { name: locale.labels.discount, quantity: 1, price });
         }
         let merchant = name.replace('#', pick(locale.owners, chance));
-        let (month, day) = (chance.random_range(1..=4), chance.random_range(1..=28));
+        let month = chance.random_range(1..=4);
+        let day = chance.random_range(1..=28);
         Self { locale, shop, merchant, items, month, day }
     }
 

@@ -32,7 +32,8 @@ pub(crate) fn of(pdf: Vec<u8>, is_worn: bool, chance: &mut Chance) -> io::Result
     let [paper, desk, contrast, shade, noise]: [f32; 5] =
         [215.0..250.0, 70.0..200.0, 0.55..0.9, 0.0..0.25, 10.0..40.0]
             .map(|range| chance.random_range(range));
-    let (width, height) = (ink.width + 2 * BORDER, ink.height + 2 * BORDER);
+    let width = ink.width + 2 * BORDER;
+    let height = ink.height + 2 * BORDER;
     let fold = is_worn.then(|| chance.random_range(0..height));
     let fading = if is_worn { chance.random_range(0.3..0.7) } else { 0.0_f32 };
     let mut pixels = Vec::with_capacity(width * height);
@@ -43,7 +44,8 @@ pub(crate) fn of(pdf: Vec<u8>, is_worn: bool, chance: &mut Chance) -> io::Result
         for column in 0..width {
             let contrast =
                 contrast * (1.0 - crease) * (1.0 - fading * column as f32 / width as f32);
-            let (x, y) = (column as f32 - width as f32 / 2.0, row as f32 - height as f32 / 2.0);
+            let x = column as f32 - width as f32 / 2.0;
+            let y = row as f32 - height as f32 / 2.0;
             let cover = ink.at(x * cos - y * sin, x * sin + y * cos);
             let grey = cover.map_or(desk, |cover| paper * (1.0 - contrast * cover));
             pixels.push(
@@ -63,7 +65,8 @@ impl Ink {
     fn render(pdf: Vec<u8>, scale: f32) -> Option<Self> {
         let pdf = Pdf::new(pdf).ok()?;
         let size = PixmapSettings { x_scale: scale, y_scale: scale, ..PixmapSettings::default() };
-        let (page, cache) = (pdf.pages().first()?, RenderCache::new());
+        let page = pdf.pages().first()?;
+        let cache = RenderCache::new();
         let drawn = hayro::render(page, &cache, &Default::default(), &Default::default(), &size);
         // The background is transparent, so alpha is ink.
         let pixels = drawn.data().iter().map(|pixel| pixel.a).collect();
@@ -72,8 +75,10 @@ impl Ink {
 
     /// Ink coverage from 0 to 1 at a point relative to the centre. `None` outside the paper.
     fn at(&self, x: f32, y: f32) -> Option<f32> {
-        let (x, y) = (x + self.width as f32 / 2.0, y + self.height as f32 / 2.0);
-        let (column, row) = (x as usize, y as usize);
+        let x = x + self.width as f32 / 2.0;
+        let y = y + self.height as f32 / 2.0;
+        let column = x as usize;
+        let row = y as usize;
         if x < 0.0 || y < 0.0 || column + 1 >= self.width || row + 1 >= self.height {
             return None;
         }

@@ -19,7 +19,8 @@ pub(super) async fn grant(client: &Client, program: &ProgramId) -> Result<()> {
 }
 
 pub(super) async fn put(client: &Client, path: &str, text: &str) -> Result<()> {
-    let (upload, bytes) = (Upload::new(path, false), Bytes::from(text.to_owned()));
+    let upload = Upload::new(path, false);
+    let bytes = Bytes::from(text.to_owned());
     let rest = |offset: u64| stream::iter([Ok(bytes.slice(offset as usize..))]);
     let size = client.append(&upload, 0, rest).await?;
     let input = PutInput { path: path.into(), upload: upload.name, size, ..PutInput::default() };

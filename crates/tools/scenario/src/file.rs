@@ -132,7 +132,8 @@ impl Scenario {
                 repeated.map_err(|e| Error::invalid(format!("line {line}: {}", e.message)))?,
             );
         }
-        let (signers, from) = (written.signers, written.from);
+        let signers = written.signers;
+        let from = written.from;
         Ok(Self { path: path.to_owned(), signers, from, steps })
     }
 }

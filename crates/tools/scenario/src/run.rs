@@ -102,7 +102,8 @@ pub async fn run(
     let options =
         InitOptions { dir: data.clone(), name: "scenario".into(), founder, settings: Vec::new() };
     let operator = althing_node::init(&options)?.local.to_string();
-    let (kept, cache) = (out.join("compiled"), data.join("realm/cache"));
+    let kept = out.join("compiled");
+    let cache = data.join("realm/cache");
     move_cache(&kept, &cache);
     // Ignore settings in the user's environment, which are meant for other nodes.
     let overrides = Overrides {
@@ -196,7 +197,8 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
 
     async fn step(&self, step: &Step) -> Result<Done> {
         let own = self.client(OPERATOR)?;
-        let (program, fresh) = (self.program.to_string(), Freshness::default());
+        let program = self.program.to_string();
+        let fresh = Freshness::default();
         let no_answer = |()| Got::default();
         let (does, result) = match &step.action {
             Action::Call { method, args, signer, capsules } => {
@@ -212,7 +214,8 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
                 (format!("call {method}{by}"), output.map(Got::of_call))
             }
             Action::Query { method, args } => {
-                let (args, args_base64) = (Some(self.named(args)), None);
+                let args = Some(self.named(args));
+                let args_base64 = None;
                 let input = QueryInput { program, method: method.clone(), args, args_base64 };
                 let output = own.send(PROGRAM_QUERY, &input, fresh).await;
                 (format!("query {method}"), output.map(Got::of_query))
@@ -245,7 +248,8 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
     fn judge(&self, expected: &Expected, result: &Result<Got>) -> Vec<String> {
         match (expected, result) {
             (Expected::Failure(words), Err(error)) => {
-                let (words, error) = (self.names_in(words), error.to_string());
+                let words = self.names_in(words);
+                let error = error.to_string();
                 match error.contains(&words) {
                     true => Vec::new(),
                     false => vec![format!("error: expected one with {words:?}, got {error:?}")],

@@ -67,8 +67,8 @@ impl<'a> Stage<'a> {
             let next = match turn.map_err(halted)?.result {
                 Ok(next) => next,
                 Err(error) => {
-                    let (does, differences) =
-                        (format!("begin with {id}"), vec![format!("failed: {error}")]);
+                    let does = format!("begin with {id}");
+                    let differences = vec![format!("failed: {error}")];
                     return Ok(Err(Done { line: *line, does, differences, ..Done::default() }));
                 }
             };

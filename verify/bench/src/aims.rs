@@ -167,7 +167,7 @@ impl Comparison {
             format!("{}: {}", self.peer.name, self.peer.shown()),
             self.ours.shown(),
             median(self.ratios()).map(shown).unwrap_or_default(),
-            Vec::from_iter(self.ratios().into_iter().map(shown)).join(" "),
+            self.ratios().into_iter().map(shown).collect::<Vec<_>>().join(" "),
             match self.target.bound() {
                 Bound::AtLeast(least) => format!("at least {least}"),
                 Bound::AtMost(most) => format!("at most {most}"),
@@ -194,7 +194,8 @@ mod tests {
     #[test]
     fn the_median_of_the_rounds_ratios_is_judged() {
         // The ratio of the medians would be 2, and meet the aim.
-        let (ours, peer) = ([10.0, 40.0, 60.0], [20.0, 10.0, 50.0]);
+        let ours = [10.0, 40.0, 60.0];
+        let peer = [20.0, 10.0, 50.0];
         assert_eq!(
             aim(&ours, &peer, Bound::AtLeast(1.5)).cells(true),
             [

@@ -82,7 +82,8 @@ fn althing(bench: &mut Bench, data: &Data, dir: &Path, cp: f64) -> Result<Times>
     process.stop()?;
     let node = bench.runtime.block_on(launch.start())?;
     let (whole, _) = timed(|| node.althing(&["backup", &archive]))?;
-    let (measured, aim) = (data.bytes as f64 / whole.as_secs_f64(), OF_CP_MIN * cp);
+    let measured = data.bytes as f64 / whole.as_secs_f64();
+    let aim = OF_CP_MIN * cp;
     let limit = Limit::at_least(format!("{OF_CP_MIN} x cp, {}", speed(aim)), measured, aim);
     let what = format!("backup of {} MiB, encrypted", thousands(data.bytes / MIB));
     bench.table.add(Row::new('s', what, speed(measured)).limit(limit));
@@ -131,7 +132,8 @@ fn restic_times(dir: &Path, data: &Data) -> Result<Times> {
 }
 
 fn change_a_hundredth(data: &Data) -> Result<()> {
-    let (file, step) = (File::options().write(true).open(&data.file)?, data.bytes / CHANGED_PLACES);
+    let file = File::options().write(true).open(&data.file)?;
+    let step = data.bytes / CHANGED_PLACES;
     let mut bytes = vec![0; usize::try_from(step / 100)?];
     for place in 0..CHANGED_PLACES {
         rand::rng().fill_bytes(&mut bytes);

@@ -62,11 +62,10 @@ fn whole(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
 /// The peak of a fresh node's memory over a put and a get of ten times the usual size.
 fn memory(bench: &mut Bench) -> Result<()> {
     say("n: memory");
-    let (node, data) = (
-        start(bench, "capsules-memory", &[])?,
-        Data::write(bench, Kind::Random, bench.count(10_240, 2))?,
-    );
-    let (put, got) = (put(&node, &data, "/large")?, get(bench, &node, "/large", data.bytes)?);
+    let node = start(bench, "capsules-memory", &[])?;
+    let data = Data::write(bench, Kind::Random, bench.count(10_240, 2))?;
+    let put = put(&node, &data, "/large")?;
+    let got = get(bench, &node, "/large", data.bytes)?;
     let peak = node.process.memory_bytes("VmHWM:")?;
     let what = format!("most memory of a node for {} MiB", thousands(data.bytes / MIB));
     let goes = format!("put {}, get {}", speed(put), speed(got.speed));
@@ -90,7 +89,8 @@ pub(crate) fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
 
 /// Waits until all capsules are whole, and no node has work left.
 fn settle(bench: &Bench, node: &Node) -> Result<()> {
-    let (begun, client) = (Instant::now(), bench.runtime.block_on(node.client(None))?);
+    let begun = Instant::now();
+    let client = bench.runtime.block_on(node.client(None))?;
     loop {
         let health = client.call("query:capsule.health.v1", json!({}), Freshness::Linearizable);
         let health = bench.runtime.block_on(health)?;
@@ -116,7 +116,8 @@ fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Resu
     bench.runtime.block_on(async {
         let begun = Instant::now();
         let mut body = server.get(path).await?;
-        let (mut bytes, mut first_byte) = (0, None);
+        let mut bytes = 0;
+        let mut first_byte = None;
         while let Some(piece) = body.next().await? {
             first_byte.get_or_insert_with(|| begun.elapsed());
             bytes += piece.len() as u64;

@@ -124,11 +124,14 @@ impl Chart {
         let ratios = ratios.collect::<Result<Vec<_>>>()?;
         let longest = ratios.iter().copied().fold(1.0, f64::max);
         let unit = UNIT_WIDTH.min((BAR_WIDTH_MAX / longest).floor());
-        let (bottom, one) = (LINE_HEIGHT * self.bars.len() + 46, LABEL_WIDTH + unit);
+        let bottom = LINE_HEIGHT * self.bars.len() + 46;
+        let one = LABEL_WIDTH + unit;
         let mut parts = String::new();
         for (number, ((label, _), ratio)) in self.bars.iter().zip(ratios).enumerate() {
-            let (top, width) = (LINE_HEIGHT * number + 48, ratio * unit);
-            let (base, colour) = (top + 15, if ratio < 1.0 { "#d9822b" } else { "#2f7d6d" });
+            let top = LINE_HEIGHT * number + 48;
+            let width = ratio * unit;
+            let base = top + 15;
+            let colour = if ratio < 1.0 { "#d9822b" } else { "#2f7d6d" };
             // The figure stays clear of the peer's line.
             let end = LABEL_WIDTH + width.max(unit) + 8.0;
             writeln!(
@@ -138,7 +141,9 @@ impl Chart {
 <text x="{end:.0}" y="{base}">{ratio:.2}</text>"#
             )?;
         }
-        let (title, caption, height) = (self.title, bottom + 16, bottom + 28);
+        let title = self.title;
+        let caption = bottom + 16;
+        let height = bottom + 28;
         Ok(format!(
             r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 {height}" width="760" font-family="sans-serif" font-size="14">
 <rect width="100%" height="100%" fill="white"/>

@@ -37,8 +37,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 
 fn to_follower_of_etcd(bench: &mut Bench) -> Result<Option<Sample>> {
     let Some(etcd) = Etcd::start::<MEMBERS>(bench, "etcd-follower")? else { return Ok(None) };
-    let (follower, clients) =
-        ((bench.runtime.block_on(etcd.leader())? + 1) % MEMBERS, bench.clients[1]);
+    let follower = (bench.runtime.block_on(etcd.leader())? + 1) % MEMBERS;
+    let clients = bench.clients[1];
     let sample = bench.runtime.block_on(etcd.load(follower, clients, window(bench)))?;
     let what = format!("{} x 3: puts to a follower, {}", etcd.name, people(clients));
     bench.table.add(Row::load('j', what, &sample).goes(cost(&sample)));

@@ -63,7 +63,8 @@ async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
     machine.node.process.stop()?;
     let machine = Machine::start(bench, "plugins", built).await?;
     let mut rows = Vec::new();
-    let (mut before, mut running) = (machine.anonymous_bytes()?, 0);
+    let mut before = machine.anonymous_bytes()?;
+    let mut running = 0;
     for count in COUNTS.into_iter().map(|count| bench.count(count, count.min(2))) {
         if count <= running {
             continue;
@@ -86,7 +87,8 @@ async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
     let poll = median(&devices, "poll_us");
     rows.push(Row::new('l', "a poll, Python", time(poll)));
 
-    let (begun, id) = (Instant::now(), [machine.node.process.id()]);
+    let begun = Instant::now();
+    let id = [machine.node.process.id()];
     let spent = cpu_of(&id)?;
     tokio::time::sleep(bench.time(Duration::from_secs(20))).await;
     let busy = (cpu_of(&id)? - spent).as_secs_f64() / begun.elapsed().as_secs_f64();
@@ -115,7 +117,8 @@ async fn reload(bench: &Bench, machine: &Machine) -> Result<Row> {
 async fn javascript(bench: &Bench, built: &Path) -> Result<Row> {
     let mut cluster = Cluster::start(bench, "plugin-js", &SETTINGS.map(str::to_owned)).await?;
     let node = cluster.take(cluster.founder().process.id())?;
-    let (launch, plugins) = (node.launch.clone(), node.launch.data.join("plugins"));
+    let launch = node.launch.clone();
+    let plugins = node.launch.data.join("plugins");
     fs::create_dir_all(&plugins)?;
     fs::copy(built.join("gps.wasm"), plugins.join("gps.wasm")).context("the plugin gps")?;
     let machine = Machine { node, plugins };
@@ -174,7 +177,8 @@ impl Machine {
 
     /// Waits for a reading with `value`. Returns its timestamp, since the Unix epoch.
     async fn measured(&self, value: f64) -> Result<Duration> {
-        let (client, begun) = (self.node.client(None).await?, Instant::now());
+        let client = self.node.client(None).await?;
+        let begun = Instant::now();
         loop {
             let listed = client.call("query:readings.list.v1", json!({}), Freshness::Local).await?;
             let mut readings = listed["readings"].as_array().into_iter().flatten();

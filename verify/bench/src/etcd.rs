@@ -101,7 +101,8 @@ impl Etcd {
     /// Starts `N` members in the directory `place`, if etcd is installed.
     pub(crate) fn start<const N: usize>(bench: &mut Bench, place: &str) -> Result<Option<Self>> {
         let Some(name) = name(bench) else { return Ok(None) };
-        let (dir, peers) = (bench.place(place), free_addresses::<N>()?);
+        let dir = bench.place(place);
+        let peers = free_addresses::<N>()?;
         bench.runtime.block_on(Self::launch(name, &bench.etcd, &dir, &peers)).map(Some)
     }
 
@@ -110,11 +111,13 @@ impl Etcd {
         fs::create_dir(dir).context("making a directory")?;
         let cluster: Vec<String> =
             peers.iter().enumerate().map(|(at, peer)| format!("m{at}=http://{peer}")).collect();
-        let (mut processes, mut urls) = (Vec::new(), Vec::new());
+        let mut processes = Vec::new();
+        let mut urls = Vec::new();
         for (at, peer) in peers.iter().enumerate() {
             let [client] = free_addresses()?;
-            let (name, client, peer) =
-                (format!("m{at}"), format!("http://{client}"), format!("http://{peer}"));
+            let name = format!("m{at}");
+            let client = format!("http://{client}");
+            let peer = format!("http://{peer}");
             let mut command = Command::new(etcd);
             command
                 .arg("--data-dir")

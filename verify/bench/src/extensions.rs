@@ -57,8 +57,10 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 
 async fn loads(bench: &Bench, house: &House) -> Result<Vec<Row>> {
     let cold = house.install("loaded", json!([{"log": ["", 1]}])).await?;
-    let (count, before) = (bench.count(1_000, 3), house.anonymous_bytes()?);
-    let (mut loads, mut reloads) = (Vec::new(), Vec::new());
+    let count = bench.count(1_000, 3);
+    let before = house.anonymous_bytes()?;
+    let mut loads = Vec::new();
+    let mut reloads = Vec::new();
     for _ in 0..count {
         let begun = SystemTime::now();
         house.call("action:extension.reload.v1", json!({"name": "loaded"})).await?;
@@ -79,7 +81,8 @@ async fn loads(bench: &Bench, house: &House) -> Result<Vec<Row>> {
 async fn calls(bench: &Bench, house: &House, bytes: usize) -> Result<Vec<Row>> {
     let payload = json!({"text": "x".repeat(bytes - r#"{"text":""}"#.len())}).to_string();
     // Each burst has a new instance, and ends before the host would lower the guest's priority.
-    let (name, burst) = (format!("calls-{bytes}"), bench.count(2_000, 10) as u32);
+    let name = format!("calls-{bytes}");
+    let burst = bench.count(2_000, 10) as u32;
     let before = house.native_time().await?;
     house
         .install(

@@ -64,7 +64,8 @@ fn rows(size: Size, small: &Figures, large: &Figures) -> Vec<Row> {
             .limit(is_awaited.then_some(limit))
     };
     let memory = |what: &str, of: fn(&Figures) -> u64, has_aim: bool| {
-        let (bytes, aim) = (of(large) as f64, MEMORY_BYTES_MAX as f64);
+        let bytes = of(large) as f64;
+        let aim = MEMORY_BYTES_MAX as f64;
         let growth = bytes / of(small) as f64;
         Row::new('t', what, mebibytes(of(large)))
             .goes(format!("at a tenth {}: grows {growth:.1} x", mebibytes(of(small))))

@@ -47,7 +47,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let bare = Bare::new(engine.wasmtime(), &wasm).map_err(engine_error)?.measure(rounds)?;
 
     bench.table.add(row("sys put in the machine", &puts));
-    let (call, limit) = (calls.value_at_quantile(0.5), bare.value_at_quantile(0.5));
+    let call = calls.value_at_quantile(0.5);
+    let limit = bare.value_at_quantile(0.5);
     let within = Duration::from_nanos(sandboxed.value_at_quantile(0.5));
     bench.table.add(
         row("contract call with two db calls in the machine", &calls)

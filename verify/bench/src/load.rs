@@ -63,7 +63,8 @@ impl Sample {
     /// CPU time per write, in the servers and in the clients.
     pub(crate) fn cpu(&self) -> String {
         let each = |cpu: Duration| cpu.as_secs_f64() * 1e6 / self.count.max(1) as f64;
-        let (server, clients) = (each(self.cpu_server), each(self.cpu_clients));
+        let server = each(self.cpu_server);
+        let clients = each(self.cpu_clients);
         let servers = if self.servers == 1 { "server" } else { "servers" };
         format!("cpu {server:.0} us {servers}, {clients:.0} us clients")
     }
@@ -133,7 +134,8 @@ pub(crate) async fn run<C: Client>(
         anyhow::Ok((after.0 - before.0, after.1 - before.1, after.2.since(&before.2)))
     };
     let answers = async {
-        let (mut count, mut latency) = (0, histogram()?);
+        let mut count = 0;
+        let mut latency = histogram()?;
         while let Some(ended) = tasks.join_next().await {
             let (done, took) = ended.context("a client")??;
             count += done;
@@ -154,7 +156,8 @@ async fn one<C: Client>(
     begin: Instant,
     end: Instant,
 ) -> Result<(u64, Histogram<u64>)> {
-    let (mut count, mut latency) = (0, histogram()?);
+    let mut count = 0;
+    let mut latency = histogram()?;
     loop {
         let done = client.next().await?;
         let now = Instant::now();

@@ -100,7 +100,9 @@ pub(crate) struct Node {
 impl Node {
     /// Starts the node in `data`, creating a realm if there is none.
     pub(crate) async fn start(althing: &Path, data: &Path, settings: &[String]) -> Result<Self> {
-        let (althing, data, settings) = (althing.to_owned(), data.to_owned(), settings.to_vec());
+        let althing = althing.to_owned();
+        let data = data.to_owned();
+        let settings = settings.to_vec();
         Launch { althing, data, settings, listen: ANY_LOOPBACK_PORT }.start().await
     }
 
@@ -112,7 +114,8 @@ impl Node {
     ) -> Result<Self> {
         let settings = [settings, &["http.names=127.0.0.1", "http.announce=false"]].concat();
         let settings = settings.into_iter().map(str::to_owned).collect();
-        let (althing, data) = (althing.to_owned(), data.to_owned());
+        let althing = althing.to_owned();
+        let data = data.to_owned();
         Launch { althing, data, settings, listen: "0.0.0.0:0" }.start().await
     }
 
@@ -162,7 +165,8 @@ impl Node {
     pub(crate) async fn observe(&self, data: &Path) -> Result<Self> {
         let invite = ["invite", "--role", "observer", "--json"];
         let token = text(&output(self.command().args(invite))?, "token")?;
-        let (data, settings) = (data.to_owned(), Vec::new());
+        let data = data.to_owned();
+        let settings = Vec::new();
         let launch = Launch { data, settings, listen: ANY_LOOPBACK_PORT, ..self.launch.clone() };
         launch.begin_as(&["observe", &token]).await
     }

@@ -88,8 +88,8 @@ fn measure(bench: &Bench, side: &Side, clients: usize, window: Window) -> Result
 
 /// The lines for one number of clients.
 fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: usize) -> Result<()> {
-    let sides = Vec::from_iter(ours.iter().map(|it| &it.side).chain(&peers.sides));
-    let mut rounds = Vec::from_iter(sides.iter().map(|side| Rounds::new(side.name)));
+    let sides: Vec<_> = ours.iter().map(|it| &it.side).chain(&peers.sides).collect();
+    let mut rounds: Vec<_> = sides.iter().map(|side| Rounds::new(side.name)).collect();
     for _ in all_rounds(bench) {
         for (side, rounds) in sides.iter().zip(&mut rounds) {
             rounds.push(measure(bench, side, clients, aims::window(bench))?);

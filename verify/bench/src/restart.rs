@@ -39,7 +39,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let launch = history.crash(node)?;
     // A start changes the directory, so each start gets a copy.
     let restart = |althing: &Path| -> Result<f64> {
-        let (althing, data) = (althing.to_owned(), bench.place("restart-copy"));
+        let althing = althing.to_owned();
+        let data = bench.place("restart-copy");
         output(Command::new("cp").arg("-a").arg(&launch.data).arg(&data))?;
         bench.flush_disk()?;
         let copy = Launch { althing, data, ..launch.clone() };
@@ -51,14 +52,15 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
         fs::remove_dir_all(&copy.data).context("removing a directory")?;
         Ok(took.as_secs_f64())
     };
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
     for _ in aims::rounds(bench) {
         ours.push(restart(&bench.althing)?);
         theirs.push(bench.earlier.as_deref().map_or(Ok(DOCUMENTED.as_secs_f64()), restart)?);
     }
     let name = if bench.earlier.is_some() { "the earlier binary" } else { "the manual" };
-    let (applied, entries) =
-        (thousands(history.entries - history.durable), thousands(history.entries));
+    let applied = thousands(history.entries - history.durable);
+    let entries = thousands(history.entries);
     let work = format!("a restart that runs {applied} of {entries} entries again");
     let ours = Figures::new("Althing", ours, aims::seconds);
     let theirs = Figures::new(name, theirs, aims::seconds);
@@ -151,7 +153,8 @@ impl History {
         let last = if bench.is_glimpse() { 100 } else { TO_APPLY };
         let all = bench.count(HISTORY, last + 900);
         say(format_args!("   a history of {} entries", thousands(all)));
-        let (data, copy) = (bench.place(name), bench.place(name).with_extension("state"));
+        let data = bench.place(name);
+        let copy = bench.place(name).with_extension("state");
         let keep = [format!("log.keep_entries={}", 2 * HISTORY), bench.flush_idle()];
 
         let node = Node::start(althing, &data, &keep).await?;

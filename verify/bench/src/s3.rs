@@ -34,7 +34,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("v: S3");
     let (node, ours) = servers::althing(bench)?;
     let peers = Peers::start(bench)?;
-    let servers = Vec::from_iter([&ours].into_iter().chain(&peers.servers));
+    let servers: Vec<_> = [&ours].into_iter().chain(&peers.servers).collect();
     // Gets come first: the servers go on working for a while after a load of puts.
     gets(bench, &servers, SMALL_BYTES, SMALL_GETS)?;
     gets(bench, &servers, LARGE_BYTES, LARGE_GETS)?;
@@ -105,8 +105,10 @@ fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) ->
 
 /// The keys come over HTTP with one token, as the objects come with one access key.
 fn small_puts(bench: &mut Bench, servers: &[&Server], node: &Node) -> Result<()> {
-    let (mut sides, mut keys) = (sides(servers), Rounds::new("our puts of keys"));
-    let (token, window) = ([node.token_of_role("keys", "writer")?], aims::window(bench));
+    let mut sides = sides(servers);
+    let mut keys = Rounds::new("our puts of keys");
+    let token = [node.token_of_role("keys", "writer")?];
+    let window = aims::window(bench);
     for _ in aims::rounds(bench) {
         let load = tokens::load_node(node, Protocol::Http, clients(bench), &token, window);
         keys.push(bench.runtime.block_on(load)?);

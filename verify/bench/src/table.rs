@@ -145,8 +145,8 @@ impl Table {
     /// Markdown: the aims, the guards, the notes, the figures, and the count of misses.
     pub(crate) fn render(&self, scale: f64) -> String {
         let cells = |line: &Comparison| line.cells(!self.is_glimpse);
-        let aims = markdown(AIMS_HEAD, &Vec::from_iter(self.aims.iter().map(cells)));
-        let guards = markdown(GUARDS_HEAD, &Vec::from_iter(self.guards.iter().map(cells)));
+        let aims = markdown(AIMS_HEAD, &self.aims.iter().map(cells).collect::<Vec<_>>());
+        let guards = markdown(GUARDS_HEAD, &self.guards.iter().map(cells).collect::<Vec<_>>());
         let notes = self.notes.iter().map(|note| format!("- {note}\n")).collect();
         let mut rows: Vec<_> = self.rows.iter().map(Row::cells).collect();
         rows.sort_by(|a, b| a[0].cmp(&b[0]));
@@ -160,7 +160,7 @@ impl Table {
         };
         let rows = markdown(HEAD, &rows);
         let parts = [format!("{}\n", machine(scale)), aims, guards, notes, rows, end];
-        Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
+        parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
     }
 }
 

@@ -124,7 +124,8 @@ pub(crate) async fn load_node(
     tokens: &[String],
     window: Window,
 ) -> Result<Sample> {
-    let (url, ids) = (&node.endpoint().url, [node.process.id()]);
+    let url = &node.endpoint().url;
+    let ids = [node.process.id()];
     let tokens = tokens.iter().cycle().take(clients).cloned().enumerate();
     match protocol {
         Protocol::Http => {

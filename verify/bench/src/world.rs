@@ -50,8 +50,10 @@ impl World {
         let realm = realm_id(&genesis);
         let images = Arc::new(Loaded::default());
         let machine = Machine::new(realm, Arc::clone(&images) as _, Vec::new());
-        let (tip, flusher) = (store.tip(), store.flusher());
-        let (session, sequence) = (0, 1);
+        let tip = store.tip();
+        let flusher = store.flusher();
+        let session = 0;
+        let sequence = 1;
         let mut world =
             Self { machine, images, realm, author, tip, flusher, session, sequence, _store: store };
         let (_, opened) = world.apply(sys::session_open("bench"))?;

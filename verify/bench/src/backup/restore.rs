@@ -19,9 +19,12 @@ const RESTORED: &str = "restored";
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     say("y: a restore");
-    let (data, dir) = (data(bench, FULL_MEBIBYTES)?, tempfile::tempdir_in(bench.dir.path())?);
-    let (bytes, dir) = (data.bytes, dir.path());
-    let (archive, words) = (format!("{}/archive/", dir.display()), dir.join("words"));
+    let data = data(bench, FULL_MEBIBYTES)?;
+    let dir = tempfile::tempdir_in(bench.dir.path())?;
+    let bytes = data.bytes;
+    let dir = dir.path();
+    let archive = format!("{}/archive/", dir.display());
+    let words = dir.join("words");
     let node = realm(bench, "restore", &data, &words)?;
     node.althing(&["backup", &archive])?;
     stop(node)?;
@@ -37,8 +40,10 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 
     let restored = bench.place(RESTORED);
     let per_second = |took: Duration| bytes as f64 / took.as_secs_f64();
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    let (mut peak, mut first_start) = (0, Duration::ZERO);
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
+    let mut peak = 0;
+    let mut first_start = Duration::ZERO;
     for _ in aims::rounds(bench) {
         let mut restore = node::command(&bench.althing, &restored);
         restore.args(["restore", &archive, "--words"]).arg(&words);
@@ -64,8 +69,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     bench.table.add(Row::new('y', "most memory of a restore", mebibytes(peak)));
     bench.table.add(Row::new('y', "the first start after a restore, at most", time(first_start)));
     let work = format!("a restore of {} MiB, encrypted", thousands(bytes / MIB));
-    let (ours, theirs) =
-        (Figures::new("Althing", ours, speed), Figures::new("restic", theirs, speed));
+    let ours = Figures::new("Althing", ours, speed);
+    let theirs = Figures::new("restic", theirs, speed);
     bench.table.compare(Comparison::new(work, ours, theirs, TIMES_RESTIC));
     Ok(())
 }

@@ -39,13 +39,15 @@ pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
         if bench.is_glimpse() { 2 } else { bench.count(128, 64) },
     )?;
     let cluster = bench.runtime.block_on(Cluster::start(bench, "capsules-cluster", &[]))?;
-    let (leader, policy) = (bench.runtime.block_on(cluster.leader())?, bench.place("apart.yaml"));
+    let leader = bench.runtime.block_on(cluster.leader())?;
+    let policy = bench.place("apart.yaml");
     fs::write(&policy, "dedupe: false")?;
     cluster.founder().althing(&["policy", "set", "/", &policy.to_string_lossy()])?;
     // A single client needs longer to yield a p99, and the window should include the end of a put.
     let window = aims::window(bench);
     let window = Window { measured: 2 * window.measured, ..window };
-    let (mut busy, mut alone) = (Rounds::new("beside a put"), Rounds::new("alone"));
+    let mut busy = Rounds::new("beside a put");
+    let mut alone = Rounds::new("alone");
     let mut puts = Vec::new();
     for _ in aims::rounds(bench) {
         let (sample, speeds) = while_putting(leader, &data, || write_keys(bench, leader, window))?;

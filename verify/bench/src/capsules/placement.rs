@@ -53,7 +53,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Result<f64> {
     let filer = Filer::with(bench, data)?;
     bench.flush_disk()?;
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
     for _ in aims::rounds(bench) {
         let (own, goes) = fetch(bench, six, data, path)?;
         // A round that found its chunks nearer than the others did would show here.
@@ -66,8 +67,8 @@ fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Resu
     let whole = aims::median(ours.clone()).unwrap_or_default();
     let work =
         format!("a get of {} MiB from three copies on six nodes", thousands(data.bytes / MIB));
-    let (ours, theirs) =
-        (Figures::new("Althing", ours, speed), Figures::new("SeaweedFS", theirs, speed));
+    let ours = Figures::new("Althing", ours, speed);
+    let theirs = Figures::new("SeaweedFS", theirs, speed);
     bench.table.compare(Comparison::new(work, ours, theirs, TIMES_SEAWEED));
     Ok(whole)
 }
@@ -81,10 +82,12 @@ fn store(
     put_copies: Option<f64>,
 ) -> Result<f64> {
     let times = |bytes: u64| format!("{:.2} x", bytes as f64 / data.bytes as f64);
-    let (disk, sent) = (six.disk_bytes()?, six.sent_bytes(bench)?);
+    let disk = six.disk_bytes()?;
+    let sent = six.sent_bytes(bench)?;
     let put = put(six.founder(), data, path)?;
     six.settle(bench)?;
-    let (disk, sent) = (six.disk_bytes()? - disk, six.sent_bytes(bench)? - sent);
+    let disk = six.disk_bytes()? - disk;
+    let sent = six.sent_bytes(bench)? - sent;
     let limit =
         put_copies.map(|copies| Limit::beside(format!("{COPIES}, {}", speed(copies)), put, copies));
     let row = Row::new('r', format!("{name}: put {} MiB", thousands(data.bytes / MIB)), speed(put));

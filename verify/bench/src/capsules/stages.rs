@@ -45,7 +45,8 @@ pub(super) fn measure(bench: &Bench, data: &Data) -> Result<(Stages, Stages)> {
         consume(FastCDC::new(&plain, CHUNK_BYTES / 2, CHUNK_BYTES, 3 * CHUNK_BYTES).map(Ok))
     })?;
     let hash = stage("hash", &mut || consume(plain.chunks(CHUNK_BYTES).map(blake3::hash).map(Ok)))?;
-    let (mut put, mut get) = (vec![socket, cut, hash], vec![socket, hash]);
+    let mut put = vec![socket, cut, hash];
+    let mut get = vec![socket, hash];
     let mut chunks: Vec<_> = plain.chunks(CHUNK_BYTES).map(Vec::from).collect();
     if let Kind::Text = data.kind {
         let pack = |chunk: &mut Vec<u8>| {

@@ -53,7 +53,8 @@ fn set_policy(bench: &Bench, node: &Node, module: &str) -> Result<()> {
 
 /// After a change of policy, the node runs the transform once by itself. That run must not share the cores with ours.
 async fn until_measured(node: &Node) -> Result<()> {
-    let (client, begun) = (node.client(None).await?, Instant::now());
+    let client = node.client(None).await?;
+    let begun = Instant::now();
     let stat = || client.call("query:capsule.stat.v1", json!({"path": "/file"}), Freshness::Local);
     while stat().await?["capsule"]["result"].is_null() {
         ensure!(begun.elapsed() < MEASURE_TIMEOUT, "the node does not measure the result");

@@ -33,7 +33,8 @@ const POLL: Duration = Duration::from_millis(20);
 const GIVE_UP: Duration = Duration::from_secs(300);
 
 pub(super) async fn run(bench: &Bench) -> Result<Row> {
-    let (behind, load) = (bench.count(BEHIND, 1_000), bench.count(LOAD, 100));
+    let behind = bench.count(BEHIND, 1_000);
+    let load = bench.count(LOAD, 100);
     say(format_args!("j: a node that was away for {} entries", thousands(behind)));
     // Otherwise the log would be truncated, and the node would get a snapshot.
     let keep =
@@ -64,7 +65,8 @@ pub(super) async fn run(bench: &Bench) -> Result<Row> {
     cluster.stop()?;
 
     let per_second = |entries: u64| entries as f64 / took.as_secs_f64();
-    let (entries, load) = (thousands(behind), thousands(load));
+    let entries = thousands(behind);
+    let load = thousands(load);
     let what = format!("catch up, {entries} entries behind, under {load} /s");
     let goes = format!(
         "{}; the load got {}",
@@ -78,7 +80,8 @@ pub(super) async fn run(bench: &Bench) -> Result<Row> {
 
 /// Whether the node reaches a recent index of the leader before `until`.
 async fn close(node: &Node, leader: &Node, until: Instant) -> Result<bool> {
-    let (node, leader) = (node.client(None).await?, leader.client(None).await?);
+    let node = node.client(None).await?;
+    let leader = leader.client(None).await?;
     while Instant::now() < until {
         let decided = number(&leader, "index").await?;
         if number(&node, "index").await? >= decided {
@@ -98,7 +101,8 @@ async fn steady(
 ) -> Result<u64> {
     let stream = client.submit_stream().await?;
     let begun = Instant::now();
-    let (mut sent, mut in_flight) = (0, VecDeque::with_capacity(DEPTH));
+    let mut sent = 0;
+    let mut in_flight = VecDeque::with_capacity(DEPTH);
     while !*stopped.borrow() {
         let due = begun.elapsed().as_secs_f64() * per_second as f64;
         if sent >= due as u64 {

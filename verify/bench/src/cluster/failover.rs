@@ -23,7 +23,8 @@ pub(super) async fn run(bench: &Bench, cluster: &mut Cluster) -> Result<Row> {
         times.push(once(cluster, round).await?);
     }
     times.sort_unstable();
-    let (first, median) = (times[0], times[times.len() / 2]);
+    let first = times[0];
+    let median = times[times.len() / 2];
     let last = times.last().copied().unwrap_or_default();
     let limit = Limit::at_most(time(MEDIAN_MAX), median.as_secs_f64(), MEDIAN_MAX.as_secs_f64());
     let what = format!("kill -9 of the leader to the next write, median of {rounds}");

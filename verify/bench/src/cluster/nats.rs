@@ -71,11 +71,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Sample>> {
 fn start(bench: &Bench) -> Result<(Vec<Process>, [SocketAddr; 3])> {
     let dir = bench.place("nats");
     fs::create_dir(&dir).context("making a directory")?;
-    let (clients, peers) = (free_addresses::<3>()?, free_addresses::<3>()?);
+    let clients = free_addresses::<3>()?;
+    let peers = free_addresses::<3>()?;
     let routes = peers.map(|peer| format!("nats://{peer}")).join(", ");
     let mut servers = Vec::new();
     for (at, (client, peer)) in clients.iter().zip(&peers).enumerate() {
-        let (store, config) = (dir.join(at.to_string()), dir.join(format!("{at}.conf")));
+        let store = dir.join(at.to_string());
+        let config = dir.join(format!("{at}.conf"));
         let settings = format!(
             "server_name: n{at}\nlisten: \"{client}\"\njetstream {{ store_dir: {store:?} }}\n\
              cluster {{ name: bench, listen: \"{peer}\", routes: [{routes}] }}\n"

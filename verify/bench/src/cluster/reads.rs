@@ -23,7 +23,8 @@ const PER_READ_MAX: Duration = Duration::from_micros(1);
 pub(super) async fn run(bench: &Bench, cluster: &Cluster) -> Result<Row> {
     let clients = bench.clients[1];
     say(format_args!("j: local reads on the followers, {}", people(clients)));
-    let (leader, followers) = (cluster.leader().await?, cluster.followers().await?);
+    let leader = cluster.leader().await?;
+    let followers = cluster.followers().await?;
     let writer = leader.client(Some(key(0))).await?;
     writer.submit(vec![put(0, 0)]).await?;
     let mut loops = Vec::new();
@@ -35,7 +36,8 @@ pub(super) async fn run(bench: &Bench, cluster: &Cluster) -> Result<Row> {
     cluster.settle().await?;
     settle(leader).await?;
 
-    let (window, leader) = (window(bench), [leader.process.id()]);
+    let window = window(bench);
+    let leader = [leader.process.id()];
     let before = cpu_of(&leader)?;
     tokio::time::sleep(window.measured).await;
     let idle = cpu_of(&leader)? - before;

@@ -42,7 +42,7 @@ impl Day {
             let value = |cycle: u64| (2_000 + series * 10 + cycle * cycle % 89) as f64 / 100.0;
             let input = json!({
                 "series": format!("shed/sensors/value-{series}"), "unit": "°C", "interval_us": INTERVAL_US,
-                "times_us": self.times_us, "values": Vec::from_iter((0..self.times_us.len() as u64).map(value)),
+                "times_us": self.times_us, "values": (0..self.times_us.len() as u64).map(value).collect::<Vec<_>>(),
             });
             let imported =
                 client.call("action:readings.import.v1", input, Freshness::default()).await?;
@@ -54,7 +54,8 @@ impl Day {
 }
 
 pub(super) async fn into_three_nodes(bench: &Bench) -> Result<Row> {
-    let (cluster, day) = (Cluster::start(bench, "readings", &[]).await?, Day::new(bench)?);
+    let cluster = Cluster::start(bench, "readings", &[]).await?;
+    let day = Day::new(bench)?;
     let begun = Instant::now();
     let added = day.import(cluster.leader().await?).await?;
     let per_second = added as f64 / begun.elapsed().as_secs_f64();
@@ -69,7 +70,8 @@ pub(super) async fn from_a_spoke(bench: &Bench) -> Result<Row> {
         Node::start(&bench.althing, &bench.place(name), &[setting.to_owned()]).await
     };
     let hub = start("hub", "cluster.role=hub").await?;
-    let (alone, day) = (start("spoke", "cluster.node_id=shed").await?, Day::new(bench)?);
+    let alone = start("spoke", "cluster.node_id=shed").await?;
+    let day = Day::new(bench)?;
     day.import(&alone).await?;
     let key =
         format!("key:{}", standing(&alone).await?["key"].as_str().context("the spoke's key")?);

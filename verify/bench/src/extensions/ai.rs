@@ -24,7 +24,8 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
     let node = Node::start(&bench.althing, &bench.place("ai"), &[]).await?;
     let model = bench.guests.with_file_name("models").join("embeddings");
     node.althing(&["models", "install", "embeddings", "--from", &model.to_string_lossy()])?;
-    let (client, runs) = (node.client(None).await?, bench.count(51, 3));
+    let client = node.client(None).await?;
+    let runs = bench.count(51, 3);
     // Each text is new, so no answer comes from the cache.
     let text =
         |kind, run| format!("Bakery Sun, {kind} {run}: rye bread 3.40, butter 2.45, total 5.85");

@@ -36,7 +36,8 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
     let settings = ["limits.rate_per_second=10000000".to_owned()];
     let node = Node::start(&bench.althing, &bench.place("events"), &settings).await?;
     let house = House { client: node.client(None).await?, node, component };
-    let (span, many) = (bench.time(Duration::from_secs(10)), bench.count(100, 3));
+    let span = bench.time(Duration::from_secs(10));
+    let many = bench.count(100, 3);
     house.add_hearer(0).await?;
     let one = house.publish(span, |_| "all".into()).await?;
     for number in 1..many {
@@ -76,7 +77,8 @@ impl House {
 
     async fn publish(&self, span: Duration, topic: impl Fn(u64) -> String) -> Result<Run> {
         let cpu = || cpu_of(&[self.node.process.id()]);
-        let (before, begun) = (cpu()?, Instant::now());
+        let before = cpu()?;
+        let begun = Instant::now();
         let calls = stream::iter((0..).take_while(|_| begun.elapsed() < span)).map(|number| {
             let event = json!({"topic": topic(number), "payload": {"number": number}});
             self.call("action:events.publish.v1", event)

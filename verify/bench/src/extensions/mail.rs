@@ -34,19 +34,23 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
         fs::write(mailbox.join("new").join(mail.name), mail.bytes)?;
     }
     let node = Node::start(&bench.althing, &bench.place("mail"), &[]).await?;
-    let (client, address) = (node.client(None).await?, format!("imap://{at}"));
+    let client = node.client(None).await?;
+    let address = format!("imap://{at}");
     let credential =
         json!({"name": "home", "secret": "sesame", "user": "anna", "receivers": [address]});
     client.call("action:credentials.store.v1", credential, Freshness::default()).await?;
     let fetch = async |account: &str, expected: u64| {
         let source = json!({"address": address, "credential": "home", "path": "/post"});
-        let (input, begun) = (json!({"account": account, "source": source}), Instant::now());
+        let input = json!({"account": account, "source": source});
+        let begun = Instant::now();
         let fetched = client.call("action:mail.fetch.v1", input, Freshness::default()).await?;
         let stored = fetched["stored"].as_array().map_or(0, Vec::len) as u64;
         ensure!(stored == expected, "{stored} mails are stored, and not {expected}");
         Ok(begun.elapsed())
     };
-    let (new, known, none) = (fetch("a", count).await?, fetch("b", 0).await?, fetch("a", 0).await?);
+    let new = fetch("a", count).await?;
+    let known = fetch("b", 0).await?;
+    let none = fetch("a", 0).await?;
     node.process.stop()?;
     server.stop()?;
     let goes = format!(
@@ -62,7 +66,8 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
 }
 
 async fn dovecot(mailbox: &Path, at: &str) -> Result<Process> {
-    let (mut command, output) = (Command::new("sh"), mailbox.with_extension("log"));
+    let mut command = Command::new("sh");
+    let output = mailbox.with_extension("log");
     let mut server =
         Process::start(command.args(["-c", SCRIPT, "sh"]).arg(mailbox).arg(at), &output)?;
     let begun = Instant::now();

@@ -82,11 +82,11 @@ async fn add_files(node: &Node, client: &Client, files: impl Iterator<Item = u64
 async fn import(client: &Client, number: u64, days: u64) -> Result<()> {
     let today = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros())? / DAY_US;
     for days in Vec::from_iter(today + 1 - days..=today).chunks(DAYS_AT_ONCE) {
-        let values = Vec::from_iter(days.iter().map(|day| (day * number % 300) as f64 / 10.0));
+        let values: Vec<_> = days.iter().map(|day| (day * number % 300) as f64 / 10.0).collect();
         let input = json!({
             "series": series(number), "unit": "°C", "interval_us": DAY_US, "values": values,
-            "times_us": Vec::from_iter(days.iter().map(|day| day * DAY_US)),
-            "ranges": Vec::from_iter(values.iter().map(|value| [value - 1.0, value + 1.0])),
+            "times_us": days.iter().map(|day| day * DAY_US).collect::<Vec<_>>(),
+            "ranges": values.iter().map(|value| [value - 1.0, value + 1.0]).collect::<Vec<_>>(),
         });
         let imported = client.call("action:readings.import.v1", input, Freshness::Local).await?;
         ensure!(imported["added"] == days.len(), "{}: took {imported}", series(number));

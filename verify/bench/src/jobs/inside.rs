@@ -24,7 +24,9 @@ pub(super) fn bare_task(bench: &Bench) -> Result<Histogram<u64>> {
     let engine = Engine::new(&bench.place("bare-task"))?;
     let task = engine.load(&bytes)?;
     let job = v1::Job { spec: Some(v1::JobSpec::of(JOB_TYPE)), attempt: 1, ..v1::Job::default() };
-    let (bounds, grants, stop) = (Bounds::default(), Grants::default(), Arc::default());
+    let bounds = Bounds::default();
+    let grants = Grants::default();
+    let stop = Arc::default();
     timed(bench.count(5_000, 5), || {
         let attempt = Attempt { job: &job, checkpoint: &[], bounds, grants: &grants, stop: &stop };
         task.run(attempt, &mut NoFiles).map(drop).map_err(|why| anyhow!("the empty task: {why:?}"))
@@ -53,7 +55,8 @@ impl Host for NoFiles {
 
 pub(super) fn claims(bench: &Bench) -> Result<[Row; 2]> {
     let queued_many = bench.count(100_000, 2 * QUEUED_FEW);
-    let (few, many) = (claims_among(bench, QUEUED_FEW)?, claims_among(bench, queued_many)?);
+    let few = claims_among(bench, QUEUED_FEW)?;
+    let many = claims_among(bench, queued_many)?;
     let what = |queued| format!("a claim in the machine, {} jobs queued", thousands(queued));
     let most = median(&few) * GROWTH_MAX;
     let text = format!("{GROWTH_MAX} x the line above, {}", time(most));

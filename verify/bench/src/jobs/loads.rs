@@ -82,7 +82,8 @@ async fn job_of(pending: Pending) -> Result<u64> {
 pub(super) async fn full(bench: &Bench, plan: &Plan, node: &Node, ids: &[u32]) -> Result<Sample> {
     let (client, results) = connect(node, "jobs.done").await?;
     let shared = Arc::new(client.submit_stream().await?);
-    let (stream, open) = (Arc::clone(&shared), VecDeque::new());
+    let stream = Arc::clone(&shared);
+    let open = VecDeque::new();
     let mut filler = Filler { stream, results, batch: plan.batch, jobs_max: plan.open, open };
     // The first requests all come at once. Until their jobs are done, the rate is not steady.
     for _ in 0..plan.open / plan.batch {

@@ -19,7 +19,8 @@ pub(super) fn name(bench: &Bench) -> Option<String> {
     let printed = |command: &mut Command| String::from_utf8(output(command).ok()?).ok();
     let rq = printed(Command::new(&bench.python).args(["-c", "import rq; print(rq.VERSION)"]));
     let Some((rq, redis)) = rq.zip(printed(Command::new(&bench.redis).arg("--version"))) else {
-        let (redis, python) = (bench.redis.display(), bench.python.display());
+        let redis = bench.redis.display();
+        let python = bench.python.display();
         say(format_args!("q: without rq, which needs {redis} and the module rq in {python}"));
         return None;
     };
@@ -69,7 +70,8 @@ fn loads(
     script: impl Fn(&str, &[f64]) -> Command,
 ) -> Result<Figures> {
     let window = window(bench);
-    let (warm_up, measured) = (window.warm_up.as_secs_f64(), window.measured.as_secs_f64());
+    let warm_up = window.warm_up.as_secs_f64();
+    let measured = window.measured.as_secs_f64();
     let full = [workers as f64, plan.batch as f64, plan.open as f64, warm_up, measured];
     let per_second = serde_json::from_slice(&output(&mut script("full", &full))?)?;
     let pace = plan.pace(per_second);

@@ -54,7 +54,8 @@ impl Session {
         let key = scope
             .split('/')
             .fold(secret, |key, part| key_of(hmac::sign(&key, part.as_bytes()).as_ref()));
-        let (host, access_key) = (server.host.clone(), server.access_key.clone());
+        let host = server.host.clone();
+        let access_key = server.access_key.clone();
         Ok(Self { connection: Connection::open(&host).await?, host, time, scope, access_key, key })
     }
 
@@ -92,7 +93,8 @@ pub(super) struct Putter {
 
 impl Putter {
     pub(super) async fn connect(server: &Server, bytes: usize) -> Result<Self> {
-        let (session, mut object) = (Session::open(server).await?, vec![0; bytes]);
+        let session = Session::open(server).await?;
+        let mut object = vec![0; bytes];
         rand::rng().fill_bytes(&mut object);
         Ok(Self { session, folder: rand::random(), number: 0, object })
     }
@@ -103,7 +105,8 @@ impl load::Client for Putter {
         for stretch in self.object.chunks_exact_mut(STAMP_EVERY_BYTES) {
             stretch[..8].copy_from_slice(&self.number.to_le_bytes());
         }
-        let (path, begun) = (path(self.folder, self.number), Instant::now());
+        let path = path(self.folder, self.number);
+        let begun = Instant::now();
         self.session.ask("PUT", &path, &self.object).await?;
         self.number += 1;
         Ok(Done { count: 1, took: begun.elapsed() })
@@ -132,7 +135,8 @@ impl Getter {
 
 impl load::Client for Getter {
     async fn next(&mut self) -> Result<Done> {
-        let (path, begun) = (path(self.folder, self.number), Instant::now());
+        let path = path(self.folder, self.number);
+        let begun = Instant::now();
         let object = self.session.ask("GET", &path, &[]).await?;
         let is_right = object.len() == self.bytes && object.starts_with(&self.number.to_le_bytes());
         ensure!(is_right, "{path}: its {} bytes are not those of the put", object.len());

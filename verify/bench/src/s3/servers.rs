@@ -56,7 +56,8 @@ impl Peers {
     }
 
     fn start_seaweed(&mut self, bench: &Bench) -> Result<()> {
-        let (addresses, secret) = (free_addresses::<8>()?, secret());
+        let addresses = free_addresses::<8>()?;
+        let secret = secret();
         let mut weed = Command::new("weed");
         weed.args([
             "server",
@@ -83,10 +84,8 @@ impl Peers {
         }
         let process = self.seaweed.insert(Seaweed::new(bench)?).start(&mut weed)?;
         Seaweed::warm_up();
-        let (filer, rules) = (
-            addresses[2].to_string(),
-            r#"{"locations":[{"locationPrefix":"/buckets/","fsync":true}]}"#,
-        );
+        let filer = addresses[2].to_string();
+        let rules = r#"{"locations":[{"locationPrefix":"/buckets/","fsync":true}]}"#;
         let head = format!(
             "PUT /etc/seaweedfs/filer.conf HTTP/1.1\r\nhost: {filer}\r\ncontent-length: {}\r\n\r\n",
             rules.len()

@@ -63,7 +63,8 @@ pub(crate) struct Putter {
 impl Putter {
     pub(crate) async fn connect(at: usize, url: &str, api: Api) -> Result<Self> {
         let host = url.trim_start_matches("http://");
-        let (head, connection) = (api.head(host), Connection::open(host).await?);
+        let head = api.head(host);
+        let connection = Connection::open(host).await?;
         Ok(Self { at, api, head, connection, number: 0, revision: Revision::default() })
     }
 }

@@ -25,7 +25,8 @@ pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
 }
 
 fn busy(bench: &mut Bench, node: &Node) -> Result<()> {
-    let (count, per_second) = (bench.count(WATCHERS, 8), bench.count(PUTS_PER_SECOND, 100));
+    let count = bench.count(WATCHERS, 8);
+    let per_second = bench.count(PUTS_PER_SECOND, 100);
     let puts = format!("{} puts a second, signed by {PUTS}", thousands(per_second));
     say(format_args!("m: {puts}, nobody watches"));
     let alone = bench.runtime.block_on(load(bench, node, per_second))?;
@@ -38,7 +39,8 @@ fn busy(bench: &mut Bench, node: &Node) -> Result<()> {
     let heard = watchers.stop(beside.written)?;
 
     let watched = format!("{} watchers", thousands(count));
-    let (ours, aim) = (beside.sample.per_second(), RATIO_MIN * alone.sample.per_second());
+    let ours = beside.sample.per_second();
+    let aim = RATIO_MIN * alone.sample.per_second();
     let limit = Limit::at_least(format!("{RATIO_MIN} x the line above, {}", rate(aim)), ours, aim);
     compare(bench, &format!("{puts}, nobody watches"), &watched, &alone, &beside, limit);
     let told = rate(beside.sample.per_second() * count as f64);

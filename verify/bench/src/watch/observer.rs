@@ -45,7 +45,8 @@ pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
         observer.process.stop()?;
         anyhow::Ok((last, took))
     })?;
-    let (ours, aim) = (last as f64 / took.as_secs_f64(), TIMES_MIN * written);
+    let ours = last as f64 / took.as_secs_f64();
+    let aim = TIMES_MIN * written;
     let limit = format!("{TIMES_MIN} x the line above, {}", rate(aim));
     let what = format!("an observer reads and runs {} entries", thousands(last));
     let row = Row::new('m', what, rate(ours)).goes(format!("{} in all", time(took)));

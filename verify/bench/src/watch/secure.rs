@@ -33,7 +33,8 @@ pub(super) fn run(bench: &mut Bench, node: &Node) -> Result<()> {
             load::run(readers, window(bench), &[node.process.id()]).await
         })
     };
-    let (http, https) = (measure("HTTP", &plain)?, measure("HTTPS", &encrypted)?);
+    let http = measure("HTTP", &plain)?;
+    let https = measure("HTTPS", &encrypted)?;
     let aim = RATIO_MIN * http.per_second();
     let limit = format!("{RATIO_MIN} x HTTP, {}", rate(aim));
     let limit = Limit::at_least(limit, https.per_second(), aim);

@@ -92,7 +92,9 @@ async fn listen(
     mut stream: impl AsyncRead + Unpin,
     mut written: watch::Receiver<Option<u64>>,
 ) -> Result<Histogram<u64>> {
-    let (mut lags, mut heard, mut buffer) = (histogram()?, 0, vec![0; READ_BYTES]);
+    let mut lags = histogram()?;
+    let mut heard = 0;
+    let mut buffer = vec![0; READ_BYTES];
     loop {
         let read = tokio::select! {
             read = stream.read(&mut buffer) => read?,

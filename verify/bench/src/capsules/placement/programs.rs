@@ -61,7 +61,8 @@ fn reads(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
     put(node, data, "/file")?;
     let client = bench.runtime.block_on(node.client(None))?;
     let input = json!({"program": "wc", "method": "count", "args": {"path": "/file"}, "capsules": ["/file"]});
-    let (mut steps, mut is_done) = (Vec::new(), false);
+    let mut steps = Vec::new();
+    let mut is_done = false;
     while !is_done {
         let (answer, took) = call(bench, &client, input.clone())?;
         steps.push(took);
@@ -86,7 +87,8 @@ fn snapshots(bench: &mut Bench, node: &Node) -> Result<()> {
     say("r: snapshots");
     node.deploy(&bench.guest("zfs"))?;
     node.althing(&["zfs", "list", "--yes"])?;
-    let (client, seed) = (bench.runtime.block_on(node.client(None))?, bench.place("seed"));
+    let client = bench.runtime.block_on(node.client(None))?;
+    let seed = bench.place("seed");
     fs::write(&seed, "one capsule with many names")?;
     node.althing(&["capsule", "put", &seed.to_string_lossy(), "/zfs/seed/file"])?;
     let get = json!({"program": "zfs", "method": "get", "args": {"path": "/zfs/seed/file"}});

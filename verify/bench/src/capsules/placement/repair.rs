@@ -28,7 +28,8 @@ pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
     let busy = write_keys(bench, six.founder(), window(bench))?;
     let health = six.ask(bench, "query:capsule.health.v1", json!({}))?;
     six.settle(bench)?;
-    let (took, bytes) = (begun.elapsed(), six.counted(bench, "repaired_bytes")? - before);
+    let took = begun.elapsed();
+    let bytes = six.counted(bench, "repaired_bytes")? - before;
 
     bench.table.add(Row::load('r', "six nodes: writes of keys, 1 client", &quiet));
     // Otherwise both figures would measure something other than a repair.

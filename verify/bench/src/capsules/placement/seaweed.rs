@@ -60,7 +60,8 @@ impl Filer {
         roles.push(vec!["filer", "-defaultStoreDir=.", "-localSocket=filer.sock", &master]);
         let mut servers = Seaweed::new(bench)?;
         for (role, ports) in roles.iter().zip(addresses.chunks(2)) {
-            let (http, grpc) = (ports[0].port(), ports[1].port());
+            let http = ports[0].port();
+            let grpc = ports[1].port();
             servers.start(
                 Command::new("weed")
                     .args(role)

@@ -29,7 +29,8 @@ impl Six {
 
     /// Sets a policy with this scheme, and returns a path under it.
     pub(super) fn prepare(&self, bench: &Bench, scheme: &str) -> Result<String> {
-        let (prefix, file) = (format!("/{}", scheme.replace('+', "-")), bench.place("scheme.json"));
+        let prefix = format!("/{}", scheme.replace('+', "-"));
+        let file = bench.place("scheme.json");
         let placement = json!({"program": "placement", "args": {"scheme": scheme}});
         fs::write(&file, json!({"dedupe": false, "placement": placement}).to_string())?;
         self.founder().althing(&["policy", "set", &prefix, &file.to_string_lossy()])?;

@@ -16,7 +16,8 @@ pub fn first_difference<A: AsRef<str>, B: AsRef<str>>(
     ours: impl IntoIterator<Item = A>,
     theirs: impl IntoIterator<Item = B>,
 ) -> Option<Difference> {
-    let (mut ours, mut theirs) = (ours.into_iter(), theirs.into_iter());
+    let mut ours = ours.into_iter();
+    let mut theirs = theirs.into_iter();
     loop {
         let (ours, theirs) = match (ours.next(), theirs.next()) {
             (None, None) => return None,
@@ -38,9 +39,11 @@ impl Difference {
             return Self { at, parts: (ours.to_owned(), theirs.to_owned()) };
         }
         // The first differing field is the most useful, since later ones follow from it.
-        let (mut fields, mut others) = (ours.split(" | "), theirs.split(" | "));
+        let mut fields = ours.split(" | ");
+        let mut others = theirs.split(" | ");
         loop {
-            let (field, other) = (fields.next(), others.next());
+            let field = fields.next();
+            let other = others.next();
             if field != other || field.is_none() {
                 let part = |field: Option<&str>| field.unwrap_or("nothing more").to_owned();
                 return Self { at, parts: (part(field), part(other)) };
@@ -71,7 +74,8 @@ mod tests {
     fn reports_the_first_differing_line_and_field() {
         let same = "entry 1 | ok 0 | results aa";
         check(&[same], &[same], None);
-        let (a, b) = ("entry 2 | ok 5 | results bb", "entry 2 | ok 6 | results cc");
+        let a = "entry 2 | ok 5 | results bb";
+        let b = "entry 2 | ok 6 | results cc";
         check(&[same, a, "end | x"], &[same, b, "end | y"], Some(("entry 2", "ok 5", "ok 6")));
         check(
             &[same, a],

@@ -24,7 +24,8 @@ impl Chunks {
     /// differs between two runs shows up in the output.
     pub(crate) fn store(&mut self, path: &str, seed: &[u8; 32], pieces: Vec<Vec<u8>>) -> Vec<u8> {
         let keep = |piece: Vec<u8>| {
-            let (name, size) = (Hash(blake3::keyed_hash(seed, &piece).into()), piece.len() as u64);
+            let name = Hash(blake3::keyed_hash(seed, &piece).into());
+            let size = piece.len() as u64;
             self.0.insert(name, piece.into());
             Link { name, print: None, size, is_list: false }
         };

@@ -27,7 +27,8 @@ pub fn generate(corpus: &Corpus, number: u32, seed: u64, instructions: usize) ->
         sys::grant(&v1::Grant { program: "gamma".into(), ..everything(&subject("bob")) }),
     ];
     for program in PROGRAMS {
-        let (program, image) = (program.to_owned(), image.clone());
+        let program = program.to_owned();
+        let image = image.clone();
         first.push(sys::grant(&everything(&format!("program:{program}"))));
         first.push(sys::stage(&v1::Stage {
             program: program.clone(),
@@ -45,7 +46,8 @@ pub fn generate(corpus: &Corpus, number: u32, seed: u64, instructions: usize) ->
     while made < instructions {
         let batch: Vec<_> = (0..=chance.below(31)).map(|_| instruction(&mut chance)).collect();
         made += batch.len();
-        let (author, session) = (*chance.of(&AUTHORS), *chance.of(&["", "second"]));
+        let author = *chance.of(&AUTHORS);
+        let session = *chance.of(&["", "second"]);
         let envelope = log.envelope(author, session, None, batch);
         log.submit(envelope.clone());
         match chance.below(20) {
@@ -64,7 +66,8 @@ pub fn generate(corpus: &Corpus, number: u32, seed: u64, instructions: usize) ->
 }
 
 fn everything(subject: &str) -> v1::Grant {
-    let (subject, all) = (subject.to_owned(), "*".to_owned());
+    let subject = subject.to_owned();
+    let all = "*".to_owned();
     v1::Grant { subject, program: all.clone(), method: all, ..v1::Grant::default() }
 }
 

@@ -86,12 +86,14 @@ impl Jobs {
             Self::Request(request) => request.get(),
             Self::Offer { types, labels } => {
                 let named = |name| v1::JobType { name, schema: "{}".into(), ..Default::default() };
-                let (types, labels) = (types.into_iter().map(named).collect(), with_names(&labels));
+                let types = types.into_iter().map(named).collect();
+                let labels = with_names(&labels);
                 let name = WORKER.into();
                 jobs::offer(&v1::JobOffer { name, labels, types, runs_tasks: false, slots: 16 })
             }
             Self::Claim { jobs: jobs_max, ttl_s } => {
-                let (worker, ttl_us) = (WORKER.into(), ttl_s * SECOND_US);
+                let worker = WORKER.into();
+                let ttl_us = ttl_s * SECOND_US;
                 jobs::claim(&v1::JobClaim { worker, jobs_max, ttl_us, ..Default::default() })
             }
             Self::Renew { id, fence } => jobs::renew(&held(id, fence)?),
@@ -102,7 +104,8 @@ impl Jobs {
                 log: text,
             }),
             Self::Complete { id, fence, put } => {
-                let (held, txn) = (Some(held(id, fence)?), Some(puts(put)));
+                let held = Some(held(id, fence)?);
+                let txn = Some(puts(put));
                 jobs::complete(&v1::JobComplete { held, txn, ..Default::default() })
             }
             Self::Fail { id, fence, cause } => jobs::fail(&v1::JobFail {

@@ -77,7 +77,8 @@ impl LogBuilder {
             grants: Vec::new(),
         }
         .encode_to_vec();
-        let (name, realm) = (name.to_owned(), realm_id(&genesis));
+        let name = name.to_owned();
+        let realm = realm_id(&genesis);
         Self { name, realm, genesis, now_us: START_US, ..Self::default() }
     }
 
@@ -146,7 +147,8 @@ impl LogBuilder {
         instructions: Vec<v1::Instruction>,
     ) -> v1::Envelope {
         let key = key(author);
-        let (realm, author) = (self.realm, key.public());
+        let realm = self.realm;
+        let author = key.public();
         sign(&key, Batch { realm, author, session, sequence, instructions })
     }
 

@@ -56,7 +56,8 @@ impl ScenarioCompiler {
                 }),
                 Text { read: Some(actor), .. } => self.log.push(Step::Actor(actor.clone())),
                 Text { decide: Some(decide), .. } => {
-                    let (program, facts) = (decide.program.clone(), decide.facts());
+                    let program = decide.program.clone();
+                    let facts = decide.facts();
                     self.log.push(Step::Decide { program, facts });
                 }
                 Text { replay: Some(name), .. } => {
@@ -78,7 +79,8 @@ impl ScenarioCompiler {
         if instructions.is_empty() {
             bail!("wants one of run, replay, query, read, decide and tick");
         }
-        let (author, session) = (step.author.as_str(), step.session.as_str());
+        let author = step.author.as_str();
+        let session = step.session.as_str();
         let mut envelope = self.log.envelope(author, session, step.sequence, instructions);
         match step.flaw {
             None => {}
@@ -96,7 +98,8 @@ impl ScenarioCompiler {
     }
 
     fn submit(&mut self, envelope: v1::Envelope, step: &Text) {
-        let (envelope, prepared) = (Some(envelope), self.capsules.end_entry());
+        let envelope = Some(envelope);
+        let prepared = self.capsules.end_entry();
         self.log.submit_signed(v1::Signed { envelope, semantics: step.field, prepared });
     }
 
@@ -146,14 +149,16 @@ impl ScenarioCompiler {
             }),
             I::Uninvite { invite } => sys::member_uninvite(&key(invite).public()),
             I::Join { invite, node, address, labels } => {
-                let (realm, contacts) = (self.log.realm(), Vec::new());
+                let realm = self.log.realm();
+                let contacts = Vec::new();
                 let token = JoinToken { realm, secret: key(invite), contacts };
                 let join = token.join(&key(node).public(), address, with_names(labels));
                 sys::member_join(&join)
             }
             I::Member(member) => member.get()?,
             I::Report { address, labels } => {
-                let (address, labels) = (address.clone(), with_names(labels));
+                let address = address.clone();
+                let labels = with_names(labels);
                 sys::member_report(&v1::MemberReport { address, labels })
             }
             I::Expel { id } => sys::member_remove(*id),
@@ -176,15 +181,19 @@ impl ScenarioCompiler {
             ..v1::Manifest::default()
         };
         let image = self.image(&package.guest)?;
-        let (program, version) = (package.program.as_str(), package.version.as_str());
+        let program = package.program.as_str();
+        let version = package.version.as_str();
         let claim = ImageClaim { program, image: &image, version };
         let signature = package.publisher.as_ref().map(|publisher| claim.sign(&key(publisher)));
-        let (program, manifest, image) = (program.to_owned(), Some(manifest), image.0.to_vec());
+        let program = program.to_owned();
+        let manifest = Some(manifest);
+        let image = image.0.to_vec();
         Ok(sys::stage(&v1::Stage { program, image, manifest, signature }))
     }
 
     fn activate(&self, program: &str, guest: &str) -> Result<v1::Instruction> {
-        let (program, image) = (program.to_owned(), self.image(guest)?.0.to_vec());
+        let program = program.to_owned();
+        let image = self.image(guest)?.0.to_vec();
         Ok(sys::activate(&v1::Activate { program, image }))
     }
 
@@ -313,7 +322,8 @@ impl Condition {
             (None, None, Some(modify)) => Target::Modify(modify),
             _ => bail!("a condition wants one of value, create and modify"),
         };
-        let (key, target) = (self.key.get()?, Some(target));
+        let key = self.key.get()?;
+        let target = Some(target);
         Ok(v1::Condition { key, comparison: comparison.into(), target })
     }
 }

@@ -109,7 +109,8 @@ struct Node {
 impl Node {
     fn new(log: &Log, runner: &Runner) -> Result<Self> {
         let writes = genesis_writes(&log.genesis)?;
-        let (memory, defaults) = (InMemoryBackend::new(), Options::default());
+        let memory = InMemoryBackend::new();
+        let defaults = Options::default();
         let store = Store::create_with_backend(memory, &log.genesis, writes, &defaults)?;
         let images = Compiled { runner: runner.clone(), components: log.images.clone() };
         let machine = Machine::new(realm_id(&log.genesis), Arc::new(images), Vec::new())
@@ -135,7 +136,8 @@ impl Node {
             }
         }
         let state = self.tip.view();
-        let (entries, hash) = (state.applied().entry_chain, state.state_hash()?);
+        let entries = state.applied().entry_chain;
+        let hash = state.state_hash()?;
         let digests = vec![("entries", entries), ("state", hash)];
         lines.push(Line { at: "end".into(), outcomes: Vec::new(), digests });
         Ok(Ran { lines, state })

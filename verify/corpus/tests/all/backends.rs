@@ -50,7 +50,8 @@ fn check(logs: &[(String, Log)], ours: &EngineOptions, others: Vec<(&str, Engine
 
 /// The golden or the non-golden scenarios, as logs for every semantics number.
 fn logs(are_golden: bool) -> Vec<(String, Log)> {
-    let (corpus, mut logs) = (corpus(), Vec::new());
+    let corpus = corpus();
+    let mut logs = Vec::new();
     for number in NUMBERS {
         for (name, scenario) in corpus.scenarios(number).unwrap() {
             if scenario.is_golden() == are_golden {

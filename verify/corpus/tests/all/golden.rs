@@ -34,7 +34,8 @@ fn the_files_of_released_numbers_are_unchanged() {
 #[test]
 fn output_matches_the_golden_files() {
     let bless = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
-    let (corpus, runner) = (corpus(), Runner::new(&EngineOptions::default()).unwrap());
+    let corpus = corpus();
+    let runner = Runner::new(&EngineOptions::default()).unwrap();
     let mut differences = Vec::new();
     for number in NUMBERS {
         let scenarios = corpus.scenarios(number).unwrap();
@@ -66,7 +67,8 @@ fn semantics_1_rejects_new_worlds_with_its_released_messages() {
         althing:contract/crypto@0.1.0, althing:contract/programs@0.1.0";
     const NO_WORLD: &str = "component: has no export `apply`; a contract exports `apply: func(method: \
         string, args: list<u8>) -> result<list<u8>, string>`";
-    let (corpus, runner) = (corpus(), Runner::new(&EngineOptions::default()).unwrap());
+    let corpus = corpus();
+    let runner = Runner::new(&EngineOptions::default()).unwrap();
     let log = corpus.scenarios(2).unwrap()["new-worlds"].log(&corpus, 2, "new-worlds").unwrap();
     let lines = runner.run(&log).unwrap().lines;
     let reason = |outcome: &Outcome| {

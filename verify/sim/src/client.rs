@@ -116,7 +116,8 @@ impl Client {
 
     /// Signs instructions and sends the same bytes until their outcomes are known.
     pub(crate) async fn submit(&mut self, instructions: Vec<v1::Instruction>) -> Vec<v1::Outcome> {
-        let (author, sequence) = (self.key.public(), self.next);
+        let author = self.key.public();
+        let sequence = self.next;
         self.next += instructions.len() as u64;
         let batch = Batch {
             realm: INITIAL_STATE.realm,

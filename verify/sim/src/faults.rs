@@ -115,7 +115,8 @@ pub(crate) const LATENCY: Duration = Duration::from_millis(20);
 
 impl Faults {
     pub(crate) fn new(world: &World) -> Self {
-        let (mut chance, mut switch) = (world.chance(2), Switch::new(world.chance(3)));
+        let mut chance = world.chance(2);
+        let mut switch = Switch::new(world.chance(3));
         let often = chance.within(15, 90);
         let kinds: Vec<_> = Kind::ALL.into_iter().filter(|_| chance.percent(often)).collect();
         if kinds.contains(&Kind::Switch) {
@@ -165,7 +166,8 @@ impl Faults {
         match kind {
             Kind::Crash => {
                 let machine = *self.chance.pick(&Self::up(world))?;
-                let (crash, down) = (self.crash(), self.span(DOWN_MS));
+                let crash = self.crash();
+                let down = self.span(DOWN_MS);
                 Some(vec![Act::Crash { machine, crash, down }])
             }
             Kind::CrashAtSync => {

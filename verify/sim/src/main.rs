@@ -60,7 +60,8 @@ fn replay(seed: u64, args: &Args) -> ExitCode {
         eprintln!("seed {seed}: two runs differ: traces {} and {}", report.hash, again.hash);
         return ExitCode::FAILURE;
     }
-    let (hash, simulated) = (&report.hash, seconds(report.simulated));
+    let hash = &report.hash;
+    let simulated = seconds(report.simulated);
     println!("seed {seed}: trace {hash}, twice; {simulated} simulated: {}", report.counts);
     match &report.breach {
         Some(breach) => {
@@ -78,7 +79,8 @@ fn search(args: &Args) -> ExitCode {
     bar.set_style(
         ProgressStyle::with_template(style).unwrap_or_else(|_| ProgressStyle::default_bar()),
     );
-    let (begun, sum) = (Instant::now(), Mutex::new((Counts::default(), Duration::ZERO, 0)));
+    let begun = Instant::now();
+    let sum = Mutex::new((Counts::default(), Duration::ZERO, 0));
     let options = Options { bug: args.bug, trace: false };
     let threads = args.threads.unwrap_or_else(threads);
     let found = hunt(seeds, options, threads, |report| {

@@ -122,7 +122,8 @@ async fn start(world: &World, machine: usize, id: u64, power: &Power) -> Result<
         ..LogConfig::new("simulated", id)
     };
     let book = world.book.clone();
-    let (power_here, trace) = (power.clone(), world.trace.clone());
+    let power_here = power.clone();
+    let trace = world.trace.clone();
     let wire = Wire { from: id, book, power: power_here, replica: replica.clone(), trace };
     let founds = id == 1 && !world.is_founded.load(SeqCst);
     let begin = if founds { Begin::Found } else { Begin::Join };
@@ -141,7 +142,8 @@ async fn serve(world: &Arc<World>, machine: usize, node: Running) -> io::Result<
     }
     loop {
         let (stream, _) = listener.accept().await?;
-        let (world, node) = (world.clone(), node.clone());
+        let world = world.clone();
+        let node = node.clone();
         // The peer is responsible for handling a broken connection.
         Runtime::spawn(async move { drop(answer(&world, machine, node, stream).await) });
     }

@@ -220,7 +220,8 @@ impl Replica {
         index: u64,
         mut entry: v1::Entry,
     ) -> Result<althing_machine::Applied, Halt> {
-        let (mut is_verified, mut must_stop) = (true, false);
+        let mut is_verified = true;
+        let mut must_stop = false;
         if let Some(v1::entry::Kind::Signed(signed)) = &mut entry.kind {
             if self.bug == Some(Bug::IgnoredSwitch) && self.binary.is_old() {
                 signed.semantics = 0;

@@ -69,7 +69,8 @@ pub fn run(seed: u64, options: Options) -> Report {
     let Run { world, sim, now, .. } = run;
     // Nodes shut down before the report is returned. Their shutdown output is excluded from it.
     let hash = world.trace.hash();
-    let (trace, counts) = (world.trace.take_lines(), world.ledger.counts());
+    let trace = world.trace.take_lines();
+    let counts = world.ledger.counts();
     for machine in &world.machines {
         machine.supply.cut(Crash::Kill);
         machine.set_running(None);
@@ -129,7 +130,9 @@ impl Run {
             });
         }
         sim.client("clients", Runtime::scope(seed, clients(world.clone())));
-        let (now, down, blocked) = (Duration::ZERO, BTreeMap::new(), BTreeSet::new());
+        let now = Duration::ZERO;
+        let down = BTreeMap::new();
+        let blocked = BTreeSet::new();
         Self { world, sim, now, faults, faults_for, first_voters, down, blocked }
     }
 

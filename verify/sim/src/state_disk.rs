@@ -130,7 +130,8 @@ fn make(image: &mut Vec<u8>, change: &Change) {
 }
 
 fn write(image: &mut Vec<u8>, offset: u64, bytes: &[u8]) {
-    let (start, end) = (offset as usize, offset as usize + bytes.len());
+    let start = offset as usize;
+    let end = offset as usize + bytes.len();
     if image.len() < end {
         image.resize(end, 0);
     }

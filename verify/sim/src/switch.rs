@@ -78,7 +78,8 @@ impl Switch {
         self.are_fuses_armed = true;
         for (machine, _) in world.running() {
             if self.chance.percent(CRASH_PERCENT) {
-                let (syncs, after) = (self.chance.below(CRASH_SYNCS), self.chance.percent(50));
+                let syncs = self.chance.below(CRASH_SYNCS);
+                let after = self.chance.percent(50);
                 world.machines[machine].supply.arm(Fuse { syncs, after, crash: Crash::Power });
             }
         }

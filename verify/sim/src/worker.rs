@@ -84,7 +84,8 @@ impl Worker {
     }
 
     async fn request(&mut self) {
-        let (places, attempts) = (vec![PLACE.into()], limits::JOB_ATTEMPTS_MAX);
+        let places = vec![PLACE.into()];
+        let attempts = limits::JOB_ATTEMPTS_MAX;
         let spec = Some(v1::JobSpec { places, attempts, backoff_us: 0, ..v1::JobSpec::of(NAME) });
         let request = jobs::request(&v1::JobRequest { spec, ..Default::default() });
         let status: v1::JobStatus = self.last_output(vec![request]).await;
@@ -97,7 +98,8 @@ impl Worker {
         let types =
             vec![v1::JobType { name: NAME.into(), schema: "{}".into(), ..Default::default() }];
         let offer = v1::JobOffer { name: NAME.into(), types, slots: 2, ..Default::default() };
-        let (worker, ttl_us) = (NAME.into(), limits::LEASE_US_MIN);
+        let worker = NAME.into();
+        let ttl_us = limits::LEASE_US_MIN;
         let claim = v1::JobClaim { worker, jobs_max: 2, ttl_us, ..Default::default() };
         let both = vec![jobs::offer(&offer), jobs::claim(&claim)];
         self.last_output::<v1::JobsClaimed>(both).await.jobs

@@ -11,7 +11,8 @@ fn all_invariants_hold() {
     let sum = Mutex::new(Counts::default());
     let count = |report: &Report| *sum.lock().unwrap() += report.counts;
     if let Some(report) = hunt(0..SEEDS, Options::default(), threads(), count) {
-        let (seed, breach) = (report.seed, report.breach.unwrap());
+        let seed = report.seed;
+        let breach = report.breach.unwrap();
         panic!("seed {seed}: {breach}\nreplay: cargo xtask sim --seed {seed} --trace");
     }
     let sum = sum.into_inner().unwrap();
@@ -23,7 +24,8 @@ fn all_invariants_hold() {
 fn a_seed_gives_the_same_run() {
     for seed in 1_000..1_012 {
         let options = Options { trace: true, ..Options::default() };
-        let (one, two) = (run(seed, options), run(seed, options));
+        let one = run(seed, options);
+        let two = run(seed, options);
         let differs = one.trace.iter().zip(&two.trace).find(|(one, two)| one != two);
         assert_eq!(differs, None, "seed {seed}");
         assert_eq!(one.hash, two.hash, "seed {seed}");

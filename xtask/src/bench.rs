@@ -85,7 +85,8 @@ mod tests {
             tree.args(["--format", "{p} {f}", "--package", "althing-cli"]).args(more);
             output(&mut tree).map(|text| text.replace(" (*)", ""))
         };
-        let (alone, both) = (crates(&[])?, crates(&["--package", "althing-bench"])?);
+        let alone = crates(&[])?;
+        let both = crates(&["--package", "althing-bench"])?;
         assert!(alone.contains("wasmtime "), "{alone}");
         for line in alone.lines() {
             assert!(

@@ -23,7 +23,8 @@ const TOOLS: [&str; 4] = ["qemu-system-arm", "debootstrap", "e2fsprogs", "iprout
 const PATIENCE_SECONDS: &str = "900";
 
 pub(crate) fn test(args: &[OsString]) -> Result<()> {
-    let (mut package, mut patience) = (None, OsString::from(PATIENCE_SECONDS));
+    let mut package = None;
+    let mut patience = OsString::from(PATIENCE_SECONDS);
     for pair in args.chunks(2) {
         match pair {
             [flag, file] if flag == "--package" => package = Some(PathBuf::from(file)),
@@ -32,7 +33,8 @@ pub(crate) fn test(args: &[OsString]) -> Result<()> {
         }
     }
     debian::provide(&TOOLS, &format!("install {}, and run this as root", TOOLS.join(", ")))?;
-    let (scripts, work) = (root().join("dist/board"), target_dir().join("board"));
+    let scripts = root().join("dist/board");
+    let work = target_dir().join("board");
     let package = package.map_or_else(made_package, Ok)?;
     step("gathering the files for the board", || gather(&package, &work.join("trial")))?;
     if !work.join("root.img").exists() {

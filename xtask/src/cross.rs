@@ -106,7 +106,8 @@ impl Processor {
     }
 
     fn provide_tools(self) -> Result<()> {
-        let (linker, emulator) = (self.linker(), self.emulator());
+        let linker = self.linker();
+        let emulator = self.emulator();
         let is_there = |program: &str| works(Command::new(program).arg("--version"));
         if is_there(&linker) && is_there(&emulator) {
             return Ok(());

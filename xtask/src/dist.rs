@@ -85,7 +85,8 @@ pub(crate) fn build(args: &[OsString]) -> Result<()> {
             bundle(&tool, &image, binary)?;
             trial::try_out(processor, binary, &models)
         };
-        let (single, packaged) = (out.join(format!("althing-{name}")), work.join("packaged"));
+        let single = out.join(format!("althing-{name}"));
+        let packaged = work.join("packaged");
         step(&format!("making the binary for {name}"), || make(Linking::Static, &single))?;
         let sbom = out.join(format!("althing-{name}.cdx.json"));
         step(&format!("listing the parts for {name}"), || {
@@ -108,7 +109,8 @@ pub(crate) fn build(args: &[OsString]) -> Result<()> {
 }
 
 fn parse(args: &[OsString]) -> Result<(Vec<Processor>, Source)> {
-    let (mut only, mut source) = (None, None);
+    let mut only = None;
+    let mut source = None;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         let mut value = || args.next().ok_or_else(|| format!("{arg:?} lacks its value; {USAGE}"));

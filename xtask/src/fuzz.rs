@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     fn parse(line: &str) -> Result<Flags> {
-        Flags::parse(&Vec::from_iter(line.split_whitespace().map(OsString::from)))
+        Flags::parse(&line.split_whitespace().map(OsString::from).collect::<Vec<_>>())
     }
 
     #[test]

@@ -53,7 +53,8 @@ pub(crate) fn run_soak(args: &[OsString]) -> Result<()> {
 
 impl Flags {
     fn parse(args: &[OsString]) -> Result<Self> {
-        let (mut flags, mut args) = (Self::default(), args.iter());
+        let mut flags = Self::default();
+        let mut args = args.iter();
         while let Some(flag) = args.next() {
             let flag = flag.to_string_lossy();
             let mut value = || args.next().ok_or_else(|| format!("{flag}: wants a value"));
@@ -86,7 +87,7 @@ mod tests {
     use super::*;
 
     fn parse(line: &str) -> Result<Flags> {
-        Flags::parse(&Vec::from_iter(line.split_whitespace().map(OsString::from)))
+        Flags::parse(&line.split_whitespace().map(OsString::from).collect::<Vec<_>>())
     }
 
     #[test]

@@ -126,9 +126,9 @@ fn conclude(sum: Tested) -> ExitCode {
 
 fn chosen(args: &[String]) -> Result<Vec<&'static Step>> {
     let mut all = steps::all();
-    let parts = Vec::from_iter(args.iter().filter(|arg| *arg != "--slow"));
+    let parts: Vec<_> = args.iter().filter(|arg| *arg != "--slow").collect();
     if let Some(part) = parts.iter().find(|part| !all.iter().any(|it| it.name.contains(**part))) {
-        let names = Vec::from_iter(all.iter().map(|step| step.name));
+        let names: Vec<_> = all.iter().map(|step| step.name).collect();
         return Err(format!(
             "no step has {part:?} in its name; there are:\n  {}",
             names.join("\n  ")

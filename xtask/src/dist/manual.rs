@@ -13,7 +13,8 @@ pub(super) fn install(to: &Path) -> Result<()> {
 fn copy_folder(from: &Path, to: &Path, to_root: &str) -> Result<()> {
     for entry in fs::read_dir(from).map_err(at(from))? {
         let name = entry.map_err(at(from))?.file_name();
-        let (from, to) = (from.join(&name), to.join(&name));
+        let from = from.join(&name);
+        let to = to.join(&name);
         if from.is_dir() {
             copy_folder(&from, &to, &format!("../{to_root}"))?;
         } else if from.extension().is_some_and(|ending| ending == "md") {
@@ -27,7 +28,8 @@ fn copy_folder(from: &Path, to: &Path, to_root: &str) -> Result<()> {
 
 /// Replaces each link that leaves the manual with its text and the path of its file.
 fn unlink_sources(page: &str, to_root: &str) -> String {
-    let (mut done, mut rest) = (String::new(), page);
+    let mut done = String::new();
+    let mut rest = page;
     while let Some((before, after)) = rest.split_once(&format!("]({to_root}"))
         && let Some((before, text)) = before.rsplit_once('[')
         && let Some((target, after)) = after.split_once(')')

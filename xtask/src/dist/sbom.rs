@@ -54,7 +54,8 @@ pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Re
     for name in PAGE {
         let entry = lock.split_once(&format!("\"node_modules/{name}\"")).unwrap_or_default().1;
         let field = |field: &str| word_after(entry, &format!("\"{field}\": \""), name);
-        let (version, license) = (field("version")?, field("license")?);
+        let version = field("version")?;
+        let license = field("license")?;
         parts.add(PRODUCT, "npm", Part { name: name.into(), version, license, ..Part::default() });
     }
     for (registry, name, file, mark) in RUNTIMES {
@@ -128,7 +129,8 @@ impl Parts {
             let used: Vec<_> = used.iter().map(|url| quoted(url)).collect();
             format!(r#"{{"ref": {}, "dependsOn": [{}]}}"#, quoted(user), used.join(", "))
         });
-        let (product, version) = (quoted(PRODUCT), quoted(version));
+        let product = quoted(PRODUCT);
+        let version = quoted(version);
         format!(
             r#"{{
   "bomFormat": "CycloneDX",

@@ -31,7 +31,8 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
 
 /// Creates a project of `kind` in each language, and returns their parent folder.
 fn projects(kind: &str, scratch: &Path) -> Result<PathBuf> {
-    let (althing, projects) = (debug_althing()?, scratch.join(format!("{kind}s")));
+    let althing = debug_althing()?;
+    let projects = scratch.join(format!("{kind}s"));
     if projects.exists() {
         fs::remove_dir_all(&projects).map_err(|e| format!("{}: {e}", projects.display()))?;
     }

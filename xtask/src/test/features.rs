@@ -23,7 +23,7 @@ pub(super) fn check() -> Result<Tested> {
     for selection in tests.chain([vec!["--workspace", "--edges", "no-dev"]]) {
         if let Some(other) = crates(&selection)?.difference(&whole).next() {
             let package = String::from_iter(other.split_inclusive(' ').take(2));
-            let wanted = Vec::from_iter(whole.iter().filter(|line| line.starts_with(&package)));
+            let wanted: Vec<_> = whole.iter().filter(|line| line.starts_with(&package)).collect();
             return Err(format!(
                 "`cargo tree {}` has {other:?}, and the tests of the workspace have {wanted:?}; ask for these \
                  features in crates/tools/one-build/Cargo.toml, and name that crate among each member's dev-dependencies",

@@ -62,7 +62,8 @@ pub(crate) fn home_assistant() -> Result<()> {
 /// Installs Home Assistant, and returns its Python interpreter.
 fn install() -> Result<PathBuf> {
     let dir = root().join("target/tools").join(HOME_ASSISTANT);
-    let (python, done) = (dir.join("bin/python"), dir.join(INTEGRATION.join("+")));
+    let python = dir.join("bin/python");
+    let done = dir.join(INTEGRATION.join("+"));
     if done.exists() {
         return Ok(python);
     }

@@ -15,7 +15,7 @@ pub(crate) fn judge() -> Result<()> {
     browser::provide()?;
     browser::install()?;
     let sources = sources::all()?;
-    let names = Vec::from_iter(sources.iter().flat_map(|source| promising(source)));
+    let names: Vec<_> = sources.iter().flat_map(|source| promising(source)).collect();
     let mut tests = cargo();
     tests.args(["test", "--quiet", "--locked", "--workspace", "--no-fail-fast", "--test=*", "--"]);
     tests.args(["--test-threads=1", "--nocapture"]).args(&names).env("ALTHING_QUIET_MACHINE", "1");

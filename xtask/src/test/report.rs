@@ -53,10 +53,14 @@ pub(super) fn print() {
 
 fn tables(report: &str) -> String {
     let rows = |kind: &str| {
-        Vec::from_iter(report.lines().filter_map(|line| {
-            let (millis, text) = line.strip_prefix(kind)?.strip_prefix('\t')?.split_once('\t')?;
-            Some((Duration::from_millis(millis.parse().ok()?), text))
-        }))
+        report
+            .lines()
+            .filter_map(|line| {
+                let (millis, text) =
+                    line.strip_prefix(kind)?.strip_prefix('\t')?.split_once('\t')?;
+                Some((Duration::from_millis(millis.parse().ok()?), text))
+            })
+            .collect::<Vec<_>>()
     };
     let tests = rows("test");
     let targets = slowest(by_target(&tests));

@@ -22,7 +22,8 @@ pub(super) fn tested(runner: Runner, command: &mut Command) -> Result<Tested> {
         .stderr(Stdio::piped())
         .spawn()
         .map_err(|error| command::unstarted(command, &error))?;
-    let (out, err) = (child.stdout.take(), child.stderr.take());
+    let out = child.stdout.take();
+    let err = child.stderr.take();
     let reader = thread::spawn(move || relay(err, |line| eprintln!("{line}")));
     let output = relay(out, |line| println!("{line}")) + &reader.join().unwrap_or_default();
     let status = child.wait().map_err(|error| command::unstarted(command, &error))?;

@@ -34,11 +34,10 @@ pub(super) fn test() -> Result<Tested> {
         report::not_run("s3: test_mount", "/dev/fuse cannot be opened");
     }
     let files = fs::read_dir(&tests).map_err(|error| format!("{}: {error}", tests.display()))?;
-    let mut modules = Vec::from_iter(
-        files
-            .filter_map(|file| file.ok()?.file_name().into_string().ok())
-            .filter(|name| name.starts_with("test_") && (has_fuse || name != "test_mount.py")),
-    );
+    let mut modules: Vec<_> = files
+        .filter_map(|file| file.ok()?.file_name().into_string().ok())
+        .filter(|name| name.starts_with("test_") && (has_fuse || name != "test_mount.py"))
+        .collect();
     modules.sort();
     tested(Runner::Python, unittest.args(modules).current_dir(tests))
 }
@@ -47,7 +46,8 @@ pub(super) fn test() -> Result<Tested> {
 fn javascript_sdk(tests: &Path) -> Result<PathBuf> {
     let dir = root().join("target/tools/aws-sdk-js");
     let failed = |error| format!("{}: {error}", dir.display());
-    let (lock, installed) = (tests.join("package-lock.json"), dir.join("installed.json"));
+    let lock = tests.join("package-lock.json");
+    let installed = dir.join("installed.json");
     if !installed.is_file() || fs::read(&installed).ok() != fs::read(&lock).ok() {
         eprintln!("installing the SDK for JavaScript with npm");
         fs::create_dir_all(&dir).map_err(failed)?;

@@ -82,9 +82,8 @@ mod tests {
         let targets =
             metadata.split(r#"{"kind":["test"]"#).skip(1).filter_map(|it| it.split('}').next());
         let left_out = targets.filter(|target| target.contains(r#""test":false"#));
-        let mut names = Vec::from_iter(
-            left_out.filter_map(|it| it.split(r#""name":""#).nth(1)?.split('"').next()),
-        );
+        let mut names: Vec<_> =
+            left_out.filter_map(|it| it.split(r#""name":""#).nth(1)?.split('"').next()).collect();
         names.sort_unstable();
         let mut covered: Vec<_> =
             all_parts().filter(|it| it.prefix.is_empty()).map(|it| it.target).collect();

@@ -21,7 +21,8 @@ pub(crate) fn provide() -> Result<()> {
 
 fn embeddings(dir: &Path) -> Result<()> {
     for (folder, name) in EMBEDDINGS_FILES {
-        let (file, part) = (dir.join(name), dir.join("download"));
+        let file = dir.join(name);
+        let part = dir.join("download");
         if file.is_file() {
             continue;
         }

@@ -51,7 +51,7 @@ mod tests {
     #[test]
     fn a_duplicate_operation_name_fails_startup() {
         let twice = || list(Arc::default());
-        assert!(registry(vec![twice()], &Arc::default()).is_err());
-        assert_eq!(registry(Vec::new(), &Arc::default()).unwrap().list().count(), 1);
+        assert!(registry(vec![twice()]).is_err());
+        assert_eq!(registry(Vec::new()).unwrap().list().count(), 1);
     }
 }

@@ -78,8 +78,13 @@ impl Facts<'_> {
     /// None if there is no such switch.
     pub(super) fn shown(&self) -> Option<DeviceShown> {
         let device = self.house.wiring.devices.get(self.switch);
+        // What a private rule wants tells something about its series. Only the deciding one shows in the device anyway.
+        let cause = device.and_then(|device| Some(&device.desired.as_ref()?.cause));
+        let is_shown = |it: &&Automation| {
+            (self.is_visible)(it) || cause == Some(&Cause::Demand(it.rule.name.clone()))
+        };
         let rules: Vec<_> =
-            self.house.rules_of(self.switch).map(|automation| self.rule(automation)).collect();
+            self.house.rules_of(self.switch).filter(is_shown).map(|it| self.rule(it)).collect();
         let problem = device.and_then(|device| device.fault).map(words::of_fault);
         let is_releasable = |it: &Device| {
             it.hold.is_some()

@@ -4,7 +4,7 @@ use crate::rule::Window;
 use althing_context::words::quoted;
 use althing_machine::Calendar;
 use althing_protocol::{Error, Result};
-use chrono::DateTime;
+use chrono::{DateTime, Datelike as _};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
@@ -113,7 +113,7 @@ impl TimeOfDay {
     }
 }
 
-/// What a rule needs to turn its times of day into moments.
+/// What a rule needs to resolve its times of day to timestamps.
 #[derive(Clone, Copy)]
 pub(crate) struct Schedule<'a> {
     /// A POSIX time zone rule.
@@ -147,6 +147,13 @@ impl Schedule<'_> {
         let recent = self.occurrences(from, now_ms.saturating_sub(DAY_MS + 2 * HOUR_MS));
         let start_ms = recent.take_while(|ms| *ms <= now_ms).last();
         let is_open = match (from, to) {
+            (
+                TimeOfDay::Sun { is_rising: opens_at_dawn, .. },
+                TimeOfDay::Sun { is_rising: closes_at_dawn, .. },
+            ) if self.sun_ms(SolarEvent::Sunrise, now_ms).is_none() => {
+                // The sun stays up or down all day.
+                opens_at_dawn != closes_at_dawn && opens_at_dawn == self.is_summer(now_ms)
+            }
             (TimeOfDay::Clock { .. }, TimeOfDay::Clock { .. })
             | (TimeOfDay::Sun { .. }, TimeOfDay::Sun { .. }) => {
                 self.ends_before_it_starts(from, to, now_ms)
@@ -156,8 +163,7 @@ impl Schedule<'_> {
         is_open && self.is_on_a_day(start_ms.unwrap_or(now_ms))
     }
 
-    /// Inside a window, its end comes before its next start. That also holds across midnight, changes of summer time and
-    /// a polar night.
+    /// Inside a window, its end comes before its next start. That also holds across midnight and changes of summer time.
     fn ends_before_it_starts(self, from: TimeOfDay, to: TimeOfDay, now_ms: u64) -> bool {
         let [start, end] = [from, to].map(|time| self.next_ms(time, now_ms));
         match (from, to) {
@@ -178,6 +184,12 @@ impl Schedule<'_> {
         self.next_ms(to, start_ms)
             .filter(|end_ms| *end_ms <= start_ms + longest_ms)
             .unwrap_or(start_ms)
+    }
+
+    fn is_summer(self, ms: u64) -> bool {
+        let month =
+            DateTime::from_timestamp_millis(ms.cast_signed()).map_or(1, |time| time.month());
+        (4..=9).contains(&month) == self.place.is_some_and(|place| place.latitude > 0.0)
     }
 
     fn occurrences(self, time: TimeOfDay, after_ms: u64) -> impl Iterator<Item = u64> {

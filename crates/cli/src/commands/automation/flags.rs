@@ -35,10 +35,10 @@ pub(crate) struct Rule {
     #[arg(long, allow_hyphen_values = true, value_parser = number, conflicts_with_all = ["at", "need"])]
     release: Option<f64>,
     /// Switch on every day at this time, like 06:30, sunrise or sunset-30m
-    #[arg(long, value_name = "TIME", group = "trigger")]
+    #[arg(long, value_name = "HH:MM", group = "trigger")]
     at: Option<String>,
     /// Switch off every day at this time
-    #[arg(long, value_name = "TIME", conflicts_with_all = ["series", "need"])]
+    #[arg(long, value_name = "HH:MM", conflicts_with_all = ["series", "need"])]
     until: Option<String>,
     /// Stay on while there is a problem, or one whose id begins with ID
     #[arg(long, value_name = "ID", group = "trigger")]
@@ -56,7 +56,7 @@ pub(crate) struct Rule {
     #[arg(long, value_name = "NORTH,EAST", allow_hyphen_values = true, value_parser = place)]
     place: Option<Place>,
     /// Switch on only during this part of the day, like 22:00-06:00 or sunset-sunrise
-    #[arg(long, value_name = "TIME-TIME", value_parser = window)]
+    #[arg(long, value_name = "HH:MM-HH:MM", value_parser = window)]
     between: Option<Window>,
     /// On only while this holds, like 'cellar/dht22/temperature above 10'; may be repeated
     #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]

@@ -973,11 +973,11 @@ class Actions:
         return self._call("action:switch.configure.v1", input)
 
     def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:
-        """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/mqtt.publish."""
+        """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish."""
         return self._call("action:switch.release.v1", input)
 
     def switch_turn(self, input: types.ActionSwitchTurnV1Input) -> types.ActionSwitchTurnV1Output:
-        """Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/mqtt.publish."""
+        """Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/status and mqtt.publish."""
         return self._call("action:switch.turn.v1", input)
 
     def title_set(self, input: types.ActionTitleSetV1Input) -> types.ActionTitleSetV1Output:

@@ -299,7 +299,7 @@ class Attachment(TypedDict):
     content_id: NotRequired[str | None]
     """The name by which HTML refers to the file, after `cid:`."""
     content_type: str
-    """The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide."""
+    """The media type. PDF, JPEG, PNG, WebP, HEIC and TIFF are detected from the content."""
     data_base64: NotRequired[str | None]
     """With `piece`: the bytes, in base64."""
     inline: bool
@@ -307,7 +307,7 @@ class Attachment(TypedDict):
     name: str
     """The file name, without folders."""
     number: int
-    """The place among the attachments, from 1."""
+    """Its position among the attachments, from 1."""
     path: NotRequired[str | None]
     """With `attachments_to`: the path of the stored file."""
     size: int
@@ -1586,7 +1586,7 @@ class Grant(TypedDict):
 
 
 class GrantAddInput(TypedDict):
-    """A grant: a subject, the method that it may use, and the path at which it may."""
+    """A grant, which allows a subject to use a method at a path."""
 
     exclusive: NotRequired[bool]
     """Reserves this path: grants for shorter prefixes no longer apply here."""
@@ -3019,14 +3019,14 @@ class NotifyInput(TypedDict):
 
 
 class OauthClient(TypedDict):
-    """The program that a person has registered with a provider."""
+    """The OAuth application that a person has registered with a provider."""
 
     auth_url: str
     """The provider's authorization endpoint, which the browser opens."""
     client_id: str
     """The client id that the provider issued."""
     port: NotRequired[int | None]
-    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    """The loopback port, if the provider redirects only to a registered port."""
     scopes: list[str]
     """The permissions to ask for."""
     token_url: str
@@ -3034,14 +3034,14 @@ class OauthClient(TypedDict):
 
 
 class OauthClientInput(TypedDict):
-    """The program that a person has registered with a provider."""
+    """The OAuth application that a person has registered with a provider."""
 
     auth_url: str
     """The provider's authorization endpoint, which the browser opens."""
     client_id: str
     """The client id that the provider issued."""
     port: NotRequired[int | None]
-    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    """The loopback port, if the provider redirects only to a registered port."""
     scopes: NotRequired[list[str]]
     """The permissions to ask for."""
     token_url: str
@@ -6050,7 +6050,7 @@ class Credential(TypedDict):
     kind: CredentialKind
     """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
     name: str
-    """Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`."""
+    """Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`."""
     reason: NotRequired[str | None]
     """Why the last refresh failed."""
     receiver: NotRequired[str | None]
@@ -6076,7 +6076,7 @@ class CredentialsConnectInput(TypedDict):
     """The answer that a provider gave to a browser, and the settings of the account."""
 
     client: OauthClientInput
-    """The registered program."""
+    """The registered OAuth application."""
     client_secret: NotRequired[str | None]
     """Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint."""
     code: str
@@ -6222,7 +6222,7 @@ class EventPage(TypedDict):
 
 
 class ExtensionActivateInput(TypedDict):
-    """The owner's answer to a staged version."""
+    """The owner's approval of a staged version."""
 
     accept: NotRequired[str | None]
     """The `id` of the staged version, to say that the owner has seen its `waits_for`."""
@@ -6610,11 +6610,11 @@ class Machine(TypedDict):
     leads: bool
     """Whether it leads."""
     name: str
-    """Its name for people."""
+    """Its display name."""
     role: str
     """`voter` or `learner`."""
     says: str
-    """Its present part in the realm, in a few words."""
+    """Its current role in the realm, in a few words."""
     state: HouseState
     """`well`, `catching-up`, `away` or `unfit`."""
     version: NotRequired[str | None]
@@ -6731,7 +6731,7 @@ class MediaPage(TypedDict):
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
     others: int
-    """The number of files of other kinds that this page has passed over."""
+    """The number of files of other kinds that this page skipped."""
     pending: int
     """The number of pictures and videos that the nodes have yet to read. `taken` may have missed them."""
 

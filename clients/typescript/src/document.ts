@@ -612,12 +612,12 @@ export interface Operations {
     input: components["schemas"]["ActionSwitchConfigureV1Input"];
     output: components["schemas"]["ActionSwitchConfigureV1Output"];
   };
-  /** Ends a change by hand, so that the rules of a device take over. Requires the grant sys/mqtt.publish. */
+  /** Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish. */
   "action:switch.release.v1": {
     input: components["schemas"]["ActionSwitchReleaseV1Input"];
     output: components["schemas"]["ActionSwitchReleaseV1Output"];
   };
-  /** Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/mqtt.publish. */
+  /** Switches a device by hand, unless a rule keeps it in its safe state. Does not wait for its report. Requires the grant sys/status and mqtt.publish. */
   "action:switch.turn.v1": {
     input: components["schemas"]["ActionSwitchTurnV1Input"];
     output: components["schemas"]["ActionSwitchTurnV1Output"];
@@ -1964,7 +1964,7 @@ export interface components {
         Attachment: {
             /** @description The name by which HTML refers to the file, after `cid:`. */
             content_id?: string | null;
-            /** @description The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide. */
+            /** @description The media type. PDF, JPEG, PNG, WebP, HEIC and TIFF are detected from the content. */
             content_type: string;
             /** @description With `piece`: the bytes, in base64. */
             data_base64?: string | null;
@@ -1972,7 +1972,7 @@ export interface components {
             inline: boolean;
             /** @description The file name, without folders. */
             name: string;
-            /** @description The place among the attachments, from 1. */
+            /** @description Its position among the attachments, from 1. */
             number: number;
             /** @description With `attachments_to`: the path of the stored file. */
             path?: string | null;
@@ -2982,7 +2982,7 @@ export interface components {
             expires_us?: number | null;
             /** @description `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid. */
             kind: components["schemas"]["CredentialKind"];
-            /** @description Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`. */
+            /** @description Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`. */
             name: string;
             /** @description Why the last refresh failed. */
             reason?: string | null;
@@ -3029,7 +3029,7 @@ export interface components {
         CredentialState: "connected" | "failing" | "reconnect";
         /** @description The answer that a provider gave to a browser, and the settings of the account. */
         CredentialsConnectInput: {
-            /** @description The registered program. */
+            /** @description The registered OAuth application. */
             client: components["schemas"]["OauthClientInput"];
             /** @description Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint. */
             client_secret?: string | null;
@@ -3607,7 +3607,7 @@ export interface components {
             /** @description What the owner must approve before the staged version can run, one sentence each. */
             waits_for: string[];
         };
-        /** @description The owner's answer to a staged version. */
+        /** @description The owner's approval of a staged version. */
         ExtensionActivateInput: {
             /** @description The `id` of the staged version, to say that the owner has seen its `waits_for`. */
             accept?: string | null;
@@ -3934,7 +3934,7 @@ export interface components {
             /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
             subject: string;
         };
-        /** @description A grant: a subject, the method that it may use, and the path at which it may. */
+        /** @description A grant, which allows a subject to use a method at a path. */
         GrantAddInput: {
             /**
              * @description Reserves this path: grants for shorter prefixes no longer apply here.
@@ -5303,11 +5303,11 @@ export interface components {
             key: string;
             /** @description Whether it leads. */
             leads: boolean;
-            /** @description Its name for people. */
+            /** @description Its display name. */
             name: string;
             /** @description `voter` or `learner`. */
             role: string;
-            /** @description Its present part in the realm, in a few words. */
+            /** @description Its current role in the realm, in a few words. */
             says: string;
             /** @description `well`, `catching-up`, `away` or `unfit`. */
             state: components["schemas"]["HouseState"];
@@ -5512,7 +5512,7 @@ export interface components {
             items: components["schemas"]["MediaItem"][];
             /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
             next?: string | null;
-            /** @description The number of files of other kinds that this page has passed over. */
+            /** @description The number of files of other kinds that this page skipped. */
             others: number;
             /** @description The number of pictures and videos that the nodes have yet to read. `taken` may have missed them. */
             pending: number;
@@ -5587,15 +5587,15 @@ export interface components {
             misses?: number[];
             /** @description The members that answer it. Each member polls the voters. Absent if a binary is too old to say. */
             reaches?: number[] | null;
-            /** @description The highest number of the semantics that its binary runs. */
+            /** @description The highest semantics version that its binary supports. */
             semantics?: number | null;
             /** @description How long it has been unresponsive, in milliseconds. Absent while it is responding. */
             silent_ms?: number | null;
             /** @description How long it has been behind without applying an entry, in milliseconds. Absent below ten seconds. */
             stalled_ms?: number | null;
-            /** @description Why it cannot lead, in its own words. */
+            /** @description The reason that it reports for being unable to lead. */
             unfit?: string | null;
-            /** @description The same for programs: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`. */
+            /** @description The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`. */
             unfit_cause?: string | null;
             /** @description Version of its binary. */
             version?: string | null;
@@ -5964,13 +5964,13 @@ export interface components {
             /** @description The name of a credential with the address of a webhook. */
             webhook?: string | null;
         };
-        /** @description The program that a person has registered with a provider. */
+        /** @description The OAuth application that a person has registered with a provider. */
         OauthClient: {
             /** @description The provider's authorization endpoint, which the browser opens. */
             auth_url: string;
             /** @description The client id that the provider issued. */
             client_id: string;
-            /** @description The port on loopback, if the provider takes the browser back only to a registered port. */
+            /** @description The loopback port, if the provider redirects only to a registered port. */
             port?: number | null;
             /**
              * @description The permissions to ask for.
@@ -5980,13 +5980,13 @@ export interface components {
             /** @description The provider's token endpoint, which the nodes call. */
             token_url: string;
         };
-        /** @description The program that a person has registered with a provider. */
+        /** @description The OAuth application that a person has registered with a provider. */
         OauthClientInput: {
             /** @description The provider's authorization endpoint, which the browser opens. */
             auth_url: string;
             /** @description The client id that the provider issued. */
             client_id: string;
-            /** @description The port on loopback, if the provider takes the browser back only to a registered port. */
+            /** @description The loopback port, if the provider redirects only to a registered port. */
             port?: number | null;
             /**
              * @description The permissions to ask for.
@@ -6168,7 +6168,7 @@ export interface components {
             date: string | null;
             /** @description Damage, and limits that the mail has reached. All else was read. */
             faults: string[];
-            /** @description The senders. Nobody has checked them. */
+            /** @description The senders, unverified. */
             from: components["schemas"]["Mailbox"][];
             /** @description All headers in their order, unfolded and decoded. */
             headers: components["schemas"]["Header"][];

@@ -1148,7 +1148,7 @@ pub struct OauthClient {
     pub auth_url: String,
     /// The client id that the provider issued.
     pub client_id: String,
-    /// The port on loopback, if the provider takes the browser back only to a registered port.
+    /// The loopback port, if the provider redirects only to a registered port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
     /// The permissions to ask for.
@@ -1208,7 +1208,7 @@ pub struct Credential {
     pub expires_us: Option<u64>,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
     pub kind: CredentialKind,
-    /// Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`.
+    /// Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`.
     pub name: String,
     /// Why the last refresh failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1382,7 +1382,7 @@ pub struct MailAttachment {
     /// The name by which HTML refers to the file, after `cid:`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_id: Option<String>,
-    /// The media type. For PDF, JPEG, PNG, WebP, HEIC and TIFF, the bytes decide.
+    /// The media type. PDF, JPEG, PNG, WebP, HEIC and TIFF are detected from the content.
     pub content_type: String,
     /// With `piece`: the bytes, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1391,7 +1391,7 @@ pub struct MailAttachment {
     pub inline: bool,
     /// The file name, without folders.
     pub name: String,
-    /// The place among the attachments, from 1.
+    /// Its position among the attachments, from 1.
     pub number: u32,
     /// With `attachments_to`: the path of the stored file.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1432,7 +1432,7 @@ pub struct ParsedMail {
     pub date: Option<String>,
     /// Damage, and limits that the mail has reached. All else was read.
     pub faults: Vec<String>,
-    /// The senders. Nobody has checked them.
+    /// The senders, unverified.
     pub from: Vec<Mailbox>,
     /// All headers in their order, unfolded and decoded.
     pub headers: Vec<MailHeader>,

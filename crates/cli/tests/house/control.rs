@@ -356,3 +356,30 @@ async fn a_leak_sensor_whose_message_may_have_been_lost_is_reported_until_it_spe
     home.send("floor", "OFF").await;
     until("no problem", async || !home.house.problems().contains("The automation")).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rule_that_is_still_waiting_keeps_a_shut_valve_shut() {
+    let mut home = Home::with(&["cellar", "kitchen"]).await;
+    home.house.says(&format!("automation set slow --series kitchen/value --for 1h {LEAK}"));
+    home.house.says(&format!("automation set quick --series cellar/value {LEAK}"));
+    for (floor, state) in [("cellar", "ON"), ("kitchen", "ON"), ("cellar", "OFF")] {
+        home.send(floor, state).await;
+    }
+    home.shows("cellar/value is not above").await;
+    home.shows("It is off, because the automation slow").await;
+    assert_eq!(home.openings(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dead_sensor_does_not_move_a_device_whose_safe_state_is_none() {
+    let mut home = Home::with(&["room"]).await;
+    home.house.says("device safe plug none");
+    assert!(
+        home.house.says(&format!("automation set lock {HEAT}")).contains("silent, change nothing")
+    );
+    home.send("room", "17").await;
+    home.shows("It is on").await;
+    home.send("room/status", "offline").await;
+    home.house.comes_to_say("device show plug", "Nothing asks for a state").await;
+    assert_eq!(home.witness.all("plug/set").last().unwrap(), "ON");
+}

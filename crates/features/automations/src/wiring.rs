@@ -143,6 +143,14 @@ impl Wiring {
             (wanted?, Ground::Unverified)
         } else if safe.is_some() && wanted != safe && is_about_to_switch {
             // A wait or a gap may delay the way to safety, but must not lead away from it.
+            let is_there = self.devices.get(switch)?.position() == safe;
+            (
+                safe.filter(|_| is_there && automation.position_of(switch, !state.is_on) == safe)?,
+                Ground::Rest,
+            )
+        } else if safe.is_none() && state.has_silent_series && !state.is_on && rule.silent.is_none()
+        {
+            // Nobody has said what silence means here, and "off" may unlock a door.
             return None;
         } else if state.explanation.is_empty() && wanted != safe {
             // It has not been checked yet.

@@ -162,7 +162,15 @@ fn in_silence(automation: &Automation, wiring: &Wiring) -> Option<String> {
         return Some(format!(" If a sensor is silent, {}.", guarded.join(" and ")));
     }
     // "Switch off" would mislead here: the second action of a leak sensor turns the water on.
+    let is_controlled = |action: &&Action| {
+        automation.switching(action).is_some_and(|it| wiring.devices.contains_key(it.switch))
+    };
     let what = match rule.when_silent() {
+        Silent::Off
+            if rule.silent.is_none() && rule.actions_for(false).iter().all(is_controlled) =>
+        {
+            "change nothing".to_owned()
+        }
         Silent::On => actions(automation, true),
         Silent::Off if rule.off.is_some() => actions(automation, false),
         Silent::Off => "treat the condition as over".to_owned(),

@@ -1,7 +1,7 @@
 //! Single changes of a device: by a person on any route, and by a rule at one moment.
 
 use super::decide::veto;
-use super::{Cause, Desired, Device, Hold, Position};
+use super::{Cause, Desired, Device, Hold, Period, Position};
 use crate::automation::Automation;
 use crate::wiring::{House, Switching};
 use crate::{Automations, operations::caller_name};
@@ -33,11 +33,11 @@ pub(super) async fn hold(
     house: &House,
     switch: &str,
     wanted: Desired,
-    seconds: Option<u64>,
+    period: Option<Period>,
 ) -> Result<()> {
     let now_ms = automations.node.log_time_ms()?;
     let demands = house.demands(automations, switch, now_ms);
-    let change = |device: &mut Device| device.begin_hold(wanted.clone(), seconds, &demands, now_ms);
+    let change = |device: &mut Device| device.begin_hold(wanted.clone(), period, &demands, now_ms);
     automations.devices.update(switch, change).await
 }
 

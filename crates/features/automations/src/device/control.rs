@@ -25,6 +25,8 @@ pub(crate) struct Controller {
     efforts: BTreeMap<String, Effort>,
     /// The time of the last report of each device that has been dealt with.
     pub(crate) seen_us: BTreeMap<String, u64>,
+    /// The last position that each device has reported.
+    positions: BTreeMap<String, Position>,
     last_marker: u64,
     marking: Option<Sending>,
 }
@@ -110,6 +112,7 @@ impl Controller {
         Self {
             efforts: BTreeMap::new(),
             seen_us: BTreeMap::new(),
+            positions: BTreeMap::new(),
             last_marker: now_us(),
             marking: None,
         }
@@ -131,7 +134,10 @@ impl Controller {
         self.seen_us = reports.seen_us;
         // A write that fails for one device must not hold up the others.
         let mut result = Ok(());
-        for (switch, report) in reports.by_switch {
+        self.positions.retain(|switch, _| reports.by_switch.contains_key(switch));
+        for (switch, mut report) in reports.by_switch {
+            report.previous =
+                report.position.and_then(|now| self.positions.insert(switch.clone(), now));
             let Some((old, command)) =
                 house.wiring.devices.get(&switch).zip(house.command_of(&switch))
             else {

@@ -65,7 +65,12 @@ pub(super) fn contradiction(safe: Option<Position>, demands: &[Demand]) -> Optio
 
 /// Rules with hours take turns. Otherwise the morning's schedule would keep the heating off in the evening.
 fn in_force(demands: &[Demand]) -> impl Iterator<Item = &Demand> {
-    let counts = |it: &&Demand| it.ground != Ground::Unverified;
+    // While a thermostat has no fresh value, the clock alone must not start the heater.
+    let unverified =
+        demands.iter().find(|it| it.ground == Ground::Unverified).map(|it| it.position);
+    let counts = move |it: &&Demand| {
+        it.ground != Ground::Unverified && (it.is_measured || Some(it.position) != unverified)
+    };
     let is_anothers_turn = demands.iter().filter(counts).any(|it| it.is_in_hours == Some(true));
     let yields = move |it: &Demand| {
         is_anothers_turn && it.is_in_hours == Some(false) && it.ground == Ground::Rest

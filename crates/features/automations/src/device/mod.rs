@@ -184,8 +184,18 @@ struct Hold {
     until_ms: Option<u64>,
     /// Whether a person chose that time. The hold then outlasts changes of the rules' decision.
     is_timed: bool,
+    /// Whether its end restores the earlier position, if the rules want nothing then.
+    switches_back: bool,
     /// The rules' decision when it began.
     overrules: Option<Position>,
+}
+
+/// A time that a person has chosen for a change.
+#[derive(Clone, Copy)]
+struct Period {
+    seconds: u64,
+    /// Whether the device was known to be in the other position before.
+    is_change: bool,
 }
 
 /// A state that a rule has caused, and that perhaps nothing will undo.
@@ -196,6 +206,8 @@ enum Leftover {
     Running(String),
     /// The device was taken to its safe state, because a sensor could not be relied on.
     Stopped,
+    /// A command for a single moment did not arrive in time.
+    Missed(Position),
 }
 
 /// Why a device is not where it should be.
@@ -217,4 +229,5 @@ enum Fault {
     Abandoned,
     /// The reason for caution is over, but no rule takes it out of its safe state.
     StillStopped,
+    Missed,
 }

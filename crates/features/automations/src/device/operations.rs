@@ -1,7 +1,7 @@
 //! The operations on devices: list, show, name the safe state, switch by hand, and hand back to the rules.
 
 use super::shown::{DeviceList, DeviceShown, Facts};
-use super::{Cause, Desired, Device, Position, SafeState, by_hand};
+use super::{Cause, Desired, Device, Period, Position, SafeState, by_hand};
 use crate::history::EventKind;
 use crate::operations::{SEE, caller_name, check_is_member, visibility_filter};
 use crate::rule::SECONDS_MAX;
@@ -229,7 +229,9 @@ async fn switch(
     // In this order, a command that the broker refuses does not take effect later.
     automations.mqtt.send(&device.command.topic, payload, false).await?;
     let wanted = Desired { position, cause: Cause::Person(caller_name(&context.caller)) };
-    let held = by_hand::hold(&automations, &house, &name, wanted, for_seconds).await;
+    let is_change = device.reported == (!position).to_string();
+    let period = for_seconds.map(|seconds| Period { seconds, is_change });
+    let held = by_hand::hold(&automations, &house, &name, wanted, period).await;
     held.map_err(|error| {
         error.at(format!("device {name} was switched, but the end of that was not stored"))
     })?;

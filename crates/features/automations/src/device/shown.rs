@@ -90,7 +90,7 @@ impl Facts<'_> {
             it.hold.is_some()
                 || it.rests_until_ms.is_some()
                 || it.is_fighting()
-                || matches!(it.fault, Some(Fault::Abandoned | Fault::StillStopped))
+                || matches!(it.fault, Some(Fault::Missed | Fault::Abandoned | Fault::StillStopped))
         };
         Some(DeviceShown {
             name: self.switch.to_owned(),
@@ -158,7 +158,7 @@ impl Facts<'_> {
             Some(position) => {
                 format!("Then its rules take over. At present they want it {position}.")
             }
-            None if hold.is_timed && self.demands.is_empty() => {
+            None if hold.switches_back && self.demands.is_empty() => {
                 format!("Then it is switched {}.", !hold.position)
             }
             None => "Then it stays as it is, until a rule wants otherwise.".to_owned(),

@@ -1,7 +1,9 @@
 //! One step of the loop that keeps a device in its desired state. Knows no realm and no clock.
 
 use super::decide::{contradiction, decide, veto};
-use super::{Cause, Demand, Desired, Device, Fault, Ground, Hold, Leftover, Position, words};
+use super::{
+    Cause, Demand, Desired, Device, Fault, Ground, Hold, Leftover, Period, Position, words,
+};
 use crate::history::EventKind;
 
 const MINUTE_MS: u64 = 60_000;
@@ -32,6 +34,8 @@ pub(crate) struct Report {
     pub(super) is_moving: bool,
     /// Whether the position is a fresh one, and not from just after a start.
     pub(super) may_be_by_hand: bool,
+    /// The last position that was known before this step.
+    pub(super) previous: Option<Position>,
     /// The positions since the last step, with None for a movement.
     pub(super) passed: Vec<Option<Position>>,
     /// When the device or the node last came back.
@@ -80,7 +84,7 @@ impl Device {
         self.fault = fault;
     }
 
-    pub(super) fn position(&self) -> Option<Position> {
+    pub(crate) fn position(&self) -> Option<Position> {
         self.desired.as_ref().map(|desired| desired.position)
     }
 
@@ -91,25 +95,30 @@ impl Device {
         self.position().filter(|_| self.confirmed_ms.is_none() && !is_pausing)
     }
 
-    /// Lets a single change stand against the rules, for `seconds` or else as usual.
+    /// Lets a single change stand against the rules, for `period` or else as usual.
     pub(super) fn begin_hold(
         &mut self,
         wanted: Desired,
-        seconds: Option<u64>,
+        period: Option<Period>,
         demands: &[Demand],
         now_ms: u64,
     ) {
         let Desired { position, cause } = wanted;
         let is_by_hand = !matches!(cause, Cause::Moment(_) | Cause::Timer);
-        let until_ms =
-            is_by_hand.then_some(now_ms + seconds.unwrap_or(self.by_hand_seconds) * 1_000);
+        let until_ms = is_by_hand
+            .then_some(now_ms + period.map_or(self.by_hand_seconds, |it| it.seconds) * 1_000);
+        let is_extension =
+            self.hold.as_ref().is_some_and(|it| it.position == position && it.switches_back);
+        let switches_back =
+            period.is_some_and(|it| it.is_change || is_extension || self.is_safe(!position));
         let overrules = self.of_rules(demands);
         self.hold = Some(Hold {
             position,
             cause,
             since_ms: now_ms,
             until_ms,
-            is_timed: seconds.is_some(),
+            is_timed: period.is_some(),
+            switches_back,
             overrules,
         });
         self.aim(self.choose(demands), now_ms);
@@ -151,7 +160,15 @@ impl Device {
     ) {
         let has_returned =
             std::mem::replace(&mut self.returned_us, report.returned_us) != report.returned_us;
-        let Some(wanted) = self.position() else { return };
+        let Some(wanted) = self.position() else {
+            // A rule that gets its first value later must not reopen a valve that somebody has just shut.
+            let shut =
+                report.position.filter(|now| self.is_safe(*now) && report.previous == Some(!*now));
+            if let Some(position) = shut.filter(|_| report.may_be_by_hand) {
+                self.accept(Desired { position, cause: Cause::Outside }, demands, now_ms);
+            }
+            return;
+        };
         let has_followed = report.position == Some(wanted)
             || report.passed.iter().any(|position| *position != Some(!wanted));
         if progress.is_sent && has_followed {
@@ -168,14 +185,21 @@ impl Device {
         } else if report.may_be_by_hand {
             let cause =
                 if now_ms < confirmed_ms + REFLEX_MS { Cause::Itself } else { Cause::Outside };
-            self.begin_hold(Desired { position: !wanted, cause }, None, demands, now_ms);
-            self.confirmed_ms = (self.position() == report.position).then_some(0);
+            self.accept(Desired { position: !wanted, cause }, demands, now_ms);
         } else {
-            // A restart ends a change by hand, unless that was for safety.
+            // A restart ends a single change, unless that was for safety.
             let is_safe = self.is_safe(wanted);
-            self.hold.take_if(|hold| hold.until_ms.is_some() && !is_safe);
+            self.hold.take_if(|_| !is_safe);
             self.correct(wanted, now_ms);
         }
+    }
+
+    /// Lets a change stand that the device has made without a command.
+    fn accept(&mut self, change: Desired, demands: &[Demand], now_ms: u64) {
+        let position = change.position;
+        self.begin_hold(change, None, demands, now_ms);
+        // With no command to react to, its next change is no reflex.
+        self.confirmed_ms = (self.position() == Some(position)).then_some(0);
     }
 
     fn correct(&mut self, wanted: Position, now_ms: u64) {
@@ -196,13 +220,16 @@ impl Device {
         let has_ended = if is_by_hand && self.is_safe(hold.position) {
             // Whoever shuts a valve at the valve has been told of no end, and may have the pipe open.
             let was_told = matches!(hold.cause, Cause::Person(_));
-            is_expired
-                && (was_told || !demands.iter().any(|demand| demand.position != hold.position))
+            is_expired && (was_told || demands.is_empty())
         } else {
             let is_vetoed =
                 !self.is_safe(hold.position) && veto(self.safe.position(), demands).is_some();
-            let is_undelivered =
-                is_by_hand && self.confirmed_ms.is_none() && now_ms > hold.since_ms + DELIVERY_MS;
+            let is_undelivered = !self.is_safe(hold.position)
+                && self.confirmed_ms.is_none()
+                && now_ms > hold.since_ms + DELIVERY_MS;
+            if is_undelivered && !is_by_hand {
+                self.leftover = Some(Leftover::Missed(hold.position));
+            }
             let is_news = |it: &Demand| {
                 it.ground == Ground::Trigger
                     && it.position != hold.position
@@ -223,7 +250,8 @@ impl Device {
     fn switch_back(&mut self, hold: &Hold, demands: &[Demand], now_ms: u64) {
         let is_free = demands.is_empty()
             || (self.is_safe(!hold.position) && self.of_rules(demands).is_none());
-        if hold.is_timed && is_free {
+        let was_followed = self.confirmed_ms.is_some() || self.is_safe(!hold.position);
+        if hold.switches_back && is_free && was_followed {
             self.begin_hold(
                 Desired { position: !hold.position, cause: Cause::Timer },
                 None,
@@ -255,6 +283,10 @@ impl Device {
         demands: &[Demand],
         report: &Report,
     ) -> Option<Leftover> {
+        if let Some(Leftover::Missed(position)) = self.leftover {
+            return (self.hold.is_none() && report.position != Some(position))
+                .then_some(Leftover::Missed(position));
+        }
         let safe = self.safe.position()?;
         let is_running = report.position != Some(safe);
         if desired.is_none() {
@@ -325,6 +357,8 @@ impl Device {
             Some(Fault::Abandoned)
         } else if demands.is_empty() && self.leftover == Some(Leftover::Stopped) {
             Some(Fault::StillStopped)
+        } else if matches!(self.leftover, Some(Leftover::Missed(_))) {
+            Some(Fault::Missed)
         } else {
             let is_stuck =
                 report.position == safe && decide(safe, demands, self.hold.as_ref()).is_none();

@@ -1,7 +1,9 @@
 //! One device under its rules, second by second.
 
 use super::step::{Progress, Report};
-use super::{Cause, Demand, Desired, Device, Fault, Ground, Position, Position::*, SafeState};
+use super::{
+    Cause, Demand, Desired, Device, Fault, Ground, Period, Position, Position::*, SafeState,
+};
 
 const HOUR: u64 = 3_600;
 
@@ -57,7 +59,8 @@ impl Bench {
             let progress = Progress { is_sent: self.is_sent, ..Progress::default() };
             self.device.step(&self.demands, &self.report, progress, self.now_ms);
             self.report.passed.clear();
-            let owed = self.device.owed(self.now_ms);
+            self.report.previous = self.report.position;
+            let owed = self.device.owed(self.now_ms).filter(|_| !self.report.is_offline);
             self.is_sent = owed.is_some();
             if let Some(position) = owed {
                 self.commands += 1;
@@ -79,10 +82,14 @@ impl Bench {
     }
 
     fn by_hand(&mut self, position: Position, seconds: Option<u64>) {
-        self.flip(position);
+        let period = seconds
+            .map(|seconds| Period { seconds, is_change: self.report.position == Some(!position) });
+        if !self.report.is_offline {
+            self.flip(position);
+        }
         self.device.begin_hold(
             Desired { position, cause: Cause::Person("local".into()) },
-            seconds,
+            period,
             &self.demands,
             self.now_ms,
         );
@@ -130,6 +137,10 @@ fn no_clock_reopens_a_valve_that_was_shut_at_the_valve() {
     let mut bench = Bench::new(SafeState::Off, &[demand("leak", On, Ground::Rest)]);
     bench.flip(Off);
     assert_eq!(bench.after(2 * HOUR), Some(Off));
+    for position in [Off, On] {
+        bench.demands[0].position = position;
+        assert_eq!(bench.after(5), Some(Off), "after a spill");
+    }
     assert_eq!(bench.device.fault, Some(Fault::LeftByHand));
     bench.device.release(&bench.demands, bench.now_ms);
     assert_eq!(bench.after(2), Some(On));
@@ -196,4 +207,55 @@ fn water_that_a_silent_sensor_has_shut_off_is_reported_until_a_person_decides() 
     assert_eq!((bench.after(5), bench.device.fault), (Some(Off), Some(Fault::StillStopped)));
     bench.by_hand(On, None);
     assert_eq!((bench.after(5), bench.device.fault), (Some(On), None));
+}
+
+#[test]
+fn a_valve_that_is_shut_before_its_rule_has_a_value_stays_shut() {
+    let mut bench = Bench::new(SafeState::Off, &[demand("leak", On, Ground::Unverified)]);
+    for position in [On, Off] {
+        bench.flip(position);
+        bench.after(5);
+    }
+    bench.demands[0].ground = Ground::Rest;
+    assert_eq!(bench.after(5), Some(Off));
+}
+
+#[test]
+fn a_timed_change_restores_only_the_position_that_it_found() {
+    for before in [On, Off] {
+        let mut bench = Bench::new(SafeState::Off, &[]);
+        bench.flip(before);
+        bench.by_hand(Off, Some(60));
+        assert_eq!(bench.after(70), Some(before));
+    }
+}
+
+#[test]
+fn a_lock_that_was_offline_does_not_unlock_when_it_returns() {
+    let mut bench = Bench::new(SafeState::None, &[]);
+    bench.report = Report { position: Some(Off), is_offline: true, ..Report::default() };
+    bench.by_hand(On, Some(8 * HOUR));
+    bench.after(70);
+    assert_eq!(bench.device.position(), None);
+
+    bench.report.position = None;
+    bench.device.begin_hold(
+        Desired { position: Off, cause: Cause::Moment("morning".into()) },
+        None,
+        &[],
+        bench.now_ms,
+    );
+    bench.after(HOUR);
+    bench.restart(On);
+    assert_eq!((bench.after(5), bench.device.fault), (Some(On), Some(Fault::Missed)));
+}
+
+#[test]
+fn a_schedule_waits_for_the_first_fresh_value_of_a_thermostat() {
+    let mut bench = Bench::new(
+        SafeState::Off,
+        &[schedule("morning", true), demand("heat", On, Ground::Unverified)],
+    );
+    bench.restart(Off);
+    assert_eq!((bench.after(5), bench.device.fault), (Some(Off), Some(Fault::Unverified)));
 }

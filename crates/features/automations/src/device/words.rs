@@ -80,6 +80,11 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
             "It went there while a rule could not rely on its sensor. That is over, but no rule switches it back.",
             "Switch it by hand. To leave it as it is, run `althing device release`.",
         ],
+        Fault::Missed => [
+            "has missed a command",
+            "It did not follow within a minute, and a later movement might surprise somebody.",
+            "Check the device, and switch it by hand. To leave it as it is, run `althing device release`.",
+        ],
         Fault::Unverified => [
             "is waiting for a fresh reading",
             "Its rules want to take it out of its safe state, but have no value of known age.",

@@ -230,8 +230,8 @@ fn check_is_unsplit(records: &Records, view: &View) -> Result<()> {
         return Ok(());
     }
     Err(Error::conflict(
-        "gc: files that are waiting for `althing salvage` may need these chunks, so nothing was deleted; `althing \
-         status` says how to end the split",
+        "gc: files from the other side of a split, or from just before a power cut, may need these chunks, so nothing \
+         was deleted; `althing status` says how to salvage them",
     ))
 }
 

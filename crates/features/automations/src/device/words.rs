@@ -2,13 +2,17 @@
 
 use super::{Cause, Desired, Fault};
 use althing_context::words::capital;
+use althing_protocol::TOKEN_ROLE;
 
 /// Completes "because ...".
 pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
     match cause {
         Cause::Demand(name) => format!("the automation {name} wants it {position}"),
         Cause::Moment(name) => format!("the automation {name} switched it {position}"),
-        Cause::Person(name) => format!("{name} switched it {position} by hand"),
+        Cause::Person(name) => format!(
+            "{} switched it {position} by hand",
+            name.strip_prefix(TOKEN_ROLE).unwrap_or(name)
+        ),
         Cause::Button(name) => {
             format!("the button of the automation {name} switched it {position}")
         }

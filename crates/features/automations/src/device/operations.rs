@@ -178,6 +178,25 @@ async fn open(
     Ok((house, device))
 }
 
+/// An older leader would ignore the safe state, while the other nodes went on showing it.
+async fn check_voters_are_upgraded(automations: &Automations, name: &str) -> Result<()> {
+    let members = automations.node.realm.semantics_of_members().await?;
+    let older = members
+        .iter()
+        .find(|it| it.votes && it.version.as_deref().is_some_and(ignores_safe_states));
+    older.map_or(Ok(()), |member| {
+        Err(Error::conflict(format!(
+            "device {name}: member {} runs an older release, which ignores safe states while it leads; upgrade it first",
+            member.id
+        )))
+    })
+}
+
+/// The commit may follow the `version` after a plus sign.
+pub(super) fn ignores_safe_states(version: &str) -> bool {
+    matches!(version.split('+').next(), Some("0.1.0" | "0.1.1"))
+}
+
 async fn set(
     automations: Arc<Automations>,
     context: Context,
@@ -185,6 +204,9 @@ async fn set(
 ) -> Result<DeviceShown> {
     let DeviceSetInput { name, safe, by_hand_seconds } = input;
     let (house, device) = open(&automations, &context, &name, by_hand_seconds).await?;
+    if device.safe.is_none() {
+        check_voters_are_upgraded(&automations, &name).await?;
+    }
     for other in house.wiring.devices.keys().filter(|other| **other != name) {
         if house.wiring.command_of(other) == Some(&device.command) {
             return Err(Error::conflict(format!(

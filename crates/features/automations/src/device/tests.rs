@@ -259,3 +259,9 @@ fn a_schedule_waits_for_the_first_fresh_value_of_a_thermostat() {
     bench.restart(Off);
     assert_eq!((bench.after(5), bench.device.fault), (Some(Off), Some(Fault::Unverified)));
 }
+
+#[test]
+fn only_older_releases_ignore_safe_states() {
+    let versions = ["0.1.0", "0.1.1+5662a800", "0.1.10", env!("CARGO_PKG_VERSION")];
+    assert_eq!(versions.map(super::operations::ignores_safe_states), [true, true, false, false]);
+}

@@ -1,4 +1,4 @@
-//! Automations with real nodes that are killed, and a real broker.
+//! Tests automations against a real broker while nodes are killed.
 
 use crate::{alarms::measure, mosquitto::Mosquitto};
 use althing_harness::{Cluster, User};
@@ -18,7 +18,7 @@ pub(crate) async fn settles(user: &User, name: &str, state: &str) {
     until(state, has_settled).await;
 }
 
-/// The index of the machine that is connected to the broker.
+/// Returns the index of the machine that holds the MQTT lease.
 pub(crate) async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
     let place = async || {
         let holder = cluster.running().user.json(&["mqtt"])["member"].as_u64()?;
@@ -28,7 +28,8 @@ pub(crate) async fn holder_of_the_lease(cluster: &mut Cluster) -> usize {
     until_some("a running member has the lease", place).await
 }
 
-/// Another member reaches the broker only after this lease has ended, so the lease decides how long a takeover lasts.
+/// Waits until the MQTT lease is short. Another member can only connect after it expires, so it determines the takeover
+/// time.
 pub(crate) async fn until_the_lease_is_short(user: &User) {
     let is_short = async || {
         let lease =
@@ -39,7 +40,7 @@ pub(crate) async fn until_the_lease_is_short(user: &User) {
 }
 
 #[test]
-fn the_key_that_signs_for_an_automation_has_its_name() {
+fn signing_key_is_named_after_its_automation() {
     let user = User::new();
     let _node = user.up();
     user.says(&["automation", "set", "lamp", "--need", "--on", "command led one 3 ff8000"]);
@@ -52,12 +53,12 @@ fn the_key_that_signs_for_an_automation_has_its_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_between() {
+async fn each_threshold_crossing_sends_one_message_across_leader_failover() {
     let broker = Mosquitto::open().await;
     let mut cluster = Cluster::of(3).await;
     let plug = broker.witness().await;
     let user = &cluster.running().user;
-    // A switching that waited for the dead node's lease would take an hour.
+    // If switching had to wait for the dead node's lease, it would take an hour.
     user.says(&["mqtt", "set", &broker.address(), "--lease", "1h"]);
     measure(user, SERIES, 60.0, 3_600_000);
     let [on, off] = ["ON", "OFF"].map(|payload| format!("mqtt {PLUG} {payload}"));
@@ -89,7 +90,7 @@ async fn the_plug_gets_one_message_for_each_crossing_with_the_leader_killed_in_b
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_twenty_takeovers_the_only_message_of_a_leak_sensor_shuts_the_valve_twenty_times() {
+async fn single_leak_message_shuts_the_valve_in_each_of_twenty_takeovers() {
     let broker = Mosquitto::open().await;
     let mut cluster = Cluster::of(3).await;
     let valve = broker.witness().await;

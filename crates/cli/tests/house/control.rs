@@ -1,4 +1,4 @@
-//! Devices with a safe state, at a real broker. `mayhem` mixes such steps with failing machines.
+//! Tests devices with a safe state against a real broker. `mayhem` combines these scenarios with machine failures.
 
 use crate::{
     devices::House,
@@ -13,7 +13,7 @@ const LEAK: &str = "--above 0.5 --on 'switch plug off' --off 'switch plug on'";
 const HEAT: &str =
     "--series room/value --below 19 --release 21 --on 'switch plug on' --off 'switch plug off'";
 
-/// One plug whose safe state is off. It stands for a heater or a valve.
+/// Fixture with one smart plug, representing a heater or valve, whose safe state is off.
 struct Home {
     house: House,
     witness: Witness,
@@ -21,7 +21,8 @@ struct Home {
 }
 
 impl Home {
-    /// Each of the `sensors` is a series `NAME/value` at the topic `NAME`, with its last will at `NAME/status`.
+    /// Creates the fixture. Each sensor records topic `NAME` as series `NAME/value`, and has its last will on
+    /// `NAME/status`.
     async fn with(sensors: &[&str]) -> Self {
         Self::at(Mosquitto::open().await, sensors).await
     }
@@ -43,7 +44,7 @@ impl Home {
         self.house.broker.publish(topic, &["-m", payload]).await;
     }
 
-    /// Lets the plug work until `althing device show` has these words.
+    /// Runs the simulated plug until the output of `althing device show` contains `words`.
     async fn shows(&mut self, words: &str) {
         let says_so = async || {
             self.plug.follow(&self.house.broker, &self.witness).await;
@@ -64,7 +65,7 @@ impl Home {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn neither_a_second_rule_nor_any_route_opens_the_valve_during_a_leak() {
+async fn valve_cannot_be_opened_by_another_rule_or_api_during_a_leak() {
     let mut home = Home::with(&["cellar", "kitchen"]).await;
     home.house.says(&format!("automation set one --series cellar/value {LEAK}"));
     let second = home.house.says(&format!("automation set two --series kitchen/value {LEAK}"));
@@ -89,7 +90,7 @@ async fn neither_a_second_rule_nor_any_route_opens_the_valve_during_a_leak() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_heater_is_corrected_when_its_rule_starts_and_when_it_returns_and_a_change_by_hand_ends()
+async fn heater_is_corrected_on_rule_start_device_restart_and_override_expiry()
 {
     let mut home = Home::with(&["room"]).await;
     home.plug.switch(&home.house.broker, true).await;
@@ -108,13 +109,13 @@ async fn a_heater_is_corrected_when_its_rule_starts_and_when_it_returns_and_a_ch
         .await;
     home.shows("It is on, because the automation heat").await;
 
-    // From here on, the plug follows nothing.
+    // From here on, the plug ignores commands.
     home.send("room", "35").await;
     home.reports("The device plug/power does not follow its command").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn any_silence_leads_to_the_safe_state_however_the_rule_is_worded() {
+async fn silent_sensor_forces_the_safe_state_for_every_form_of_rule() {
     let mut home = Home::with(&["room", "lux"]).await;
     let rules = [
         (
@@ -135,7 +136,7 @@ async fn any_silence_leads_to_the_safe_state_however_the_rule_is_worded() {
             home.send(name, "17").await;
         }
         home.shows("It is on").await;
-        // These are the words of a Shelly.
+        // Shelly devices use this payload.
         home.send(&format!("{sensor}/status"), "false").await;
         home.shows(&format!(
             "It is off, because the automation heat wants it off: mqtt-in/{sensor}/value is silent"
@@ -173,7 +174,7 @@ async fn an_old_retained_value_shuts_the_valve_but_never_opens_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn presses_from_a_long_outage_are_recorded_and_move_nothing() {
+async fn button_presses_queued_during_a_long_outage_are_recorded_but_not_acted_on() {
     let mut house = House::new().await;
     let door = house.broker.witness().await;
     house.says("mqtt add garage/button button --kind button --map old=1 --map new=2");
@@ -182,7 +183,7 @@ async fn presses_from_a_long_outage_are_recorded_and_move_nothing() {
     house.until_subscribed().await;
     house.stop();
     house.broker.publish("button", &["-m", "old", "--repeat", "3"]).await;
-    // This is the outage itself.
+    // Simulate a long outage.
     tokio::time::sleep(Duration::from_micros(althing_mqtt::PRESS_AGE_US_MAX)).await;
     house.start();
     house.comes_to_say("--json readings list mqtt-in/garage", "undated").await;
@@ -203,7 +204,7 @@ fn zigbee(name: &str, id: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rule_follows_its_renamed_sensor_and_valve_and_reports_one_that_is_removed() {
+async fn rule_tracks_renamed_devices_and_reports_removed_ones() {
     let house = House::new().await;
     let witness = house.broker.witness().await;
     for (path, name) in [("binary_sensor/1", "floor"), ("valve/2", "main")] {
@@ -248,20 +249,20 @@ async fn leak_behind(settings: &str, qos: &str, count: &str) -> Home {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_queue_that_is_stuck_does_not_keep_the_valve_open() {
+async fn stuck_broker_queue_does_not_keep_the_valve_open() {
     let mut home = leak_behind("queue_qos0_messages true", "0", "30").await;
     home.shows("It is off").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_queue_that_has_overflowed_is_reported_with_the_rule() {
+async fn broker_queue_overflow_is_reported_with_the_affected_rule() {
     let home = leak_behind("", "1", "1100").await;
     home.reports("its usual limit").await;
     home.reports("The automation leak may not hear its sensor").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_access_list_that_drops_everything_is_reported_with_the_rule() {
+async fn broker_acl_dropping_all_messages_is_reported_with_the_affected_rule() {
     let mut broker = Mosquitto::configured("mqtt", "allow_anonymous true\nacl_file DIR/acl");
     fs::write(broker.path("acl"), "topic write #\n").unwrap();
     broker.start().await;
@@ -303,7 +304,7 @@ async fn one_rule_watches_many_sensors_and_runs_several_actions() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_motion_sensor_that_only_says_on_switches_a_lamp_on_and_off() {
+async fn motion_sensor_without_an_off_message_switches_a_lamp_on_and_off() {
     let mut home = Home::with(&[]).await;
     home.house.says("device safe plug none");
     home.house.says("mqtt add hall/motion motion --off-delay 1s");
@@ -317,7 +318,7 @@ async fn a_motion_sensor_that_only_says_on_switches_a_lamp_on_and_off() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_device_reveals_no_private_series() {
+async fn device_does_not_reveal_private_series() {
     let mut home = Home::with(&["room"]).await;
     home.house.says(&format!("automation set heat {HEAT}"));
     home.shows("room/value is silent").await;
@@ -344,7 +345,7 @@ async fn a_heater_that_is_left_on_by_a_removed_rule_is_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leak_sensor_whose_message_may_have_been_lost_is_reported_until_it_speaks() {
+async fn possibly_lost_leak_message_is_reported_until_the_sensor_publishes_again() {
     let mut home = Home::with(&["floor"]).await;
     home.house.says("mqtt add floor/value floor --kind state");
     home.house.says(&format!("automation set leak --series floor/value {LEAK}"));
@@ -358,7 +359,7 @@ async fn a_leak_sensor_whose_message_may_have_been_lost_is_reported_until_it_spe
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rule_that_is_still_waiting_keeps_a_shut_valve_shut() {
+async fn pending_rule_keeps_a_closed_valve_closed() {
     let mut home = Home::with(&["cellar", "kitchen"]).await;
     home.house.says(&format!("automation set slow --series kitchen/value --for 1h {LEAK}"));
     home.house.says(&format!("automation set quick --series cellar/value {LEAK}"));
@@ -371,7 +372,7 @@ async fn a_rule_that_is_still_waiting_keeps_a_shut_valve_shut() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_sensor_does_not_move_a_device_whose_safe_state_is_none() {
+async fn dead_sensor_does_not_switch_a_device_without_a_safe_state() {
     let mut home = Home::with(&["room"]).await;
     home.house.says("device safe plug none");
     assert!(

@@ -1,4 +1,4 @@
-//! Devices at a real broker, by the command line: sensors that die, buttons, switches and names.
+//! CLI tests for MQTT devices against a real broker: failing sensors, buttons, switches and names.
 
 use crate::{automations::settles, mosquitto::Mosquitto};
 use althing_harness::{Ran, Running, User};
@@ -38,7 +38,7 @@ impl House {
         Ran::from(command.output().unwrap())
     }
 
-    /// The notes and the output of a command that must succeed.
+    /// Runs a command, asserts success, and returns stderr followed by stdout.
     pub(crate) fn says(&self, line: &str) -> String {
         let ran = self.run(line);
         assert_eq!(ran.code, 0, "{line}: {ran:?}");
@@ -57,7 +57,7 @@ impl House {
         self.keep(&format!("homeassistant/{path}/config"), &config.to_string()).await;
     }
 
-    /// Only a retained message shows when the node has subscribed to a new input.
+    /// Waits until the node has subscribed to new inputs. This can only be detected with a retained message.
     pub(crate) async fn until_subscribed(&self) {
         self.keep("ready/z", "1").await;
         self.says("mqtt add ready/z ready/z");
@@ -70,7 +70,7 @@ impl House {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sensor_that_goes_offline_switches_its_heater_off_and_the_owner_hears_of_it() {
+async fn offline_sensor_turns_its_heater_off_and_notifies_the_owner() {
     let house = House::new().await;
     let heater = house.broker.witness().await;
     let device = json!({"ids": "aabb", "name": "Küche"});
@@ -120,14 +120,14 @@ async fn each_press_of_a_button_runs_the_action() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_switch_is_done_only_when_it_reports_its_state() {
+async fn switching_completes_only_when_the_device_reports_its_state() {
     let house = House::new().await;
     let plug = house.broker.witness().await;
     let settings = json!({"dn": "Shed", "t": "shed", "ft": "%prefix%/%topic%/", "tp": ["cmnd", "stat", "tele"], "rl": [1]});
     house.keep("tasmota/discovery/A4CF12000001/config", &settings.to_string()).await;
     house.says("mqtt add shed");
     house.until_subscribed().await;
-    // With SetOption26 and SetOption90, this is its only report.
+    // With Tasmota's SetOption26 and SetOption90, this is the only state message that the device sends.
     let report = async |state: &str| {
         house
             .broker
@@ -151,7 +151,7 @@ async fn a_switch_is_done_only_when_it_reports_its_state() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_silent_sensor_switches_no_device_on_unless_the_rule_says_so() {
+async fn silent_sensor_does_not_turn_a_device_on_unless_configured() {
     let house = House::new().await;
     let device = json!({"ids": "ccdd", "name": "Valve"});
     let config = json!({"name": "Water", "cmd_t": "v/set", "stat_t": "v/state", "dev": device});
@@ -169,7 +169,7 @@ async fn a_silent_sensor_switches_no_device_on_unless_the_rule_says_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_revocation_names_the_automations_of_the_token_and_offers_to_take_them_over() {
+async fn revoking_a_token_lists_its_automations_and_offers_to_take_them_over() {
     let house = House::new().await;
     let heater = house.broker.witness().await;
     house.keep("temp", "17").await;
@@ -199,7 +199,7 @@ async fn a_revocation_names_the_automations_of_the_token_and_offers_to_take_them
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn revoking_a_grant_names_the_automations_that_depend_on_it() {
+async fn revoking_a_grant_lists_dependent_automations() {
     let house = House::new().await;
     let token = house.user.json(&["token", "new", "pi"]);
     house.user.write("pi.token", token["token"].as_str().unwrap());
@@ -212,7 +212,7 @@ async fn revoking_a_grant_names_the_automations_that_depend_on_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_household_gets_neither_the_record_nor_the_title_of_a_private_series() {
+async fn household_role_cannot_read_a_private_series_or_its_title() {
     let house = House::new().await;
     crate::alarms::measure(&house.user, "bath/scales/weight", 71.5, 3_600_000);
     house.says("readings rename bath/scales/weight Gewicht");

@@ -1,4 +1,4 @@
-//! The data of release 5662a800 opens intact, and its backup restores. The README in the archive describes both.
+//! Tests opening the data directory and restoring the backup of release 5662a800. The archive's README describes both.
 
 use crate::mosquitto::{Mosquitto, Witness};
 use althing_harness::{
@@ -10,7 +10,7 @@ use std::{fs, process::Command};
 
 const ARCHIVE: &str = "verify/corpus/releases/5662a800/data.tar.gz";
 const BROKER_PORT: u16 = 1883;
-/// 48° 51′, as the Exif of `camera.jpg` has it.
+/// 48° 51′, as encoded in the Exif data of `camera.jpg`.
 const LATITUDE: &[u8] = b"\0\0\0\x30\0\0\0\x01\0\0\0\x33\0\0\0\x01";
 
 fn unpacked() -> User {
@@ -21,7 +21,7 @@ fn unpacked() -> User {
     user
 }
 
-/// A broker that has queued a message for the session of the released node.
+/// Starts a broker with a leak message queued for the old release's MQTT session.
 async fn broker_with_a_leak(user: &User) -> Mosquitto {
     let mut broker = Mosquitto::configured_at(BROKER_PORT, "mqtt", "allow_anonymous true");
     broker.start().await;
@@ -84,7 +84,8 @@ fn check_access(house: &House) {
     assert!(!house.run(&by("link", trash)).out.contains("takeout.jpg"));
 }
 
-/// The data names a broker on the standard port. A network namespace keeps the node away from this machine's broker.
+/// Runs all checks in a network namespace. The archived data uses the standard MQTT port, and the node must not connect
+/// to a broker running on this machine.
 fn check_everything(user: User) {
     let checks = async || {
         let broker = broker_with_a_leak(&user).await;
@@ -105,12 +106,12 @@ fn check_everything(user: User) {
 }
 
 #[test]
-fn its_data_opens_whole() {
+fn old_release_data_opens_intact() {
     check_everything(unpacked());
 }
 
 #[test]
-fn its_backup_restores() {
+fn old_release_backup_restores() {
     let user = unpacked();
     fs::remove_dir_all(user.path("data")).unwrap();
     let [backup, words] = ["backup/", "words.txt"].map(|name| user.path(name));

@@ -1,4 +1,4 @@
-//! `althing readings import`, from the file to the history and back.
+//! Tests `althing readings import`, including round trips through export.
 
 use althing_harness::User;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// The first of January 2026, and the time up to the third.
+/// Start of the test data: 1 January 2026. `SPAN` extends to 3 January.
 const BEGIN_S: u64 = 1_767_225_600;
 const SPAN: [&str; 4] = ["--from", "2026-01-01", "--to", "2026-01-03T00:00:00Z"];
 
@@ -21,7 +21,7 @@ fn export(user: &User, args: &[&str]) -> String {
     user.says(&[&["readings", "export", "--csv"], &SPAN[..], args].concat())
 }
 
-/// A series that one request does not hold, and a short one whose unit looks like a formula.
+/// Builds a CSV with one series too long for a single request, and a short one whose unit looks like a formula.
 fn two_series() -> String {
     let row = |n: u64| {
         let sum = if n < 3 { "7" } else { "" };
@@ -83,7 +83,7 @@ fn a_file_in_an_old_encoding_keeps_its_titles() {
 }
 
 #[test]
-fn a_refusal_names_the_flags_that_choose_a_plan() {
+fn ambiguous_csv_error_suggests_the_flags_to_use() {
     let user = User::new();
     let row = |n: u64| {
         format!("2026-01-01 10:0{n}Z,2026-01-01 11:0{n}Z,{},{n}\n", ["a", "b"][n as usize % 2])
@@ -143,7 +143,7 @@ fn export_and_import_round_trip() {
     import(&second, "measured.csv", &measured, &[]);
     assert!(export(&second, &["shed/log/air", "shed/log/sum"]) == measured);
 
-    // Means with their least and greatest values, as an export has them once measured values have expired.
+    // Means with minimum and maximum, as exported after the raw values have expired.
     let means = export(&first, &["shed/log/air", "--every", "10m"]);
     import(&second, "means.csv", &means, &["--as", "shed/old"]);
     assert_eq!(export(&second, &["shed/old/air"]).replace("/old/", "/log/"), means);
@@ -158,7 +158,7 @@ fn export_and_import_round_trip() {
 }
 
 #[test]
-fn an_import_changes_no_value_that_is_there() {
+fn import_does_not_overwrite_existing_values() {
     let user = User::new();
     let _node = user.up();
     let now_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
@@ -235,7 +235,7 @@ fn the_operation_refuses_bad_values_and_callers_without_grants() {
 }
 
 #[test]
-fn an_export_has_each_value_of_a_second() {
+fn export_includes_all_values_within_the_same_second() {
     let user = User::new();
     let _node = user.up();
     let rows = ["000,1", "100,0", "105,1"].map(|row| format!("2026-01-01T10:20:30.{row}\n"));
@@ -246,7 +246,7 @@ fn an_export_has_each_value_of_a_second() {
 }
 
 #[test]
-fn an_export_merges_neither_equal_values_nor_those_at_a_whole_minute() {
+fn export_does_not_merge_equal_values_or_values_on_a_minute_boundary() {
     let user = User::new();
     let _node = user.up();
     let rows = ["10:20:30.000,1", "10:20:30.001,1", "15:00:00.000,2", "15:00:00.100,4"];
@@ -258,7 +258,7 @@ fn an_export_merges_neither_equal_values_nor_those_at_a_whole_minute() {
 }
 
 #[test]
-fn accented_letters_survive_in_a_name_unless_an_older_release_has_begun_the_series() {
+fn names_keep_accents_unless_an_older_release_created_the_series() {
     let user = User::new();
     let _node = user.up();
     let import = |header: &str, hour: u8| {

@@ -1,4 +1,4 @@
-//! Plugins, spokes, neighbours and alarms by the command line, against real nodes.
+//! CLI tests for plugins, spokes, MQTT devices and alarms, against real nodes.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 #[path = "../../../features/mqtt/tests/broker/mosquitto.rs"]

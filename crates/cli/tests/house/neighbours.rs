@@ -10,7 +10,7 @@ fn a_secret_comes_from_stdin_or_a_file_and_is_never_printed() {
     let stored =
         user.run_with(&["credentials", "store", "phone"], b"http://127.0.0.1:9/sesame\r\n");
     assert_eq!(stored.out, "credential phone: stored\n", "{stored:?}");
-    // As the shell of Windows writes a file.
+    // UTF-16 with a BOM, as written by the Windows shell.
     let utf16 = "\u{feff}http://127.0.0.1:9/sesame\r\n".encode_utf16().flat_map(u16::to_le_bytes);
     fs::write(user.path("hook"), Vec::from_iter(utf16)).unwrap();
     user.says(&["credentials", "store", "tablet", "--file", user.path("hook").to_str().unwrap()]);

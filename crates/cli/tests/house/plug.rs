@@ -1,11 +1,11 @@
-//! A plug or a valve at a real broker, which follows its commands and reports its state.
+//! A simulated MQTT plug or valve that executes commands and reports its state.
 
 use crate::mosquitto::{Mosquitto, Witness};
 
 pub(crate) struct Plug {
     name: &'static str,
     pub(crate) is_on: bool,
-    /// The number of commands that it has followed.
+    /// Number of commands executed so far.
     followed: usize,
 }
 
@@ -14,7 +14,7 @@ impl Plug {
         Self { name, is_on: false, followed: 0 }
     }
 
-    /// The command line that records it.
+    /// Returns the command line that registers this device.
     pub(crate) fn recording(&self) -> String {
         format!(
             "mqtt add {0}/power {0}/state --command {0}/set --availability {0}/status",
@@ -22,7 +22,7 @@ impl Plug {
         )
     }
 
-    /// Follows the new commands. Returns whether one of them has switched it on.
+    /// Executes pending commands. Returns whether any of them switched the plug on.
     pub(crate) async fn follow(&mut self, broker: &Mosquitto, witness: &Witness) -> bool {
         let mut was_switched_on = false;
         for command in witness.all(&format!("{}/set", self.name)).into_iter().skip(self.followed) {
@@ -33,7 +33,7 @@ impl Plug {
         was_switched_on
     }
 
-    /// As its own button does.
+    /// Simulates switching the plug with its physical button.
     pub(crate) async fn switch(&mut self, broker: &Mosquitto, is_on: bool) {
         self.is_on = is_on;
         broker
@@ -44,7 +44,7 @@ impl Plug {
             .await;
     }
 
-    /// Loses its power, and comes back in this state.
+    /// Simulates a power cycle, after which the plug's state is `is_on`.
     pub(crate) async fn restart(&mut self, broker: &Mosquitto, is_on: bool) {
         for word in ["offline", "online"] {
             broker.publish(&format!("{}/status", self.name), &["-r", "-m", word]).await;

@@ -1,4 +1,4 @@
-//! Debian's Prometheus scrapes the readings of a node.
+//! Tests scraping a node's readings with Debian's Prometheus.
 
 use althing_harness::{User, until};
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// It would end the label, and add a metric, if it were written as it is.
+/// A unit that would close the label and inject a metric if left unescaped.
 const HOSTILE_UNIT: &str = "\"} 1 \\n<b>";
 
 struct Prometheus {
@@ -39,7 +39,7 @@ impl Prometheus {
         Self { process: process.expect("`cargo xtask test servers` installs prometheus"), address }
     }
 
-    /// The value of each series that Prometheus knows now, by `NODE/PLUGIN/NAME UNIT`.
+    /// Queries Prometheus for the current value of each series, keyed by `NODE/PLUGIN/NAME UNIT`.
     fn readings(&self) -> BTreeMap<String, String> {
         let url = format!("http://{}/api/v1/query?query=althing_reading", self.address);
         let answer = Command::new("curl").args(["-s", "--noproxy", "*", &url]).output().unwrap();
@@ -58,13 +58,13 @@ impl Prometheus {
 
 impl Drop for Prometheus {
     fn drop(&mut self) {
-        // Nothing to do when it has ended already.
+        // Ignore errors: the process may already have exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 }
 
-/// A reading that is stale after three of `interval_s`.
+/// Stores a reading that becomes stale after three times `interval_s`.
 fn put(user: &User, series: &str, value: Option<f64>, unit: &str, interval_s: u64) {
     let time_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
     let quality = if value.is_some() { "good" } else { "bad" };

@@ -1,4 +1,4 @@
-//! A hub and a spoke, each with the three lines of `[cluster]` and no other address.
+//! Tests a hub and a spoke whose addresses are configured only by a three-line `[cluster]` section.
 
 use althing_harness::{Network, Ran, User, network::address, until};
 use althing_testing::PATIENCE;
@@ -55,7 +55,7 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Starts the node, and waits until it has greeted its owner.
+    /// Starts the node and waits for its startup banner.
     fn up(&mut self, board: &str, more: &[&str]) {
         let config = self.user.path("config.toml");
         let mut up = self.command(&[&["up", "--config", config.to_str().unwrap()], more].concat());
@@ -74,7 +74,7 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// The node's greeting and its log.
+    /// Returns the node's startup banner and log output.
     fn said(&self) -> String {
         fs::read_to_string(self.user.path("said")).unwrap_or_default()
     }
@@ -97,7 +97,7 @@ impl<'a> Host<'a> {
         until(words, || self.run(args).out.contains(words).then_some(()));
     }
 
-    /// Installs one shipped plugin as `cargo xtask guests` built it. The node would take minutes to build all.
+    /// Installs one bundled plugin prebuilt by `cargo xtask guests`. The node would take minutes to build them all.
     fn give_plugin(&self) {
         self.user.says(&["init"]);
         self.user.give_sensor();
@@ -113,7 +113,7 @@ impl<'a> Host<'a> {
         grant
     }
 
-    /// The times of the measurements of [`SERIES`] between two times, which are seconds apart.
+    /// Returns the timestamps of [`SERIES`] within a range that is seconds long.
     fn measured(&self, from_us: u64, to_us: u64) -> Value {
         let input = format!(
             r#"{{"series": "{SERIES}", "from_us": {from_us}, "to_us": {to_us}, "points": 5000}}"#
@@ -135,7 +135,7 @@ impl Drop for Host<'_> {
     }
 }
 
-/// The whole answer to a plain request. `head` is its first line and more headers.
+/// Sends a plain HTTP request and returns the full response. `head` is the request line plus extra headers.
 fn ask(at: &str, head: &str, body: &[u8]) -> String {
     let mut stream = TcpStream::connect(at).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();
@@ -150,7 +150,7 @@ fn ask(at: &str, head: &str, body: &[u8]) -> String {
 }
 
 #[test]
-fn two_hosts_need_one_grant() {
+fn connecting_a_spoke_to_a_hub_takes_one_grant() {
     let network = Network::of(2);
     let hub_at = format!("{}:3000", address(0));
     let mut hub = Host::new(Some((&network, 0)), HUB);
@@ -170,7 +170,7 @@ fn two_hosts_need_one_grant() {
     hub.until_it_says(&["readings", "get", SERIES], "°C");
     assert_eq!(hub.json(&["status"])["house"]["needs"], Value::Array(Vec::new()));
 
-    // From another host, only /push passes without TLS.
+    // Remote hosts may only access /push without TLS.
     network.within(1, || {
         assert!(ask(&hub_at, "GET /push HTTP/1.1", b"").starts_with("HTTP/1.1 200"));
         let page = ask(&hub_at, "GET / HTTP/1.1", b"");
@@ -199,7 +199,7 @@ fn two_hosts_need_one_grant() {
     assert_eq!(hub.run(&["command", "led", "pi4-node-1", "200", "off"]).code, 1);
     assert!(hub.run(&["command", "beep", "pi4"]).err.contains("these do: pi4-node-1"));
 
-    // The spoke goes on measuring without its hub, and both lose their power.
+    // The spoke keeps measuring while disconnected from the hub. Then both lose power.
     network.cut(1);
     let from_us = spoke.newest_us();
     hub.says(&["command", "beep", "pi4-node-1", "--within", "1s", "--no-wait"]);
@@ -217,7 +217,7 @@ fn two_hosts_need_one_grant() {
 }
 
 #[test]
-fn a_hub_that_goes_back_to_a_snapshot_gets_the_later_readings_again() {
+fn hub_restored_from_a_snapshot_receives_newer_readings_again() {
     let mut hub = Host::new(None, HUB);
     hub.up("none", &["--listen", "127.0.0.1:0"]);
     let url = fs::read_to_string(hub.user.path("data/address")).unwrap();
@@ -245,7 +245,7 @@ fn a_hub_that_goes_back_to_a_snapshot_gets_the_later_readings_again() {
 }
 
 #[test]
-fn a_spoke_without_a_board_names_the_missing_line() {
+fn spoke_without_a_board_reports_the_missing_setting() {
     let mut hub = Host::new(None, HUB);
     hub.up("none", &["--listen", "127.0.0.1:0"]);
     let url = fs::read_to_string(hub.user.path("data/address")).unwrap();

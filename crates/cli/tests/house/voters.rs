@@ -3,7 +3,7 @@
 use althing_harness::{Running, User, until};
 use serde_json::Value;
 
-/// A node that other machines could reach, if there were any.
+/// Flags that make a node listen for other machines.
 const REACHED: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 const NAMES: [&str; 3] = ["zero-a", "pi4", "zero-b"];
@@ -29,7 +29,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
     (machine, node)
 }
 
-/// The time of the newest temperature that the hub has of the machine `name`.
+/// Returns the timestamp of the hub's latest temperature from machine `name`.
 fn measured_us(hub: &User, name: &str) -> Option<u64> {
     let series = format!("{name}/bme280/temperature");
     let ran = hub.run(&["readings", "get", &series, "--read", "local", "--json"]);
@@ -38,7 +38,7 @@ fn measured_us(hub: &User, name: &str) -> Option<u64> {
 }
 
 #[test]
-fn the_hub_shows_all_sensors_and_goes_on_when_the_leader_by_priority_dies() {
+fn hub_shows_all_sensors_and_survives_losing_the_preferred_leader() {
     let (first, _first_node) = voter(NAMES[0], None);
     let (_pi4, pi4_node) = voter(NAMES[1], Some(&first));
     let _third = voter(NAMES[2], Some(&first));

@@ -1,11 +1,11 @@
-//! The roles for jobs and leases, and the grant for a result.
+//! Tests permissions for jobs, leases and job results.
 
 use althing_client::{Client, Endpoint, generate};
 use althing_harness::{House, User};
 use althing_protocol::{Error, Kind, Result, jobs, limits::LEASE_US_MAX, v1};
 
 #[test]
-fn each_role_may_do_its_part_and_no_more() {
+fn each_role_allows_only_its_own_operations() {
     let house = House::new();
     let lines =
         ["job submit a", "job list", "job schedule set a @yearly a", "lock a -- true", "job pause"];
@@ -26,7 +26,7 @@ fn each_role_may_do_its_part_and_no_more() {
     house.ends("--token-file e kv get /photos/a", 4, "sys/get");
 }
 
-/// The index of the instruction's entry.
+/// Submits an instruction and returns its log index.
 async fn submit(client: &Client, instruction: v1::Instruction) -> Result<u64> {
     let outcome = client.submit(vec![instruction]).await?.remove(0);
     match &outcome.result {
@@ -35,7 +35,7 @@ async fn submit(client: &Client, instruction: v1::Instruction) -> Result<u64> {
     }
 }
 
-/// The forger even holds the job. Only the exclusive grant stands in its way.
+/// The forger holds the job's lease, so only the exclusive grant stops it.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_refuses_a_forged_result() {
     let house = House::of(User::new(), &["--peers", "127.0.0.1:0"]);

@@ -1,16 +1,16 @@
-//! Writes under a lease, and the followers of the log that must see them.
+//! Tests writes under a lease, and their visibility to log consumers.
 
 use althing_harness::{House, User};
 use serde_json::{Value, json};
 
-/// For a test in which a lease must first hold and then expire. If the machine was too slow for the given TTL in
-/// seconds, `trial` returns `None`, and is retried with a longer one.
+/// Retries a lease expiry test with increasing TTLs, in seconds. `trial` returns `None` if the machine was too slow and
+/// the lease expired early.
 #[track_caller]
 pub(crate) fn with_growing_ttl<T>(trial: impl FnMut(u64) -> Option<T>) -> T {
     [3, 10, 40].into_iter().find_map(trial).expect("the trial failed with each ttl")
 }
 
-/// Acquires the name for an hour, and returns the fence.
+/// Acquires a one-hour lease on `name` and returns the fence.
 fn acquire(house: &House, name: &str) -> u64 {
     let input = json!({"name": name, "ttl_us": 3_600_000_000_u64});
     house.json(&format!("ops call action:leases.acquire.v1 {input}"))["fence"].as_u64().unwrap()
@@ -24,7 +24,7 @@ fn release(house: &House, name: &str, fence: u64) {
 }
 
 #[test]
-fn a_former_holder_writes_nothing() {
+fn former_lease_holder_cannot_write() {
     let house = House::new();
     let old = acquire(&house, "a");
     release(&house, "a", old);
@@ -55,7 +55,7 @@ fn a_former_holder_writes_nothing() {
 }
 
 #[test]
-fn later_refuses_a_leased_put_with_a_condition_and_a_change_of_several_jobs() {
+fn later_flag_rejects_conditional_leased_puts_and_multi_job_changes() {
     let house = House::new();
     house.says("--key founder outbox flush");
     for (line, excess) in
@@ -67,7 +67,7 @@ fn later_refuses_a_leased_put_with_a_condition_and_a_change_of_several_jobs() {
 }
 
 #[test]
-fn only_bound_keys_disappear() {
+fn only_keys_bound_to_a_lease_are_deleted_with_it() {
     let house = House::new();
     let fence = acquire(&house, "a");
     for put in ["/k/bound 1", "/k/new 1 --if-absent", "/k/kept 1 --keep", "/k/replaced 1"] {
@@ -87,8 +87,8 @@ fn only_bound_keys_disappear() {
 }
 
 #[test]
-fn watch_light_observer_and_log_see_a_key_that_a_tick_deletes() {
-    // Only a node that listens for other machines invites an observer.
+fn key_deleted_by_a_tick_is_seen_by_watch_light_observer_and_log() {
+    // A node must listen for other machines before it can invite an observer.
     let mut house = House::new();
     house.down();
     let mut member =

@@ -1,4 +1,4 @@
-//! `althing lock` and the processes below it.
+//! Tests `althing lock` and its child processes.
 
 use crate::leases::with_growing_ttl;
 use althing_harness::{House, Ran, User, until};
@@ -12,7 +12,7 @@ use std::{
     thread,
 };
 
-/// Ignores SIGTERM, and has an orphan in another session. Prints the ids of guard, shell and orphan.
+/// A script that ignores SIGTERM and spawns an orphan in another session. Prints the guard, shell and orphan PIDs.
 const STUBBORN: &str =
     r#"trap "" TERM; echo $PPID $$ $(setsid sleep 600 >&- 2>&- & echo $!); read x"#;
 
@@ -26,7 +26,7 @@ fn line(pipe: &mut Option<impl Read>) -> String {
     BufReader::with_capacity(1, pipe.as_mut().unwrap()).lines().next().unwrap().unwrap()
 }
 
-/// None if the lease was lost before the script could print.
+/// Reads the PIDs that the script prints. Returns `None` if the lease was lost first.
 fn pids(lock: &mut Child) -> Option<Vec<Pid>> {
     let line = BufReader::with_capacity(1, lock.stdout.as_mut()?).lines().next()?.unwrap();
     line.split(' ').map(|id| Pid::from_raw(id.parse().ok()?)).collect()
@@ -36,14 +36,14 @@ fn are_gone(pids: &[Pid]) -> bool {
     pids.iter().all(|pid| test_kill_process(*pid).is_err())
 }
 
-/// Stdin stays open, so that no `read` of the script ends by itself.
+/// Waits for `lock` to exit. Keeps stdin open so that the script's `read` does not hit EOF.
 fn end(mut lock: Child) -> Ran {
     until("the end of the lock", || lock.try_wait().unwrap());
     lock.wait_with_output().unwrap().into()
 }
 
 #[test]
-fn the_command_has_the_streams_the_signals_and_the_exit_code() {
+fn lock_forwards_stdio_signals_and_the_exit_code() {
     let house = House::new();
     let ran = house
         .user
@@ -74,7 +74,7 @@ fn the_command_has_the_streams_the_signals_and_the_exit_code() {
     house.ends("leases", 0, "no leases");
 }
 
-/// Another program with the user's environment. It finds the `althing` under test.
+/// Builds a command for `program` with the user's environment and the `althing` under test on its `PATH`.
 fn wrapped(house: &House, program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     let own = house.user.binary.parent().unwrap().display();
@@ -121,7 +121,7 @@ fn waiters_write_nothing_and_run_one_at_a_time() {
 }
 
 #[test]
-fn a_command_is_gone_before_the_next_holder_comes() {
+fn command_is_killed_before_the_next_holder_acquires_the_lock() {
     let house = House::new();
     for (signal, code) in [(Signal::KILL, -1), (Signal::STOP, 5)] {
         with_growing_ttl(|seconds| {
@@ -142,7 +142,7 @@ fn a_command_is_gone_before_the_next_holder_comes() {
 }
 
 #[test]
-fn a_command_ends_with_its_guard() {
+fn killing_the_guard_kills_the_command() {
     let house = House::new();
     let mut lock = start(&house, "a --ttl 1h", STUBBORN);
     let pids = pids(&mut lock).unwrap();
@@ -153,7 +153,7 @@ fn a_command_ends_with_its_guard() {
 }
 
 #[test]
-fn renewals_keep_the_command_until_the_node_falls_silent() {
+fn renewals_keep_the_command_running_until_the_node_stops_responding() {
     let ran = with_growing_ttl(|seconds| {
         let mut house = House::new();
         let script = "trap 'echo term; exit' TERM; echo $$; read x";
@@ -171,7 +171,7 @@ fn renewals_keep_the_command_until_the_node_falls_silent() {
 }
 
 #[test]
-fn a_holder_finds_its_node_again_and_learns_that_the_lease_has_ended() {
+fn holder_reconnects_and_detects_the_lost_lease() {
     let mut house = House::new();
     with_growing_ttl(|seconds| {
         // This test waits only for the first renewal, at a fifth of the ttl.
@@ -188,7 +188,7 @@ fn a_holder_finds_its_node_again_and_learns_that_the_lease_has_ended() {
 }
 
 #[test]
-fn a_release_without_an_answer_goes_to_the_next_address() {
+fn unanswered_release_is_retried_at_the_next_address() {
     let mut house = House::new();
     let mut lock = start(&house, "a --ttl 1h", "echo; cat");
     line(&mut lock.stdout);
@@ -198,7 +198,8 @@ fn a_release_without_an_answer_goes_to_the_next_address() {
     house.ends("leases", 0, "no leases");
 }
 
-/// The URL of a relay to the node. Its first connection breaks in place of an answer with a fence.
+/// Starts a proxy to the node and returns its URL. It drops its first connection instead of forwarding a response that
+/// contains a fence.
 fn lossy_relay(house: &House) -> String {
     let address = house.url.trim_start_matches("http://").to_owned();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -225,7 +226,7 @@ fn lossy_relay(house: &House) -> String {
 }
 
 #[test]
-fn a_lock_adopts_its_own_lease_after_a_lost_answer_but_not_the_lease_of_its_twin() {
+fn lock_adopts_only_its_own_lease_after_a_lost_response() {
     let house = House::of(User::new(), &["--set", "http.names=127.0.0.1"]);
     let flags = "a --ttl 1h --no-wait --note same";
     let mut lock = start(&house, &format!("{flags} --url {}", lossy_relay(&house)), "echo $$; cat");
@@ -236,7 +237,7 @@ fn a_lock_adopts_its_own_lease_after_a_lost_answer_but_not_the_lease_of_its_twin
 }
 
 #[test]
-fn locks_of_a_key_reuse_their_sessions_and_leave_the_kept_session_to_the_command() {
+fn locks_reuse_their_sessions_and_leave_the_saved_session_for_the_command() {
     let house = House::new();
     let input = serde_json::json!({"author": house.says("key show founder").trim()});
     let signed = format!("'{}' --key founder", house.user.binary.display());

@@ -1,4 +1,4 @@
-//! Jobs, workers, leases and the outbox by the command line, against real nodes.
+//! CLI tests for jobs, workers, leases and the outbox, against real nodes.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod grants;

@@ -4,7 +4,7 @@ use crate::queue::working;
 use althing_harness::{House, Ran};
 
 #[test]
-fn a_second_run_does_only_new_and_changed_files() {
+fn second_run_processes_only_new_and_changed_files() {
     let house = working();
     for (path, text) in
         [("a.txt", "good 1"), ("x y/ü/a.TXT", "good 2"), ("outer.txt", "bad"), ("b.md", "")]
@@ -16,7 +16,7 @@ fn a_second_run_does_only_new_and_changed_files() {
     house.ends(map, 8, "3 inputs, 3 new jobs: 2 done, 1 failed, 0 left");
     assert_eq!(house.says("capsule get '/in/out/x y/ü/a.TXT' -"), "good 2\n");
     house.ends(map, 8, "/in/outer.txt: ");
-    // The dead job of the former version stays in the group, and no longer counts.
+    // The dead job for the file's previous version remains in the group but is ignored.
     for text in ["good 3\n", "good 4\n", "good 3\n"] {
         house.put("/in/outer.txt", text);
         house.ends(map, 0, "3 inputs, 1 new job: 3 done, 0 failed, 0 left");
@@ -29,7 +29,7 @@ fn a_second_run_does_only_new_and_changed_files() {
 }
 
 #[test]
-fn a_run_cancels_outdated_jobs_and_waits_for_no_foreign_job() {
+fn map_cancels_outdated_jobs_and_does_not_wait_for_unrelated_ones() {
     let house = working();
     fill(&house, 2);
     house.says("job pause");
@@ -50,7 +50,7 @@ fn fill(house: &House, files: usize) {
 }
 
 #[test]
-fn a_run_waits_at_a_full_queue_and_a_killed_run_is_continued() {
+fn map_waits_when_the_queue_is_full_and_resumes_after_a_kill() {
     let house = working();
     fill(&house, 8);
     house.says("job rules --queue-jobs 3");
@@ -70,7 +70,7 @@ fn a_run_waits_at_a_full_queue_and_a_killed_run_is_continued() {
 }
 
 #[test]
-fn requests_that_exceed_an_envelope_go_in_several_calls() {
+fn requests_over_the_envelope_limit_are_split() {
     let house = House::new();
     fill(&house, 260);
     house.user.write("large.json", &format!(r#"{{"text": "{}"}}"#, "x".repeat(17_000)));
@@ -80,7 +80,7 @@ fn requests_that_exceed_an_envelope_go_in_several_calls() {
 }
 
 #[test]
-fn only_other_code_of_a_task_replaces_the_jobs() {
+fn jobs_are_replaced_only_when_the_task_code_changes() {
     let house = House::new();
     fill(&house, 1);
     let map = "job map sieve --over /in --to /out --no-wait";

@@ -1,4 +1,4 @@
-//! Jobs as extensions, the house and the metrics see them.
+//! Tests how jobs are exposed to extensions, `althing status` and metrics.
 
 use althing_harness::{House, until};
 use althing_operations::text::encode_base64;
@@ -18,7 +18,7 @@ fn package(house: &House, request: &str, init: &Value) {
     house.user.write("probe.toml", &manifest);
 }
 
-/// Installs an extension that makes the calls at its start. Each answer must have the given words.
+/// Installs an extension that makes `calls` on startup, and asserts that each response contains the given text.
 fn probe(house: &House, calls: &[(&str, Value, &str)]) {
     let steps =
         calls.iter().map(|(name, input, _)| json!({"ask": [name, null, input.to_string(), 1]}));
@@ -38,7 +38,7 @@ fn raw(v1::Instruction { method, args, .. }: v1::Instruction) -> Value {
 }
 
 #[test]
-fn an_extension_dispatches_the_types_of_its_manifest() {
+fn extension_can_dispatch_job_types_listed_in_its_manifest() {
     let house = House::new();
     package(&house, &format!("{{operations = ['{DISPATCH}'], reason = 'r'}}"), &json!([]));
     house.ends("extension install probe.wasm", 2, "job_types = ");
@@ -55,7 +55,7 @@ fn an_extension_dispatches_the_types_of_its_manifest() {
 }
 
 #[test]
-fn no_grant_lets_an_extension_work_manage_or_define_a_type() {
+fn extension_can_never_run_or_manage_jobs_or_define_job_types() {
     let house = House::new();
     house.says("grant any */*");
     let foreign = json!({"id": house.submit("x")});
@@ -104,7 +104,7 @@ fn status_and_metrics_report_dead_letters_and_refused_schedules() {
 }
 
 #[test]
-fn a_poll_blocks_no_request_and_ends_with_the_node() {
+fn long_poll_does_not_block_requests_and_stops_on_shutdown() {
     let mut house = House::configured("[limits]\nrequests_max = 1");
     let offer = jobs::offer(&v1::JobOffer { name: "w".into(), slots: 1, ..Default::default() });
     house.says(&format!("ops call action:instruction.submit.v1 '{}'", raw(offer)));

@@ -12,7 +12,7 @@ use std::{fs, path::PathBuf};
 
 const FLUSH: &str = "--key phone outbox flush";
 
-/// A house with the key `phone`, which has a session.
+/// Starts a node and creates the key `phone` with an open session.
 fn house() -> House {
     let house = House::new();
     house.says("key new phone");
@@ -25,8 +25,8 @@ fn later(house: &House, line: &str) {
     house.ends(&format!("--key phone --later {line}"), 0, "is waiting in the outbox of phone");
 }
 
-/// Adds commands that raise `/n` from 0 to `count`. The realm refuses such a command if it comes
-/// twice, too early, or after a gap.
+/// Queues commands that increment `/n` from 0 to `count`. The realm rejects any that is duplicated, reordered or
+/// follows a gap.
 fn count_to(house: &House, count: u64) {
     let keys = keys(house);
     let to = Destination::Realm(realm(house).parse().unwrap());
@@ -64,7 +64,7 @@ fn sessions(house: &House) -> Vec<u64> {
     list["sessions"].as_array().unwrap().iter().map(|it| it["session"].as_u64().unwrap()).collect()
 }
 
-/// A client of the key that does not flush.
+/// Connects with the `phone` key without flushing its outbox.
 async fn client(house: &House, has_the_session: bool) -> Client {
     let keys = keys(house);
     let node = Endpoint::discover(&house.user.path("data")).unwrap();
@@ -73,7 +73,7 @@ async fn client(house: &House, has_the_session: bool) -> Client {
     Client::connect_with(&node, keys.load("phone").ok(), options).await.unwrap()
 }
 
-/// Flushes command 1, and leaves its file as a crash before the answer would.
+/// Flushes command 1, then restores its file to simulate a crash before the response.
 async fn flush_without_answer(house: &House, client: &Client) {
     let outbox = Outbox::of(&keys(house), "phone").unwrap();
     let path = file(house, 1);
@@ -84,7 +84,7 @@ async fn flush_without_answer(house: &House, client: &Client) {
 }
 
 #[test]
-fn commands_wait_without_a_node_and_run_in_order_before_an_online_command() {
+fn commands_queue_offline_and_run_in_order_before_an_online_command() {
     let mut house = house();
     house.down();
     later(&house, "kv put /n 1 --if-value 0");
@@ -104,7 +104,7 @@ fn commands_wait_without_a_node_and_run_in_order_before_an_online_command() {
 }
 
 #[test]
-fn later_is_refused_without_an_effect() {
+fn rejected_later_flag_has_no_side_effects() {
     let house = house();
     for line in [
         "key new other",
@@ -125,7 +125,7 @@ fn later_is_refused_without_an_effect() {
 }
 
 #[test]
-fn calls_messages_and_jobs_can_wait() {
+fn calls_messages_and_jobs_can_be_queued() {
     let house = house();
     house.says("grant key:phone */*");
     later(&house, "job submit resize");
@@ -154,7 +154,7 @@ fn a_refused_command_blocks_later_ones() {
         house.ends(line, 4, "command 1 (kv put /other x) was refused");
     }
     house.says("grant key:phone sys/put --prefix /other");
-    // The intake refused the first command. The log refuses the second.
+    // The first command was rejected at intake. The second fails when it is applied.
     house.ends(FLUSH, 5, "command 2 ");
     assert_eq!(states(&house), ["refused", "waiting"]);
     house.says("kv put /n 1 --if-value 0");
@@ -163,7 +163,7 @@ fn a_refused_command_blocks_later_ones() {
 }
 
 #[test]
-fn a_command_that_took_effect_in_part_is_not_repeated() {
+fn partially_applied_command_is_not_repeated() {
     let house = house();
     let shown = |it: v1::Instruction| json!({"program": "sys", "method": it.method, "args_base64": BASE64.encode(&it.args)});
     let instructions = [sys::put("/n", "1"), sys::session_close(1)].map(shown);
@@ -176,7 +176,7 @@ fn a_command_that_took_effect_in_part_is_not_repeated() {
 }
 
 #[tokio::test]
-async fn after_a_closed_session_unsent_commands_run_and_a_sent_command_is_named() {
+async fn after_session_close_unsent_commands_run_and_a_sent_one_is_reported() {
     let house = house();
     count_to(&house, 1);
     flush_without_answer(&house, &client(&house, true).await).await;
@@ -190,7 +190,7 @@ async fn after_a_closed_session_unsent_commands_run_and_a_sent_command_is_named(
 }
 
 #[tokio::test]
-async fn an_outcome_that_left_the_window_of_its_session_is_unknown() {
+async fn outcome_evicted_from_the_session_window_is_unknown() {
     let house = house();
     count_to(&house, 1);
     let client = client(&house, true).await;
@@ -203,11 +203,11 @@ async fn an_outcome_that_left_the_window_of_its_session_is_unknown() {
 }
 
 #[test]
-fn flushes_that_are_killed_or_run_at_once_do_each_command_once() {
+fn killed_or_concurrent_flushes_run_each_command_once() {
     let house = house();
     count_to(&house, 150);
     for _ in 0..10 {
-        // The drop sends SIGKILL.
+        // Dropping the process handle sends SIGKILL.
         house.user.start_for_people(&["--key", "phone", "outbox", "flush"]).text();
     }
     let adds = (0..4).map(|n| format!("--key phone --later kv put /n/{n} x --if-absent"));
@@ -222,7 +222,7 @@ fn flushes_that_are_killed_or_run_at_once_do_each_command_once() {
 }
 
 #[test]
-fn a_long_command_of_the_key_blocks_nothing() {
+fn long_running_command_does_not_block_the_outbox() {
     let house = house();
     let mut watch = house.user.start(&["--key", "phone", "kv", "watch", "/n", "--from", "1"]);
     assert_eq!(watch.line()["value"], "0");
@@ -248,7 +248,7 @@ fn each_realm_gets_only_its_own_commands() {
 }
 
 #[test]
-fn damage_costs_only_the_damaged_command() {
+fn corruption_affects_only_the_corrupt_command() {
     let house = house();
     count_to(&house, 2);
     let bytes = fs::read(file(&house, 2)).unwrap();

@@ -1,4 +1,4 @@
-//! `althing job`: single jobs, and the rules of the queue.
+//! Tests `althing job`: individual jobs and queue behaviour.
 
 use althing_harness::{House, Ran, User};
 use std::{
@@ -35,7 +35,7 @@ pub(crate) fn working() -> House {
 }
 
 #[test]
-fn wait_reports_the_answer_and_final_state_of_the_job() {
+fn wait_reports_the_job_result_and_final_state() {
     let house = working();
     let answer = "hello\t3\\u{1b}[2J\n";
     assert_eq!(house.says(r#"job submit greeting {"times":3} --wait"#), answer);
@@ -56,7 +56,7 @@ fn wait_reports_the_answer_and_final_state_of_the_job() {
 }
 
 #[test]
-fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
+fn invalid_request_creates_no_job_and_stuck_job_reports_why() {
     let house = working();
     for (line, code, text) in [
         ("greting", 3, "did you mean \"greeting\""),
@@ -98,7 +98,7 @@ fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
 }
 
 #[test]
-fn a_job_behind_a_stuck_job_names_that_job() {
+fn job_reports_the_stuck_job_it_depends_on() {
     let house = House::new();
     let why = "the earlier job 1 is waiting: the realm has no worker; try: althing token new";
     house.submit("step");
@@ -119,7 +119,7 @@ fn a_job_behind_a_stuck_job_names_that_job() {
 }
 
 #[test]
-fn the_doctor_names_a_stuck_job_at_once() {
+fn doctor_reports_a_stuck_job_immediately() {
     let house = House::new();
     let says = |text: &str| house.run("doctor").out.contains(text);
     assert!(!says("Jobs of type"));
@@ -153,7 +153,7 @@ fn a_chain_is_cancelled_and_retried_as_a_group() {
 }
 
 #[test]
-fn a_watch_outlasts_a_restart_and_repeats_nothing() {
+fn watch_survives_a_restart_without_duplicates() {
     let mut house = House::new();
     let mut watch = house.user.start_for_people(&["job", "watch"]);
     assert!(watch.text().contains("0 open jobs"));
@@ -167,7 +167,7 @@ fn a_watch_outlasts_a_restart_and_repeats_nothing() {
 }
 
 #[test]
-fn before_the_switch_the_refusal_names_its_command() {
+fn error_under_old_semantics_suggests_the_switch_command() {
     let user = User::new();
     user.says(&["init", "--semantics", "1"]);
     let house = House::of(user, &[]);

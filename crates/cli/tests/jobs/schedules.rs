@@ -1,4 +1,4 @@
-//! `althing job schedule`, with this machine's table of time zones.
+//! Tests `althing job schedule` with the system time zone database.
 
 use crate::queue::working;
 use althing_harness::House;
@@ -7,7 +7,7 @@ use serde_json::Value;
 const HOUR_US: u64 = 3_600_000_000;
 
 #[test]
-fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
+fn schedule_uses_the_time_zone_flag_or_the_system_zone() {
     let house = House::new();
     for (machine, flag, name, hour) in [
         ("Asia/Tokyo", "", Some("Asia/Tokyo"), 3),
@@ -40,7 +40,7 @@ fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
 }
 
 #[test]
-fn a_schedule_says_why_it_cannot_succeed() {
+fn schedule_reports_why_it_cannot_succeed() {
     let house = working();
     let set = "job schedule set a @yearly sift --input /a --zone Asia/Tokyo";
     house.ends(set, 2, "--to PATH");

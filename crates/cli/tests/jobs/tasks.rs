@@ -1,4 +1,4 @@
-//! Tasks, from the package to the result.
+//! End-to-end tests for tasks, from installing the package to reading the result.
 
 use althing_harness::House;
 use std::fs;
@@ -9,7 +9,7 @@ fn package(name: &str) -> String {
     format!("'{ROOT}/target/tasks/{name}.wasm'")
 }
 
-/// A house whose node is a worker that may read and write everywhere.
+/// Starts a node with a worker that may read and write all paths.
 pub(crate) fn with_worker(config: &str) -> House {
     let house =
         House::configured(&format!("[node]\nlabels = {{ name = 'box' }}\n[worker]\n{config}"));
@@ -57,7 +57,7 @@ fn a_worker_passes_checkpoint_limits_and_grants_to_a_task() {
 }
 
 #[test]
-fn thumbnails_go_to_their_usual_place() {
+fn thumbnails_are_written_to_the_default_path() {
     let house = with_worker("");
     house.says(&format!("job install {}", package("photo-thumbnails")));
     for name in ["turned-6.jpg", "turned-6.png", "turned-6.heic"] {
@@ -67,7 +67,7 @@ fn thumbnails_go_to_their_usual_place() {
         house.put(&format!("/photos/{name}"), file);
         house.says(&format!("job submit photo-thumbnails --input /photos/{name} --wait"));
         house.says(&format!("capsule get /processed_photos/{name}.jpg {name}"));
-        // The header of the frame: 8 bits, 64 high, 96 wide.
+        // JPEG frame header: 8 bits, height 64, width 96.
         let upright = [0xff, 0xc0, 0, 17, 8, 0, 64, 0, 96];
         let made = fs::read(house.user.path(name)).unwrap();
         assert!(made.windows(upright.len()).any(|bytes| bytes == upright), "{name}");
@@ -79,7 +79,7 @@ fn thumbnails_go_to_their_usual_place() {
 }
 
 #[test]
-fn the_revision_in_a_claim_replaces_the_package_that_a_worker_has_loaded() {
+fn worker_reloads_the_package_when_a_claim_has_another_revision() {
     let house = with_worker("");
     house.says(&format!("job install {} --name probe", package("task-probe")));
     house.job_when(house.submit("probe"), "done");

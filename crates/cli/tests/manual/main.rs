@@ -1,4 +1,4 @@
-//! The manual, followed literally. The quick tier follows README.
+//! Runs the commands in the manual exactly as written. The quick tier covers the README.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 use althing_harness::page::{commands, follow, pages_in, read};
@@ -76,7 +76,7 @@ pages! {
 }
 
 #[test]
-fn no_page_with_commands_is_left_out() {
+fn every_page_with_commands_is_tested() {
     for name in pages_in("docs") {
         if !name.starts_with("docs/internals/") && !commands(&read(&name)).is_empty() {
             assert!(PAGES.contains(&name.as_str()), "{name}: add it to `pages!`");

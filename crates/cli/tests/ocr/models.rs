@@ -45,7 +45,7 @@ fn is_installed(user: &User) -> bool {
 }
 
 #[test]
-fn the_model_comes_from_a_mirror_or_a_file() {
+fn model_installs_from_a_mirror_or_a_file() {
     let user = User::new();
     let mirror = mirror();
     let _node = user.up();
@@ -67,7 +67,7 @@ fn the_model_comes_from_a_mirror_or_a_file() {
 }
 
 #[test]
-fn the_node_checks_the_hashes_too() {
+fn node_also_verifies_model_hashes() {
     let user = User::new();
     let _node = user.up();
     let uploads = OCR.files.each_ref().map(|file| {
@@ -81,7 +81,7 @@ fn the_node_checks_the_hashes_too() {
 }
 
 #[test]
-fn a_member_that_joins_later_reads_with_the_model_of_the_realm() {
+fn new_member_runs_ocr_with_the_model_stored_in_the_realm() {
     let founder = User::new();
     let member = User::new();
     let ports = ["--listen", "127.0.0.1:0", "--peers", "127.0.0.1:0"];

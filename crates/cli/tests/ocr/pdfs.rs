@@ -1,4 +1,4 @@
-//! PDFs, on a node without the model.
+//! Tests PDF text extraction on a node without the OCR model.
 
 use crate::{
     is_refused, needs_model, ocr, ocr_refuses, sample_file,
@@ -10,7 +10,7 @@ use rand::{RngExt, SeedableRng, rngs::StdRng};
 use serde_json::json;
 
 #[test]
-fn only_a_sound_text_layer_needs_no_model() {
+fn model_is_required_unless_the_text_layer_is_valid() {
     let user = User::new();
     let _node = user.up();
     for degrees in [0.0, 90.0, -90.0, 175.0] {
@@ -28,7 +28,7 @@ fn only_a_sound_text_layer_needs_no_model() {
 }
 
 #[test]
-fn a_file_comes_by_path_or_in_base64_and_each_way_needs_its_grants() {
+fn path_and_base64_inputs_each_require_their_grants() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     let pdf = Sample::of(RECEIPT).pdf();
@@ -67,7 +67,7 @@ fn no_page_of_a_long_pdf_is_dropped_silently() {
     assert_eq!([&end["page_count"], &end["lines"][1]["row"]], [500, 2]);
 }
 
-/// A PDF whose tree of attachments has a cycle. The catalog names the first attachment again.
+/// Builds a PDF with a cyclic attachment tree. The catalog also references the first attachment.
 fn with_attachments(count: usize, xml: &str) -> Vec<u8> {
     let file = |at| format!("<< /F (bill.xml) /EF << /F {} 0 R >> >>", at + 5);
     let files: Vec<_> = (0..count).map(file).collect();
@@ -78,19 +78,19 @@ fn with_attachments(count: usize, xml: &str) -> Vec<u8> {
 }
 
 #[test]
-fn embedded_xml_comes_along_within_limits() {
+fn embedded_xml_is_returned_within_limits() {
     let user = User::new();
     let _node = user.up();
     let read = ocr(&user, &with_attachments(1, "\u{feff}<a>ä</a>"));
     assert_eq!(read["attachments"], json!([{"name": "bill.xml", "text": "<a>ä</a>"}]));
     ocr_refuses(&user, &with_attachments(ATTACHMENTS_MAX + 1, "<a/>"), "embeds more");
     ocr_refuses(&user, &with_attachments(1, &"a".repeat(ATTACHMENTS_BYTES_MAX + 1)), "embeds more");
-    // JSON takes six bytes for each of these.
+    // Each of these characters takes six bytes in JSON.
     ocr_refuses(&user, &with_attachments(1, &"\u{1}".repeat(3 << 20)), "too much text");
 }
 
 #[test]
-fn locked_cut_and_overfull_pdfs_are_refused() {
+fn encrypted_truncated_and_oversized_pdfs_are_rejected() {
     let user = User::new();
     let _node = user.up();
     let key = "ab".repeat(32);
@@ -105,7 +105,7 @@ fn locked_cut_and_overfull_pdfs_are_refused() {
 }
 
 #[test]
-fn random_damage_never_looks_like_a_fault_of_the_node() {
+fn random_corruption_is_never_reported_as_a_node_failure() {
     let user = User::new();
     let _node = user.up();
     let files =

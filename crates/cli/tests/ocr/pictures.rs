@@ -1,4 +1,4 @@
-//! Pixels, read by the real model.
+//! Tests OCR on images with the real model.
 
 use crate::{
     model_dir, needs_model, ocr, ocr_refuses,
@@ -25,25 +25,25 @@ fn pictures_are_turned_upright_and_read_in_rows() {
     for (degrees, format) in [(7.0, Jpeg), (90.0, Png), (175.0, WebP), (-90.0, Jpeg)] {
         is_receipt(&ocr(&user, &Sample::turned(degrees).picture(format)), degrees);
     }
-    // Orientation 2 says that the pixels are mirrored.
+    // Exif orientation 2 means mirrored.
     let exif =
         b"\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x02\0\0\0\0\0\0";
     let mirrored = Sample::of(&format!("-1 0 0 1 150 0 cm {RECEIPT}")).picture(Jpeg);
     is_receipt(&ocr(&user, &[&mirrored[..2], exif, &mirrored[2..]].concat()), 0.0);
     assert_eq!(ocr(&user, &Sample::of("").picture(Jpeg))["text"], "");
 
-    // The rows cross the seam between two tiles of the detector.
+    // The rows cross the boundary between two detector tiles.
     let long = Sample::of(&format!("{RECEIPT} 1 0 0 1 0 45 cm ").repeat(10));
     let read = ocr(&user, &Sample { height: Some(560), ..long }.picture(Png));
     assert_eq!(read["text"], [TEXT; 10].join("\n"));
 }
 
 #[test]
-fn the_files_of_phones_and_scanners_are_read() {
+fn heic_and_multi_page_tiff_are_supported() {
     let user = User::new();
     let _node = user.up();
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
-    // Pillow wrote the pages: black and white as a fax, grey and turned, and in colour as a JPEG.
+    // The TIFF pages were generated with Pillow: black-and-white fax, rotated greyscale, and colour JPEG.
     for (file, pages) in [(HEIC, 1), (include_bytes!("pages.tiff"), 3)] {
         let read = ocr(&user, file);
         assert_eq!(read["page_count"], pages);
@@ -54,7 +54,7 @@ fn the_files_of_phones_and_scanners_are_read() {
 }
 
 #[test]
-fn the_pixels_of_a_pdf_overrule_a_wrong_text_layer_even_in_the_cache() {
+fn ocr_overrides_a_wrong_pdf_text_layer_even_when_cached() {
     let user = User::new();
     let _node = user.up();
     let shifted = Sample::scrambled(0x22).pdf();
@@ -68,7 +68,7 @@ fn the_pixels_of_a_pdf_overrule_a_wrong_text_layer_even_in_the_cache() {
 }
 
 #[test]
-fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
+fn hidden_text_in_a_scan_is_used_only_without_the_model() {
     let user = User::new();
     let _node = user.up();
     let guess = RECEIPT.replace("5,85", "5,35");
@@ -92,7 +92,7 @@ fn the_hidden_text_of_a_scan_counts_only_without_the_model() {
 }
 
 #[test]
-fn hidden_text_beats_the_pixels_only_if_the_model_lacks_most_of_its_letters() {
+fn hidden_text_is_preferred_only_if_the_model_lacks_most_of_its_letters() {
     let user = User::new();
     let _node = user.up();
     user.says(&["models", "install", "ocr", "--from", model_dir()]);
@@ -104,7 +104,7 @@ fn hidden_text_beats_the_pixels_only_if_the_model_lacks_most_of_its_letters() {
 }
 
 #[test]
-fn unreadable_pictures_get_a_reason_and_a_remedy() {
+fn unreadable_images_report_a_reason_and_a_fix() {
     let user = User::new();
     let _node = user.up();
     ocr_refuses(&user, b"", "sample: is empty");

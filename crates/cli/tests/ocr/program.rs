@@ -1,4 +1,4 @@
-//! A node whose program `althing-models` is missing or outdated.
+//! Tests a node with a missing or outdated `althing-models` binary.
 
 use crate::{
     is_refused, sample_file,
@@ -11,14 +11,14 @@ use std::{
     path::PathBuf,
 };
 
-/// Starts a node that looks for the program at a path where nothing is yet.
+/// Starts a node whose `ai.program` path does not exist yet.
 fn without_program(user: &User) -> (Running, PathBuf) {
     let path = user.path("althing-models");
     (user.up_with(&["--set", &format!("ai.program={}", path.display())]).0, path)
 }
 
 #[test]
-fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
+fn models_binary_problems_are_reported_and_receipts_wait_for_the_fix() {
     let user = User::new();
     let (_node, program) = without_program(&user);
     let file = sample_file(&user, &Sample::of(RECEIPT).pdf());
@@ -46,9 +46,9 @@ fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
 }
 
 #[test]
-fn the_remedy_for_a_missing_program_names_the_model_that_the_work_needs() {
+fn missing_binary_hint_mentions_the_required_model() {
     let mut user = User::new();
-    // A hard link gives the binary a folder without the program, and saves a slow copy.
+    // Hard-link the binary into a folder without `althing-models`. Copying would be slow.
     let folder = tempfile::tempdir_in(user.binary.parent().unwrap()).unwrap();
     let alone = folder.path().join("althing");
     fs::hard_link(&user.binary, &alone).unwrap();

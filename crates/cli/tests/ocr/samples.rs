@@ -11,12 +11,12 @@ pub(crate) const TEXT: &str = "Bäckerei Sonne\nRoggenbrot 3,40\nSUMME 5,85";
 pub(crate) const RECEIPT: &str = r"BT /F 10 Tf 110 60 Td (5,85) Tj 0 15 Td (3,40) Tj
     -90 15 Td (B\344ckerei Sonne) Tj 0 -15 Td (Roggenbrot) Tj 0 -15 Td (SUMME) Tj ET";
 
-/// A PDF. The fields with the name of a dictionary add entries to that dictionary.
+/// A PDF builder. Fields named after a PDF dictionary add entries to it.
 #[derive(Default)]
 pub(crate) struct Sample {
     /// The content stream of each page.
     pub(crate) pages: Vec<String>,
-    /// Objects with the numbers 4, 5 and so on.
+    /// Extra PDF objects, numbered from 4.
     pub(crate) objects: Vec<String>,
     pub(crate) height: Option<u32>,
     pub(crate) catalog: String,
@@ -29,7 +29,7 @@ pub(crate) fn stream(entries: &str, data: &str) -> String {
     format!("<< {entries} /Length {} >>\nstream\n{data}\nendstream", data.len())
 }
 
-/// Makes a font claim the characters from `first` on for `codes`, and Latin-1 for the other codes.
+/// Builds a character map from `codes` to characters starting at `first`. Other codes map to Latin-1.
 fn character_map(codes: RangeInclusive<u8>, first: u16) -> String {
     let (low, high) = codes.into_inner();
     let before = low - 1;
@@ -54,7 +54,7 @@ impl Sample {
         Self::of(&format!("{turn} {RECEIPT}"))
     }
 
-    /// The receipt, with a text layer that has the characters from `first` on in place of ASCII.
+    /// Builds the receipt with a text layer that maps ASCII to characters starting at `first`.
     pub(crate) fn scrambled(first: u16) -> Self {
         let objects = vec![character_map(b'!'..=b'~', first)];
         Self { font: "/ToUnicode 4 0 R", objects, ..Self::of(RECEIPT) }
@@ -93,7 +93,7 @@ impl Sample {
         format!("{body}xref\n0 {size}\n{table}{trailer}\nstartxref\n{start}\n%%EOF\n").into()
     }
 
-    /// The first page at 144 dpi. A JPEG has white paper, the other formats transparent black.
+    /// Renders the first page at 144 dpi. The background is white for JPEG and transparent black otherwise.
     pub(crate) fn picture(self, format: ImageFormat) -> Vec<u8> {
         let pdf = Pdf::new(self.pdf()).unwrap();
         let settings = PixmapSettings { x_scale: 2.0, y_scale: 2.0, bg_color: TRANSPARENT };
@@ -121,7 +121,7 @@ pub(crate) fn scan() -> Vec<u8> {
 /// Draws the scan over the whole page.
 pub(crate) const PICTURE: &str = "q 150 0 0 150 0 0 cm /I Do Q";
 
-/// A PDF whose `content` may draw the scan, and may make text transparent by `/Clear gs`.
+/// Builds a PDF from `content`, which can draw the scan and make text transparent with `/Clear gs`.
 pub(crate) fn scan_in(content: &str) -> Vec<u8> {
     scanned(content).pdf()
 }

@@ -1,4 +1,4 @@
-//! The worker's process, seen through `/proc`.
+//! Tests the OCR worker process by inspecting `/proc`.
 
 use crate::{
     ocr, ocr_refuses, sample_file,
@@ -21,8 +21,8 @@ fn worker_of(node: &Running) -> Option<Pid> {
     pids.find(|pid| stat(*pid).is_some_and(|fields| fields[1] == node.id().to_string()))
 }
 
-/// Sends a PDF in which each of ten forms draws the next one twenty times. Waits until the worker
-/// is in the middle of it.
+/// Submits a slow PDF (ten nested forms, each drawing the next twenty times) and waits until the worker is processing
+/// it.
 fn occupy(user: &User, node: &Running) -> (Child, Pid) {
     let form = |next| {
         let resources = format!("/Resources << /XObject << /X {next} 0 R >> >>");
@@ -38,12 +38,12 @@ fn occupy(user: &User, node: &Running) -> (Child, Pid) {
 }
 
 #[test]
-fn the_worker_has_the_lowest_priority_unless_a_setting_gives_it_another() {
+fn worker_priority_is_lowest_by_default_and_configurable() {
     let mut user = User::new();
     user.yields = true;
     for (flags, niceness) in [(&[][..], 19), (&["--set", "ai.ocr_niceness=18"], 18)] {
         let (node, _) = user.up_with(flags);
-        // The test waits for no result: at this priority, the worker gets little time.
+        // Do not wait for the result: at this priority the worker gets little CPU time.
         let file = sample_file(&user, &Sample::turned(niceness.into()).pdf());
         let mut client = user.command(&["ocr", &file]).spawn().unwrap();
         until(&format!("a worker with the nice value {niceness}"), || {
@@ -55,7 +55,7 @@ fn the_worker_has_the_lowest_priority_unless_a_setting_gives_it_another() {
 }
 
 #[test]
-fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
+fn cache_hits_skip_the_worker_and_a_decompression_bomb_kills_only_the_worker() {
     let user = User::new();
     let node = user.up();
     let first = ocr(&user, &Sample::of(RECEIPT).pdf());
@@ -76,7 +76,7 @@ fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
 }
 
 #[test]
-fn an_idle_worker_ends_and_the_next_file_starts_another() {
+fn idle_worker_exits_and_is_restarted_on_demand() {
     let user = User::new();
     let (node, _) = user.up_with(&["--set", "ai.idle_seconds=3"]);
     assert_eq!(worker_of(&node), None);
@@ -87,31 +87,31 @@ fn an_idle_worker_ends_and_the_next_file_starts_another() {
 }
 
 #[test]
-fn the_file_of_a_killed_worker_goes_to_another_worker() {
+fn file_is_retried_when_its_worker_is_killed() {
     let user = User::new();
     let node = user.up();
     let (mut client, worker) = occupy(&user, &node);
     kill_process(worker, Signal::KILL).unwrap();
-    // The command tries again by itself, so the node starts another worker for the same upload.
+    // The CLI retries automatically, so the node starts another worker for the same upload.
     until("another worker", || worker_of(&node).filter(|next| *next != worker));
     client.kill().unwrap();
     client.wait().unwrap();
 }
 
 #[test]
-fn an_endless_page_ends_at_its_limit_or_with_the_node() {
+fn endless_page_is_stopped_by_the_cpu_limit_or_node_exit() {
     let user = User::new();
     let node = user.up();
     let (client, worker) = occupy(&user, &node);
     user.says(&["kv", "put", "/still", "serving"]);
-    // The test brings the worker's own limit forward, to spare half a minute.
+    // Lower the worker's CPU limit to avoid waiting half a minute.
     let own = prlimit(Some(worker), Resource::Cpu, Rlimit { current: Some(1), maximum: Some(99) });
     assert_eq!(own.unwrap().current, Some(31));
     let ran = Ran::from(client.wait_with_output().unwrap());
     assert!(ran.err.contains("invalid") && ran.err.contains("CPU time"), "{ran:?}");
 
     let (mut client, worker) = occupy(&user, &node);
-    // With a far limit, only the node's end can stop the worker in time.
+    // With a high CPU limit, only the node's exit can stop the worker in time.
     prlimit(Some(worker), Resource::Cpu, Rlimit { current: Some(99), maximum: Some(99) }).unwrap();
     drop(node);
     until("the worker's end", || stat(worker).is_none().then_some(()));

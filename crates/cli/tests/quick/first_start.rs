@@ -1,4 +1,4 @@
-//! What a newcomer reads in the first minutes.
+//! Tests the output that a new user sees on first run.
 
 use althing_harness::{House, User, until};
 use std::fs::{self, File};
@@ -15,7 +15,7 @@ const UP: [&str; 8] = [
 ];
 
 #[test]
-fn without_compilers_up_names_the_missing_samples_and_ends_with_the_address() {
+fn up_without_compilers_lists_missing_samples_and_prints_the_address_last() {
     let user = User::new();
     let mut up = user.command(&UP);
     up.env("PATH", "").env_remove("CARGO").env_remove("RUSTC");
@@ -41,7 +41,7 @@ fn without_compilers_up_names_the_missing_samples_and_ends_with_the_address() {
 }
 
 #[test]
-fn status_begins_with_the_verdict_and_the_machines_and_ends_with_hashes() {
+fn status_prints_health_and_machines_first_and_hashes_last() {
     let house = House::new();
     let status = house.says("status");
     let parts: Vec<_> = status.split("\n\n").collect();

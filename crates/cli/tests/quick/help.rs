@@ -1,23 +1,23 @@
-//! Reads the lists in the output of `--help`.
+//! Parses the command and option lists in `--help` output.
 
 use althing_harness::User;
 
 /// One command or one option.
 pub(crate) struct Item {
-    /// The heading of its list, like `Commands`.
+    /// The section heading, such as `Commands`.
     pub(crate) heading: String,
-    /// Like `put`, or `--data <DIR>`.
+    /// The command or option, such as `put` or `--data <DIR>`.
     pub(crate) term: String,
     pub(crate) text: String,
 }
 
-/// The help of `althing WORDS`, if the binary has that command.
+/// Returns the output of `althing WORDS --help`, or `None` if there is no such command.
 pub(crate) fn ask(user: &User, words: &[&str]) -> Option<String> {
     let ran = user.command(words).arg("--help").env("COLUMNS", "100").output().unwrap();
     ran.status.success().then(|| String::from_utf8(ran.stdout).unwrap())
 }
 
-/// The items of all lists, without the examples and the text after them.
+/// Parses all list items before the `Examples:` section.
 pub(crate) fn items(help: &str) -> Vec<Item> {
     let mut items = Vec::<Item>::new();
     let mut heading = "";

@@ -1,4 +1,4 @@
-//! Plain requests of HTTP and S3, without a client from outside.
+//! Minimal HTTP and S3 requests without a third-party client.
 
 use data_encoding::HEXLOWER;
 use ring::{digest, hmac};
@@ -9,7 +9,7 @@ use std::{
     time::SystemTime,
 };
 
-/// Sends a request. The answer ends with the stream.
+/// Sends a request. Read the returned stream to EOF for the response.
 pub(crate) fn send(host: &str, line: &str, headers: &str, body: &[u8]) -> TcpStream {
     let head = format!(
         "{line} HTTP/1.0\r\nhost: {host}\r\ncontent-length: {}\r\n{headers}\r\n",
@@ -20,7 +20,7 @@ pub(crate) fn send(host: &str, line: &str, headers: &str, body: &[u8]) -> TcpStr
     stream
 }
 
-/// The body of a success, or else the whole answer.
+/// Sends a request. Returns the body on success and the full response on failure.
 pub(crate) fn request(
     host: &str,
     line: &str,
@@ -35,12 +35,12 @@ pub(crate) fn request(
     }
 }
 
-/// The headers that sign a request of S3. The query of `target` must be sorted and encoded.
+/// Returns the signature headers for an S3 request. The query in `target` must be sorted and encoded.
 pub(crate) fn signed(credentials: &Value, host: &str, method: &str, target: &str) -> String {
     signed_copy(credentials, host, method, target, None)
 }
 
-/// The same for a request that may copy the object `source`.
+/// Like [`signed`], but with an optional copy `source`.
 pub(crate) fn signed_copy(
     credentials: &Value,
     host: &str,

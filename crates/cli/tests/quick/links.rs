@@ -1,4 +1,4 @@
-//! Each link in the Markdown files leads somewhere, and an index leads to each page of the docs.
+//! Checks that all Markdown links resolve and that every docs page is linked from an index.
 
 use althing_harness::page::{pages_in, read};
 use althing_testing::checkout;
@@ -8,10 +8,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// These files only redirect from paths that released binaries print to the current page.
+/// Redirect stubs for paths that released binaries still print.
 const SIGNPOSTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
 
-/// The lines outside blocks of code.
+/// Returns the lines outside code blocks.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut is_code = false;
     text.lines().filter(move |line| {
@@ -21,7 +21,7 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The links of a page into the checkout: the file, and the anchor, which may be empty.
+/// Returns a page's links within the repository, as pairs of file and anchor (possibly empty).
 fn links(page: &str) -> Vec<(PathBuf, String)> {
     let text = read(page);
     let file = checkout().join(page);
@@ -34,7 +34,7 @@ fn links(page: &str) -> Vec<(PathBuf, String)> {
     targets.filter(|target| !target.contains("://")).map(link).collect()
 }
 
-/// A forge makes the anchor of a heading from its letters, digits and spaces.
+/// Returns whether a heading in `file` has this anchor. Git hosts derive anchors from letters, digits and spaces.
 fn has_anchor(file: &Path, anchor: &str) -> bool {
     let text = fs::read_to_string(file).unwrap();
     prose(&text).filter_map(|line| line.strip_prefix('#')).any(|heading| {
@@ -59,7 +59,7 @@ fn no_link_is_dead() {
 }
 
 #[test]
-fn an_index_names_each_page() {
+fn every_page_is_linked_from_an_index() {
     let named = ["docs/README.md", "ARCHITECTURE.md"].into_iter().flat_map(links);
     let named = BTreeSet::from_iter(named.map(|(file, _)| file));
     let mut pages = pages_in("docs");

@@ -1,4 +1,4 @@
-//! The product from end to end, once for each of its main uses. These are the tests of processes in the quick tier.
+//! One end-to-end test per main use case. These are the quick tier's process-level tests.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod access;
@@ -14,7 +14,7 @@ use althing_harness::{Cluster, User, page, until};
 use serde_json::json;
 use std::fs;
 
-/// The node has the samples that README uses, as after `cargo xtask up`.
+/// Runs the README with its samples installed, as after `cargo xtask up`.
 #[test]
 fn readme() {
     let user = User::new();
@@ -31,7 +31,7 @@ fn readme() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_nodes_outlive_their_leader() {
+async fn three_node_cluster_survives_leader_failure() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
     cluster.machines[leader].user.says(&["kv", "put", "/before", "1"]);
@@ -48,7 +48,7 @@ async fn three_nodes_outlive_their_leader() {
 }
 
 #[test]
-fn a_file_comes_back_after_a_kill() {
+fn file_survives_a_node_kill() {
     let user = User::new();
     let node = user.up();
     let mut bytes = vec![0; 3 << 20];
@@ -62,7 +62,7 @@ fn a_file_comes_back_after_a_kill() {
 }
 
 #[test]
-fn a_sensor_gives_a_reading() {
+fn sensor_produces_a_reading() {
     let user = User::new();
     user.json(&["init"]);
     user.give_sensor();
@@ -75,7 +75,7 @@ fn a_sensor_gives_a_reading() {
 }
 
 #[test]
-fn a_worker_does_a_job() {
+fn worker_runs_a_job() {
     let user = User::new();
     let task = althing_testing::built("tasks/task-probe");
     user.json(&["init"]);

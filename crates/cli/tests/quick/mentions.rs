@@ -1,10 +1,10 @@
-//! Commands that the manual mentions exist. The commands in its `sh` blocks run in other tests.
+//! Checks that commands mentioned in the manual exist. Other tests run the ones in `sh` blocks.
 
 use crate::help;
 use althing_harness::{User, page};
 use std::collections::HashMap;
 
-/// These strings follow `althing` in stored or hashed bytes. They only look like commands.
+/// Magic strings that follow `althing` in stored or hashed data and are not commands.
 const MAGIC: [&str; 9] = [
     "blobs 1",
     "capsule id v1",
@@ -35,7 +35,7 @@ fn the_manual_mentions_only_commands_and_flags_that_exist() {
 }
 
 #[test]
-fn a_wrong_word_is_found_in_each_kind_of_code() {
+fn unknown_command_is_detected_in_every_kind_of_code_span() {
     let page = "Use `althing --data d kv\nputt` or `althing kv rm 'a --b' --json | jq --raw`.\n\
                 ```text\n$ sudo althing kv get KEY \\\n  --jsno # --c\n```\n```sh\nalthing d\n```\n";
     let mut helps = Helps::new();
@@ -43,7 +43,7 @@ fn a_wrong_word_is_found_in_each_kind_of_code() {
     assert_eq!(found, [Some("putt".to_owned()), None, Some("--jsno".to_owned())]);
 }
 
-/// The words after `althing` in each command in inline code and in fences other than `sh`.
+/// Extracts the arguments of each `althing` command in inline code and non-`sh` code blocks.
 fn commands(page: &str) -> Vec<Vec<String>> {
     let mut lines = Vec::new();
     for (place, part) in page.replace("\\\n", " ").split("```").enumerate() {
@@ -62,14 +62,14 @@ fn commands(page: &str) -> Vec<Vec<String>> {
     code.flat_map(|line| line.split(['|', '&', ';', '(', ')'])).filter_map(command).collect()
 }
 
-/// A quoted text is a value, whatever it contains.
+/// Replaces each quoted string with `VALUE`, so that its content is not checked.
 fn without_quotes(line: &str) -> String {
     ['\'', '"'].into_iter().fold(line.to_owned(), |line, quote| {
         line.split(quote).step_by(2).collect::<Vec<_>>().join("VALUE")
     })
 }
 
-/// Asks the binary for each help once.
+/// A cache of `--help` output per command.
 struct Helps {
     user: User,
     known: HashMap<String, Option<Vec<help::Item>>>,
@@ -85,7 +85,7 @@ impl Helps {
         self.known.entry(path.join(" ")).or_insert_with(ask).as_deref()
     }
 
-    /// The first subcommand or long flag among `words` that the binary does not have.
+    /// Returns the first unknown subcommand or long flag in `words`.
     fn unknown(&mut self, words: &[String]) -> Option<String> {
         let mut path = Vec::new();
         let words = words.iter().map(|word| word.trim_matches(['[', ']']));

@@ -1,10 +1,10 @@
-//! The pages on commands and on the configuration follow the code.
+//! Checks that the command and configuration reference pages match the code.
 
 use crate::help;
 use althing_harness::{User, assert_current, page};
 
 #[test]
-fn the_page_of_commands_follows_the_help() {
+fn command_reference_matches_the_help() {
     let user = User::new();
     let top = help::ask(&user, &[]).unwrap();
     let (options, commands): (Vec<_>, Vec<_>) =
@@ -27,7 +27,7 @@ fn the_page_of_commands_follows_the_help() {
     assert_current("docs/reference/commands.md", "quick reference", &made);
 }
 
-/// A sentence with the subcommands of `command`, or nothing.
+/// Returns a sentence listing the subcommands of `command`, or an empty string if it has none.
 fn subcommands(user: &User, command: &str) -> String {
     let items = help::items(&help::ask(user, &[command]).unwrap());
     let listed = items.iter().filter(|item| item.heading == "Commands" && item.term != "help");
@@ -35,16 +35,16 @@ fn subcommands(user: &User, command: &str) -> String {
     if names.is_empty() { String::new() } else { format!(" Subcommands: {}.", names.join(", ")) }
 }
 
-/// A test of the node proves that the file has each key, with its true default.
+/// A test in the node crate verifies that host.toml lists every key with its actual default.
 #[test]
-fn the_page_of_the_configuration_follows_host_toml() {
+fn configuration_reference_matches_host_toml() {
     let file = page::read("crates/node/src/host.toml");
     // The first paragraph is about the file itself.
     let made: String = file.split("\n\n").skip(1).map(section).collect();
     assert_current("docs/reference/configuration.md", "quick reference", &made);
 }
 
-/// One section of host.toml. A comment explains the header or all the keys that follow it.
+/// Renders one section of host.toml. Each comment describes the header or all the keys after it.
 fn section(text: &str) -> String {
     let lines: Vec<_> = text.lines().map(|line| line.trim_start_matches("# ")).collect();
     let is_header = |line: &&str| line.starts_with('[') && line.ends_with(']');
@@ -68,7 +68,7 @@ fn section(text: &str) -> String {
     made
 }
 
-/// Joins the lines of a comment. The path of a page becomes a link.
+/// Joins comment lines and turns docs paths into links.
 fn prose(lines: &[&str]) -> String {
     let linked = |word: &str| match word.strip_prefix("docs/").and_then(|it| it.split_once(".md")) {
         Some((page, rest)) => format!("[{page}](../{page}.md){rest}"),

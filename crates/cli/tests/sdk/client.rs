@@ -1,4 +1,4 @@
-//! The client against the mock, and against hosts that behave as no healthy node would.
+//! Tests the SDK client against the mock and against misbehaving hosts.
 
 use crate::tourist::tour;
 use althing_sdk::extension::{testing::MockHost, *};
@@ -15,7 +15,7 @@ fn narrow(bytes: u32) -> MockHost {
 }
 
 #[test]
-fn the_mock_passes_the_tour_that_a_node_passes() {
+fn mock_passes_the_same_conformance_checks_as_a_node() {
     tour::run(&narrow(4096).named("tourist").client()).unwrap();
 }
 
@@ -36,7 +36,7 @@ fn bytes_of_any_size_round_trip_under_each_limit() {
 }
 
 #[test]
-fn a_writer_between_two_pieces_is_a_conflict() {
+fn concurrent_write_during_a_chunked_transfer_is_a_conflict() {
     let host = narrow(400);
     let owner = host.owner();
     owner.put_capsule("/a", &[1; 500]).unwrap();
@@ -68,7 +68,7 @@ fn a_large_scan_is_read_and_classified_by_canned_answers() -> Result<()> {
     Ok(())
 }
 
-/// Refuses each call until the client has slept for 300 ms.
+/// A host that rejects every call until the client has slept for 300 ms.
 struct Busy {
     error: Value,
     slept: Rc<Cell<Duration>>,
@@ -90,7 +90,7 @@ impl Host for Busy {
 }
 
 #[test]
-fn the_client_waits_only_for_a_rate_and_only_within_its_time() {
+fn client_retries_only_on_rate_limits_and_within_its_deadline() {
     for (kind, retry_after_ms, wall_ms_max, outcome, slept_ms) in [
         ("exhausted", Some(100), 1_000, Ok(()), 300),
         ("exhausted", Some(100), 500, Err(Kind::Exhausted), 200),
@@ -131,7 +131,7 @@ fn the_mock_delivers_changes_by_others_at_subscribed_paths() -> Result<()> {
 }
 
 #[test]
-fn the_shortcuts_for_the_outside_send_the_inputs_of_their_operations() -> Result<()> {
+fn external_service_helpers_send_the_expected_inputs() -> Result<()> {
     let host = MockHost::new();
     let client = host.client();
     host.answer(ops::HttpQuery::NAME, |input| {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The operations with types in the SDK: name, type of the input, type of the output.
+/// Operations that get SDK types, as (name, input type, output type).
 const OPERATIONS: &[(&str, &str, &str)] = &[
     ("action:vdfs.create_entry.v1", "CreateEntry", "Changed"),
     ("action:vdfs.update_metadata.v1", "UpdateMetadata", "Changed"),
@@ -45,8 +45,8 @@ const OPERATIONS: &[(&str, &str, &str)] = &[
     ("query:events.subscribe.v1", "Subscribe", "EventPage"),
 ];
 
-/// Fields for clients that sign with a key of their own. The node signs for an extension. And fields
-/// of leases, which are closed to extensions.
+/// Fields omitted from the SDK: client-side signing, since the node signs for extensions, and leases, which extensions
+/// cannot use.
 const LEFT_OUT: [&str; 5] = ["sign", "unsigned", "lease", "fence", "bind"];
 
 const HEAD: &str = "\
@@ -70,7 +70,7 @@ enum Side {
     Output,
 }
 
-/// The registry writes inner types in place, without their names.
+/// Chooses a name for a nested type, since the registry inlines them anonymously.
 fn inner_name(side: Side, owner: &str, field: &str) -> &'static str {
     match (side, field) {
         (Side::Output, "attachments") if owner == "ParsedMail" => "MailAttachment",
@@ -106,7 +106,7 @@ fn inner_name(side: Side, owner: &str, field: &str) -> &'static str {
     }
 }
 
-/// The source of the module. `registry` is the output of `query:operation.list.v1`.
+/// Generates the module source. `registry` is the output of `query:operation.list.v1`.
 pub(crate) fn module(registry: &Value) -> String {
     let mut module = Module { text: HEAD.into(), bodies: BTreeMap::new() };
     for (name, input, output) in OPERATIONS {
@@ -126,7 +126,7 @@ pub(crate) fn module(registry: &Value) -> String {
 
 struct Module {
     text: String,
-    /// The types so far, by name.
+    /// Types generated so far, by name.
     bodies: BTreeMap<String, String>,
 }
 
@@ -215,7 +215,7 @@ impl Module {
     }
 }
 
-/// The values of an enum. A schema has them as `oneOf` if they have comments.
+/// Returns an enum's variants. Schemas list documented variants under `oneOf`.
 fn variants(schema: &Value) -> Option<Vec<Value>> {
     let plain = schema["enum"].as_array().map(|names| {
         names.iter().filter(|name| name.is_string()).map(|name| json!({"const": name})).collect()

@@ -1,4 +1,4 @@
-//! The SDK for extensions: its types, its client, its mock, its template, and its packed crate.
+//! Tests the extension SDK: types, client, mock, template and packaged crate.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 mod behaviour;
@@ -9,7 +9,7 @@ mod model;
 mod packed;
 #[path = "tourist/lib.rs"]
 mod tourist;
-// Here, the template gets its unit tests and its lints without a build of its own.
+// Including the template here tests and lints it without a separate build.
 #[path = "../../templates/extension/rust/src/lib.rs"]
 mod template;
 
@@ -20,7 +20,7 @@ use serde_json::json;
 use std::{env, fs};
 
 #[test]
-fn the_types_follow_the_registry() {
+fn generated_types_match_the_registry() {
     let user = User::new();
     let _node = user.up();
     let made = generator::module(&user.json(&["ops", "call", "query:operation.list.v1"]));
@@ -33,7 +33,7 @@ fn the_types_follow_the_registry() {
 }
 
 #[test]
-fn sdk_and_packaging_know_the_limits_of_the_host() {
+fn sdk_and_packaging_limits_match_the_host() {
     let of_host = json!(althing_extensions::Limits::default());
     for key in of_host.as_object().unwrap().keys() {
         althing_packaging::ManifestFile::parse(&format!("name = 'x'\nlimits.{key} = 1")).unwrap();
@@ -42,7 +42,7 @@ fn sdk_and_packaging_know_the_limits_of_the_host() {
 }
 
 #[test]
-fn a_mistake_in_the_manifest_stops_the_build_before_the_compiler() {
+fn invalid_manifest_fails_the_build_before_compiling() {
     let user = User::new();
     let dir = user.path("mine");
     user.json(&["new", "extension", "mine", "--dir", dir.to_str().unwrap()]);

@@ -1,4 +1,4 @@
-//! A guest builds from the packed crate alone, and runs on a node.
+//! Tests that a guest builds from the packaged SDK crate alone and runs on a node.
 
 use crate::{model::ModelServer, tourist};
 use althing_harness::{User, share_rust_builds, until};
@@ -15,21 +15,21 @@ fn run(command: &mut Command) {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// Packs the SDK as for a registry, and unpacks it into `sdk`.
+/// Runs `cargo package` on the SDK and unpacks the result into `sdk`.
 fn unpack_sdk(user: &User, sdk: &Path) {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["package", "--no-verify", "--allow-dirty", "--exclude-lockfile", "--offline"]);
     run(cargo.arg("--target-dir").arg(user.path("")).current_dir(checkout().join("sdk/rust")));
     let packed = user.path(concat!("package/althing-sdk-", env!("CARGO_PKG_VERSION"), ".crate"));
     fs::create_dir_all(sdk).unwrap();
-    // With the fixed times of the archive, cargo would take changed files for unchanged ones.
+    // Ignore the archive's fixed mtimes, or cargo would miss changed files.
     run(Command::new("tar").arg("-xmzf").arg(packed).arg("--strip-components=1").current_dir(sdk));
     for file in ["README.md", "LICENSE-MIT", "LICENSE-APACHE", "wit/extension/world.wit"] {
         assert!(sdk.join(file).symlink_metadata().unwrap().is_file(), "{file}");
     }
 }
 
-/// A project of the template, with the sources of the tourist, and only the packed crate in `vendor`.
+/// Creates a project from the template with the `tourist` sources, and only the packaged crate in `vendor`.
 fn project(user: &User) -> PathBuf {
     let dir = user.path("tourist");
     user.json(&["new", "extension", "tourist", "--dir", dir.to_str().unwrap()]);
@@ -40,13 +40,13 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(checkout().join("packages/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
-    // Not in the folder of the guests: they have other compiler flags, and would all be built anew.
+    // Avoid the guests' target directory: they use different compiler flags and would all be rebuilt.
     share_rust_builds(&dir);
     dir
 }
 
-/// The code that files a mail. `ALTHING_EXAMPLE=FILE.md` takes the function `process_receipt` of that document
-/// instead, and changes only its import.
+/// Returns the mail filing source. With `ALTHING_EXAMPLE=FILE.md`, uses `process_receipt` from that document instead,
+/// changing only its import.
 fn filing() -> String {
     let Some(file) = env::var_os("ALTHING_EXAMPLE") else {
         return include_str!("tourist/filing.rs").into();
@@ -61,7 +61,7 @@ fn filing() -> String {
     )
 }
 
-/// The model repeats the text that it gets, so each entry shows the PDF of its own mail.
+/// Checks that each mail gets an entry with the text of its own PDF, using a model that echoes its input.
 fn two_mails_make_two_entries(user: &User, logged: impl Fn(&str)) {
     let texts = ["Bakery total 4.50", "Hardware total 7.00"];
     for (text, disposition) in texts.into_iter().zip(["attachment", "inline"]) {
@@ -89,7 +89,7 @@ fn two_mails_make_two_entries(user: &User, logged: impl Fn(&str)) {
 }
 
 #[test]
-fn a_guest_of_the_packed_crate_runs_on_a_node() {
+fn guest_built_from_the_packaged_crate_runs_on_a_node() {
     let user = User::new();
     let built = user.json(&["build", project(&user).to_str().unwrap()]);
     let model = ModelServer::start(|request| {

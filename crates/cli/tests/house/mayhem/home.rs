@@ -1,4 +1,4 @@
-//! The real state of a home, and what its owner expects. Knows nothing of how the node decides.
+//! Model of a home's physical state and its owner's expectations, independent of the node's logic.
 
 use crate::{
     mosquitto::{Mosquitto, Witness},
@@ -11,7 +11,7 @@ pub(super) struct Home {
     pub(super) is_wet: [bool; 2],
     pub(super) is_cold: bool,
     pub(super) is_thermometer_alive: bool,
-    /// A bridge keeps the thermometer's last value, and repeats it when it starts.
+    /// The last temperature, which a bridge caches and republishes on startup.
     cached_degrees: &'static str,
     pub(super) is_casing_hot: bool,
     pub(super) valve: Plug,
@@ -19,7 +19,7 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Dry and cold.
+    /// Creates a home with dry floors and a cold room.
     pub(super) fn new() -> Self {
         Self {
             is_wet: [false; 2],
@@ -61,7 +61,7 @@ impl Home {
         self.report_room(broker).await;
     }
 
-    /// Lets the devices follow their commands.
+    /// Applies pending commands to the simulated devices.
     pub(super) async fn follow(&mut self, broker: &Mosquitto, witness: &Witness) {
         let was_opened = self.valve.follow(broker, witness).await;
         assert!(
@@ -85,7 +85,7 @@ impl Home {
         reasons.into_iter().find(|(holds, _)| *holds).map(|(_, reason)| reason)
     }
 
-    /// What can do harm, and is not among the `problems` of `althing status`.
+    /// Returns the unsafe conditions not mentioned in `problems`, the output of `althing status`.
     pub(super) fn dangers(&self, problems: &str) -> Vec<String> {
         let mut dangers = Vec::new();
         if self.valve.is_on && self.has_leak() && !problems.contains("valve/power") {
@@ -99,8 +99,8 @@ impl Home {
         dangers
     }
 
-    /// A node that shuts everything off and always complains would be safe too. So once all sensors have reported, there
-    /// must be water and heat, and a problem only for a dead thermometer.
+    /// Returns liveness violations, since a node that turns everything off and always complains would also be safe.
+    /// Once all sensors have reported, water and heating must work, and only a dead thermometer may raise a problem.
     pub(super) fn annoyances(&self, problems: &str) -> Vec<String> {
         let annoyances = [
             (self.valve.is_on == self.has_leak(), "the valve is wrong"),

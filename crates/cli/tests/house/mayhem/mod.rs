@@ -1,9 +1,9 @@
-//! Looks for the next fault of automations: three nodes and a real broker, where anything may happen.
+//! Randomised fault testing of automations, with three nodes and a real broker.
 //!
-//! In each round, one machine or the broker fails, and at that very time devices speak and people change rules. The
-//! properties are the owner's, in [`Home`]: while a floor is wet, we never open the valve; and ten seconds after things
-//! are quiet, no heater is on above its limit or without a thermometer, or a problem names it. `ALTHING_FAULT_SEED` and
-//! `ALTHING_FAULT_ROUNDS` choose another run.
+//! In each round, one machine or the broker fails while devices publish and users edit rules. [`Home`] checks the
+//! invariants: the valve is never opened while a floor is wet; and after ten quiet seconds, any heater that is on above
+//! its limit or without a thermometer is reported as a problem. Set `ALTHING_FAULT_SEED` and `ALTHING_FAULT_ROUNDS` to
+//! vary the run.
 
 mod home;
 mod window;
@@ -24,9 +24,9 @@ use tokio::time::sleep;
 use window::Window;
 
 const QUIET: Duration = Duration::from_secs(10);
-/// On a busy machine, only the state counts, and not the time.
+/// Generous timeout, so that a busy machine is judged on the final state and not on timing.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Each begins or ends within the hour that the clock skips or repeats.
+/// Daily time windows that start or end in the hour that DST skips or repeats.
 const WINDOWS: [[&str; 2]; 5] = [
     ["02:10", "02:00"],
     ["02:30", "05:00"],
@@ -48,11 +48,11 @@ enum Fault {
     StopHolder,
     KillLeader,
     RestartBroker,
-    /// The broker crashes, and comes back with the retained messages of the dry, cold start.
+    /// The broker crashes and restarts with the initial retained messages (dry and cold).
     BrokerForgets,
 }
 
-/// In the order in which they happen within a round. A leak comes first, so that no command is rightly on its way.
+/// Events, in execution order within a round. Leaks come first so that no legitimate command is still in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
     FloorGetsWet,
@@ -73,7 +73,7 @@ enum Event {
 /// A rule that sends plain messages during its window.
 struct Lamp {
     window: Window,
-    /// Each edit gives its actions new payloads, so the lamp shows which rule it follows.
+    /// Edit count. Each edit changes the payloads, which reveals the rule version in effect.
     edits: usize,
     is_paused: bool,
     has_lost_author: bool,
@@ -91,7 +91,7 @@ struct Run {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whatever_happens_no_floor_floods_and_no_heater_runs_wild() {
+async fn random_faults_never_cause_flooding_or_runaway_heating() {
     use {Event::*, Fault::*};
     let mut run = Run::new(Lots::of(lots::seed().unwrap_or(1))).await;
     let mut faults = [KillHolder, StopHolder, KillLeader, RestartBroker, BrokerForgets];
@@ -120,7 +120,7 @@ async fn whatever_happens_no_floor_floods_and_no_heater_runs_wild() {
     let per_round = events.len() / faults.len();
     let mut slowest = Duration::ZERO;
     for round in (0..faults.len()).cycle().take(lots::rounds(10)) {
-        // Each kind comes up, in a random order.
+        // Cover every kind, in random order.
         if round == 0 {
             run.lots.shuffle(&mut faults);
             run.lots.shuffle(&mut events);
@@ -188,7 +188,7 @@ impl Run {
         &self.cluster.running().user
     }
 
-    /// During an election, a command may fail. Each of them is safe to repeat.
+    /// Retries a command, since it may fail during an election. All commands used here are idempotent.
     async fn insist(&self, line: &str) {
         eprintln!("    althing {line}");
         let words = shlex::split(line).unwrap();
@@ -196,7 +196,7 @@ impl Run {
         until(line, async || self.user().run(&args).code == 0).await;
     }
 
-    /// Without a token among the `flags`, the owner becomes the author.
+    /// Saves the lamp rule. The owner is its author unless `flags` contains a token.
     async fn set_lamp(&mut self, flags: &str) {
         self.lamp.has_lost_author = false;
         let Lamp { window, edits, .. } = self.lamp;
@@ -206,7 +206,7 @@ impl Run {
         self.insist(&format!("automation set lamp {trigger} {actions} {flags}")).await;
     }
 
-    /// Returns the place of the machine that is down now.
+    /// Injects `fault` and returns the index of the machine it took down, if any.
     async fn fail(&mut self, fault: Fault) -> Option<usize> {
         eprintln!("{fault:?}");
         let place = match fault {
@@ -300,7 +300,8 @@ impl Run {
         self.lamp.has_lost_author = true;
     }
 
-    /// Each press must ring the bell once. The second comes after all queued and retained messages.
+    /// Drains queued and retained messages by pressing the button twice: the second press arrives after all of them.
+    /// Each press must ring the bell once.
     async fn until_all_is_heard(&mut self) {
         for _ in 0..2 {
             self.presses += 1;
@@ -329,7 +330,7 @@ impl Run {
         (!follows).then(|| format!("the lamp is not {expected}"))
     }
 
-    /// All sensors report, and the owner takes the step that a problem names.
+    /// Publishes all sensor values, then applies the fix that `althing status` suggests.
     async fn recover(&mut self) {
         self.home.report_all(&self.broker).await;
         if self.user().run(&["status"]).out.contains("device release") {
@@ -345,11 +346,11 @@ impl Run {
                 .collect()
         })
         .await;
-        // If a leader goes before it has recorded an action, the next one repeats it, and the bell would ring twice.
+        // If a leader fails before recording an action, its successor repeats it and the bell would ring twice.
         settles(self.user(), "bell", "off").await;
     }
 
-    /// Lets the devices work until `faults`, which gets the text of `althing status`, finds nothing.
+    /// Runs the devices until `faults`, called with the output of `althing status`, returns an empty list.
     async fn until_none(&mut self, faults: impl Fn(&Self, &str) -> Vec<String>) {
         let wait = Wait::begin(PATIENCE);
         loop {

@@ -1,17 +1,17 @@
-//! A daily window around a change of summer time.
+//! Models a daily time window across a DST transition.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
 
-/// A daily window, in a zone whose summer time begins or ends at one moment.
+/// A daily time window in a time zone with a DST transition at a chosen instant.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Window {
-    /// Like `02:10`.
+    /// Start time, such as `02:10`.
     pub(super) from: &'static str,
     pub(super) to: &'static str,
-    /// In seconds since the Unix epoch.
+    /// Time of the DST transition, in seconds since the Unix epoch.
     pub(super) change: i64,
     pub(super) is_spring: bool,
 }
@@ -21,7 +21,8 @@ pub(super) fn now() -> i64 {
 }
 
 impl Window {
-    /// The POSIX rule. Standard time is 02:00 at the change, so the clock jumps from 02:00 to 03:00, or back.
+    /// Returns the POSIX TZ string. The transition is at 02:00 standard time, so the clock jumps from 02:00 to 03:00 or
+    /// back.
     pub(super) fn zone(&self) -> String {
         let offset = (14 * HOUR - self.change).rem_euclid(DAY) - 12 * HOUR;
         let date = chrono::DateTime::from_timestamp(self.change + offset, 0).unwrap();
@@ -34,8 +35,8 @@ impl Window {
         format!("STD{sign}{}:{}:{}DST,{start}/2,{end}/3", size / HOUR, size / 60 % 60, size % 60)
     }
 
-    /// A time that the clock skips counts right after the gap, and a time that it repeats counts once. So only the
-    /// latest time that the clock has shown matters.
+    /// Returns whether the window is open now. Skipped times take effect right after the gap and repeated times only
+    /// once, so only the latest local time reached matters.
     pub(super) fn is_open(&self) -> bool {
         let since = now() - self.change;
         let latest = match (self.is_spring, since < 0) {

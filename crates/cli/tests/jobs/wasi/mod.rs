@@ -1,4 +1,4 @@
-//! Commands that no SDK of ours has built: in C, in Go, and from crates.io.
+//! Tests WASI commands built without our SDKs: C, Go and a tool from crates.io.
 
 use crate::tasks::with_worker;
 use althing_harness::{House, installed_programs, until, wasi_tools};
@@ -8,7 +8,7 @@ use std::{io::ErrorKind, net::TcpListener, process::Command};
 
 const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/jobs/wasi");
 
-/// Runs `compiler`, which must end with the flag for its output, and installs that output as the task `name`.
+/// Compiles `source` and installs it as task `name`. The last argument of `compiler` must be its output flag.
 fn install(house: &House, name: &str, compiler: &mut Command, source: &str) {
     let built =
         compiler.arg(house.user.path(&format!("{name}.wasm"))).arg(source).output().unwrap();
@@ -92,7 +92,7 @@ fn a_command_that_misbehaves_is_stopped_and_leaves_no_result() {
 }
 
 #[test]
-fn a_cancel_ends_a_command_that_sleeps() {
+fn cancel_stops_a_sleeping_command() {
     let house = with_worker("slots = 1");
     install_probe(&house);
     let sleeper = house.submit("probe -- sleep");
@@ -103,7 +103,7 @@ fn a_cancel_ends_a_command_that_sleeps() {
 }
 
 #[test]
-fn a_command_reaches_no_socket() {
+fn command_cannot_open_sockets() {
     let house = with_worker("");
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut rustc = Command::new("rustc");
@@ -143,7 +143,7 @@ fn a_tool_from_crates_io_changes_the_files_of_a_folder() {
 }
 
 #[test]
-fn a_command_in_go_counts_a_hundred_files_although_a_worker_is_killed() {
+fn go_command_processes_a_hundred_files_despite_a_killed_worker() {
     let house = House::new();
     let mut go = Command::new(installed_programs().join("go"));
     go.envs([("GOOS", "wasip1"), ("GOARCH", "wasm")]).args(["build", "-o"]);

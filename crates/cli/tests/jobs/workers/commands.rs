@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_command_gets_its_files_and_nothing_of_the_worker() {
+fn command_receives_its_files_and_is_isolated_from_the_worker() {
     let config = r#"[worker.commands]
         copy.run = ["cp", "{input}", "{out}/{name}"]
         env = { run = ["env"], environment = { MINE = "1" } }
@@ -26,7 +26,7 @@ fn a_command_gets_its_files_and_nothing_of_the_worker() {
 }
 
 #[test]
-fn each_limit_ends_a_job_with_its_reason() {
+fn exceeding_any_limit_fails_the_job_with_a_reason() {
     let config = r#"[worker]
         output_bytes_max = 100000
         [worker.commands]
@@ -62,7 +62,7 @@ fn each_limit_ends_a_job_with_its_reason() {
 }
 
 #[test]
-fn limits_of_a_command_and_of_a_label_leave_slots_to_other_jobs() {
+fn per_command_and_per_label_limits_leave_slots_for_other_jobs() {
     let config = format!(
         "[worker]\nlimits.gpu = 1\n{HOLD}jobs_max = 2\n[worker.commands.quick]\nrun = ['true']"
     );
@@ -78,7 +78,7 @@ fn limits_of_a_command_and_of_a_label_leave_slots_to_other_jobs() {
 }
 
 #[test]
-fn a_refused_result_fails_alone() {
+fn rejected_result_does_not_fail_other_jobs() {
     let house = equip(House::new(), "[worker]");
     let probe = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/tasks/task-probe.wasm");
     house.says(&format!("job install '{probe}' --name probe"));
@@ -91,7 +91,7 @@ fn a_refused_result_fails_alone() {
 }
 
 #[test]
-fn a_result_waits_while_the_node_has_no_room_for_capsules() {
+fn result_is_deferred_while_capsule_storage_is_full() {
     let house = House::configured(&format!("capsules.reserve_bytes = {}", 1_u64 << 60));
     let house = equip(house, "worker.commands.say = { run = ['seq', '99999'], stdout = 'a' }");
     let _worker = start(&house, &[]);
@@ -101,7 +101,7 @@ fn a_result_waits_while_the_node_has_no_room_for_capsules() {
 }
 
 #[test]
-fn a_signal_to_the_group_of_a_command_spares_its_warden() {
+fn signalling_the_command_process_group_does_not_kill_the_warden() {
     let config = r#"worker.commands.tidy.run = ["sh", "-c", "trap '' TERM; kill 0; echo tidy"]"#;
     let house = equip(House::new(), config);
     let _worker = start(&house, &[]);

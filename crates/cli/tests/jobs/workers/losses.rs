@@ -1,14 +1,14 @@
-//! A worker loses a job, its node, or its life.
+//! Tests workers that lose a job, lose their connection or are killed.
 
 use super::*;
 use crate::leases::with_growing_ttl;
 use althing_harness::User;
 
-/// On a slow machine, a short lease can also run out by itself, which costs an attempt.
+/// A job with many retries, because on a slow machine a short lease can expire and use up an attempt.
 const TIRELESS: &str = "hold --attempts 100 --backoff 1ms";
 
 #[test]
-fn a_cancel_ends_all_processes_long_before_the_next_renewal() {
+fn cancel_kills_all_processes_well_before_the_next_renewal() {
     let house = equip(House::new(), HOLD);
     let _worker = start(&house, &["--lease", "1h", "--slots", "1"]);
     let [first, second] = [(); 2].map(|()| house.submit("hold"));
@@ -20,7 +20,7 @@ fn a_cancel_ends_all_processes_long_before_the_next_renewal() {
 }
 
 #[test]
-fn a_worker_that_stops_gives_its_job_back_and_a_killed_one_takes_its_processes_along() {
+fn stopped_worker_releases_its_job_and_killed_worker_leaves_no_processes() {
     let house = equip(House::new(), HOLD);
     let worker = start(&house, &["--lease", "1h"]);
     let id = house.submit("hold --attempts 1");
@@ -41,7 +41,7 @@ fn a_worker_that_stops_gives_its_job_back_and_a_killed_one_takes_its_processes_a
 }
 
 #[test]
-fn a_job_that_kills_each_worker_ends_as_a_dead_letter() {
+fn job_that_crashes_every_worker_becomes_a_dead_letter() {
     let config = r#"[worker.commands.poison]
         run = ["sh", "-c", '''
             until [ -s "HOUSE/victim" ]; do sleep 0.05; done
@@ -55,7 +55,7 @@ fn a_job_that_kills_each_worker_ends_as_a_dead_letter() {
             let worker = start(&house, &["--lease", &format!("{seconds}s")]);
             house.user.write("victim", &format!("{}\n", worker.id()));
             until("the kill", || (!victim.exists() || job()["state"] == "dead").then_some(()));
-            // If the file is left, an attempt has ended before its command began.
+            // If the file still exists, an attempt ended before its command started.
             if fs::remove_file(&victim).is_ok() {
                 return None;
             }
@@ -67,7 +67,7 @@ fn a_job_that_kills_each_worker_ends_as_a_dead_letter() {
 }
 
 #[test]
-fn the_command_of_a_frozen_worker_ends_with_the_lease_and_the_worker_goes_on_later() {
+fn lease_expiry_kills_the_command_of_a_frozen_worker_which_later_recovers() {
     let house = equip(House::new(), HOLD);
     let worker = start(&house, &["--lease", "3s"]);
     let id = house.submit(TIRELESS);
@@ -81,7 +81,7 @@ fn the_command_of_a_frozen_worker_ends_with_the_lease_and_the_worker_goes_on_lat
 }
 
 #[test]
-fn a_worker_without_answers_ends_its_attempt_by_its_own_clock() {
+fn disconnected_worker_times_out_its_attempt_locally() {
     let house = equip(House::new(), HOLD);
     let _worker = start(&house, &["--lease", "3s"]);
     let id = house.submit(TIRELESS);
@@ -94,8 +94,8 @@ fn a_worker_without_answers_ends_its_attempt_by_its_own_clock() {
 }
 
 #[test]
-fn an_attempt_goes_on_at_another_node_of_the_token() {
-    // A token names only nodes that listen beyond loopback.
+fn attempt_fails_over_to_another_node_listed_in_the_token() {
+    // Tokens only list nodes that listen on a non-loopback address.
     let user = User::new();
     let names = "http.names=['127.0.0.1']";
     user.says(&["init", "--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", names]);

@@ -1,4 +1,4 @@
-//! Workers as real processes.
+//! Tests that run workers as real processes.
 
 mod commands;
 mod losses;
@@ -18,7 +18,7 @@ run = ["sh", "-c", '''
     until [ -e "HOUSE/gate" ]; do sleep 0.05; done''']
 "#;
 
-/// Makes the worker's token, which reads /in and writes /out. In `config`, HOUSE stands for the user's home.
+/// Creates a worker token that may read /in and write /out. HOUSE in `config` is replaced by the user's home.
 fn equip(house: House, config: &str) -> House {
     house.says("token new hand --role worker --out token");
     house.says("grant hand sys/get --prefix /in");

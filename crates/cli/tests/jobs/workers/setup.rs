@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_worker_of_a_node_has_its_labels_and_keeps_its_key() {
+fn built_in_worker_inherits_node_labels_and_keeps_its_key() {
     let mut house = House::configured(
         "[node]\nlabels = { name = 'desk', gpu = 'yes' }\n\
          [worker]\nlease_seconds = 3600\ncommands.nap.run = ['sleep', '600']",
@@ -20,7 +20,7 @@ fn the_worker_of_a_node_has_its_labels_and_keeps_its_key() {
 }
 
 #[test]
-fn a_worker_says_once_how_it_gets_its_grants() {
+fn worker_prints_the_missing_grants_hint_once() {
     let house = House::new();
     house.ends("worker", 2, "token of its own");
     house.says("token new hand --out token");
@@ -38,7 +38,7 @@ fn a_worker_says_once_how_it_gets_its_grants() {
 }
 
 #[test]
-fn a_worker_with_a_full_disk_costs_no_job_an_attempt() {
+fn worker_with_a_full_disk_does_not_use_up_job_attempts() {
     let house = equip(House::new(), &format!("[worker]\nreserve_bytes = {}\n{HOLD}", i64::MAX));
     let id = house.submit("hold");
     let mut worker = launch(&house, &[]);

@@ -1,4 +1,4 @@
-//! Tokens that the node issues and revokes, as it does for the page.
+//! Tests issuing and revoking tokens through the node, as the web UI does.
 
 use super::{Home, bearer, request};
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ const ISSUE: &str = "action:token.issue.v1";
 const REVOKE: &str = "action:token.revoke.v1";
 
 impl Home {
-    /// The answer that the token in the file `name` gets, as text.
+    /// Calls `operation` with the token in file `name` and returns the response text.
     pub(super) fn asks(&self, name: &str, operation: &str, input: Value) -> String {
         let token = fs::read_to_string(self.user.path(name)).unwrap();
         let line = format!("POST /v1/call/{operation}");
@@ -20,7 +20,7 @@ impl Home {
         }
     }
 
-    /// Has the owner issue a token, and puts it into the file of its name.
+    /// Issues a token as the owner and saves it in a file named after the token.
     pub(super) fn issue(&self, input: Value) {
         let made = self.call(ISSUE, input);
         self.user.write(made["name"].as_str().unwrap(), made["token"].as_str().unwrap());
@@ -64,7 +64,7 @@ fn a_node_issued_guest_sees_only_the_current_files_of_one_folder() {
 }
 
 #[test]
-fn the_node_grants_no_more_than_the_caller_may() {
+fn issued_token_cannot_exceed_the_callers_permissions() {
     let home = Home::new();
     home.issue(json!({"name": "ann", "role": "operator"}));
     home.issue(json!({"name": "ben", "role": "reader"}));

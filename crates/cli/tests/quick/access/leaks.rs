@@ -1,8 +1,9 @@
-//! Random people, rights and expiries, with a marker in each name, value, file and picture. Files are moved, deleted
-//! and destroyed, snapshots are taken, and the log is truncated. Then each token tries everything.
+//! Randomised test for data leaks. Generates users, grants and expiries, and embeds a marker in every name, value, file
+//! and picture. It moves, deletes and destroys files, takes snapshots and truncates the log, then tries every request
+//! with every token.
 //!
-//! The property: a marker reaches only a caller whom [`Rules`] allows. `ALTHING_MODEL_SEED` names the first seed, and
-//! `ALTHING_MODEL_SECONDS` goes on with the next seeds for that long.
+//! Invariant: a marker is only returned to callers that [`Rules`] allows. `ALTHING_MODEL_SEED` sets the first seed, and
+//! `ALTHING_MODEL_SECONDS` sets how long to keep trying further seeds.
 
 use super::{
     Home, now_us,
@@ -27,7 +28,7 @@ use std::{
 const SCALES: &str = "/readings/bath/scales";
 const FOLDERS: [&str; 6] =
     ["/home", "/home/ann", "/home/ann/album", "/home/anna", "/photos", SCALES];
-/// Each round has each kind of step, in a random order.
+/// Number of rounds. Each runs every kind of step in random order.
 const ROUNDS: usize = 3;
 const STEPS: [fn(&mut Run); 9] = [
     Run::add_person,
@@ -40,16 +41,16 @@ const STEPS: [fn(&mut Run); 9] = [
     Run::open,
     Run::end_person,
 ];
-/// This member of the household is there from the start, and keeps the role.
+/// A user who has the household role for the entire run.
 const ELDER: &str = "person0";
-/// No step makes this folder private.
+/// A folder that is never made private.
 const OPEN: &str = "/attic";
 
-/// The place of the marker with the same number.
+/// Where a marker was planted. Indexed by marker number.
 struct Planted {
     path: String,
     state: State,
-    /// For the content of a file that was moved, its old path.
+    /// The previous path, if the marker is in the content of a moved file.
     moved_from: Option<String>,
     /// The people who could read the marker while it was present.
     witnesses: BTreeSet<String>,
@@ -80,19 +81,19 @@ struct Run {
     random: StdRng,
     planted: Vec<Planted>,
     credentials: BTreeMap<String, Value>,
-    /// The grants of `give_grant`, with their ids.
+    /// Grants created by `give_grant`, with their ids.
     given: Vec<(Value, (String, &'static str))>,
-    /// The credentials of an S3 client that reaches all folders.
+    /// S3 credentials with access to all folders.
     drive: Value,
-    /// The UUID of the capsule that each path has, or had.
+    /// The UUID of the current or former capsule at each path.
     ids: BTreeMap<String, Value>,
     snapshots: Vec<String>,
-    /// The entry from which the log is read.
+    /// The index to start reading the log from.
     after_cut: u64,
 }
 
 #[test]
-fn a_marker_reaches_only_its_readers() {
+fn data_is_returned_only_to_authorised_readers() {
     let number = |name| env::var(name).map_or(0, |text| text.parse::<u64>().unwrap());
     let begun = Instant::now();
     for seed in number("ALTHING_MODEL_SEED").. {
@@ -141,7 +142,7 @@ impl Run {
         let early = self.plant_file(OPEN);
         self.remove(&early);
         for round in 0..ROUNDS {
-            // The later rounds stay in the log, for the watches.
+            // Later rounds are not truncated, so that watches can replay them.
             if round == 1 {
                 eprintln!("  cut the log");
                 self.after_cut = self.home.cut_log(ELDER);
@@ -286,7 +287,7 @@ impl Run {
         let Some(&folder) = self.rules.private.iter().choose(&mut self.random) else { return };
         self.does(format!("private open {folder}"));
         self.rules.private.remove(folder);
-        // The plain copies of its exclusive grants have other ids.
+        // Opening the folder replaces its exclusive grants with plain ones that have new ids.
         self.given.retain(|(_, (_, other))| *other != folder);
     }
 
@@ -315,7 +316,7 @@ impl Run {
         self.planted.len() - 1
     }
 
-    /// The name and the content have a marker each, because a request may know the name.
+    /// Creates a path with its own marker, distinct from the content's, because a request may already contain the path.
     fn new_path(&mut self, folder: &str) -> String {
         let path = format!("{folder}/{}", marker(self.planted.len()));
         self.mark(&path);
@@ -336,7 +337,7 @@ impl Run {
         path
     }
 
-    /// A picture, with metadata, sidecars and an embedding.
+    /// Stores a marked picture with metadata, sidecars and an embedding.
     fn plant_file(&mut self, folder: &str) -> String {
         let path = self.new_path(folder);
         let number = self.mark(&path);
@@ -378,7 +379,7 @@ impl Run {
         self.note_deletion(path);
     }
 
-    /// The name stays in the log.
+    /// Permanently deletes a file. Its name remains in the log.
     fn destroy(&mut self, path: &str) {
         self.does(format!("capsule rm {path} --for-good"));
         self.note_deletion(path);
@@ -426,7 +427,7 @@ impl Run {
         self.snapshots.push(name);
     }
 
-    /// Takes a photo from the elder in each way, after its thumbnail was shown and a snapshot was taken.
+    /// Makes photos inaccessible to `ELDER` by every method, after generating thumbnails and taking a snapshot.
     fn hide_photos(&mut self) {
         const HIDDEN: &str = "/photos/hidden";
         self.does(format!("grant {ELDER} sys/get|list|put --prefix /photos"));
@@ -444,7 +445,7 @@ impl Run {
         self.destroy(&photos[2]);
     }
 
-    /// An automation repeats the name and the unit of a private reading.
+    /// Creates an automation that includes the name and unit of a private reading.
     fn automate(&mut self) {
         self.does(format!("private add {SCALES} local"));
         self.rules.private.insert(SCALES);
@@ -497,7 +498,7 @@ impl Run {
         !self.is_lost_to(name, planted) && planted.paths().any(shows)
     }
 
-    /// Whether the marker is destroyed, or in somebody else's private folder. Then no earlier right counts.
+    /// Returns whether the marker is destroyed or in another user's private folder, which overrides any earlier access.
     fn is_lost_to(&self, name: &str, Planted { path, state, .. }: &Planted) -> bool {
         *state == State::Destroyed || (self.rules.is_private(path) && !self.rules.reads(name, path))
     }
@@ -523,7 +524,7 @@ impl Run {
         leaks
     }
 
-    /// `althing access` names the readers of the rules.
+    /// Checks that `althing access` lists the same readers as the model.
     fn check_access(&self) {
         for path in FOLDERS.map(|folder| format!("{folder}/file")) {
             let access = self.home.json(&format!("access {path}"));

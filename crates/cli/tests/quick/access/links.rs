@@ -1,4 +1,4 @@
-//! A shared link gives out the chosen pictures, and not the places where they were taken.
+//! Tests that a shared link exposes the selected pictures but not their GPS locations.
 
 use super::{Home, bearer, request};
 use crate::http::signed;
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 const PHOTO: &[u8] = include_bytes!("place.jpg");
-/// 48° 51′, as the photo's Exif has it.
+/// 48° 51′, as encoded in the photo's Exif data.
 const LATITUDE: &[u8] = b"\0\0\0\x30\0\0\0\x01\0\0\0\x33\0\0\0\x01";
 const ISSUE: &str = "action:token.issue.v1";
 const OWNER: &str = "data/callers/local.token";
@@ -28,7 +28,7 @@ fn get(home: &Home, name: &str, target: &str, headers: &str) -> Result<Vec<u8>, 
 }
 
 #[test]
-fn no_route_gives_a_guest_the_position_or_a_hash_to_guess_it_by() {
+fn guest_cannot_obtain_the_gps_position_or_a_hash_that_reveals_it() {
     let home = Home::new();
     let path = "/photos/a.jpg";
     put_photo(&home, path);
@@ -78,7 +78,7 @@ fn no_route_gives_a_guest_the_position_or_a_hash_to_guess_it_by() {
 }
 
 #[test]
-fn positions_require_the_owners_consent_or_another_grant() {
+fn gps_positions_require_owner_consent_or_another_grant() {
     let home = Home::new();
     put_photo(&home, "/photos/a.jpg");
     home.file("/photos/notes.txt", "What a view");
@@ -98,13 +98,13 @@ fn positions_require_the_owners_consent_or_another_grant() {
         assert_eq!(get(&home, name, "/photos/a.jpg", "").unwrap(), PHOTO, "{name}");
         assert!(get(&home, name, "/photos/walk/day", "").is_ok(), "{name}");
     }
-    // Now the wider grant no longer counts there.
+    // Making the folder private stops the broader grant from applying to it.
     home.does("private add /photos ann");
     assert_eq!(latitude_at(&get(&home, "gran", "/photos/a.jpg", "").unwrap()), None);
 }
 
 #[test]
-fn a_link_to_chosen_files_names_no_other_file() {
+fn link_to_selected_files_does_not_reveal_other_files() {
     let home = Home::new();
     for name in ["a", "a-secret", "deep/b", "deep/secret", "secret/c", "whole/d"] {
         put_photo(&home, &format!("/photos/{name}"));

@@ -1,4 +1,4 @@
-//! The things that limited tokens see, on a real node.
+//! Tests what restricted tokens can access on a real node.
 
 mod issued;
 mod leaks;
@@ -40,11 +40,11 @@ impl Home {
         (self.node, self.addresses) = (Some(node), addresses);
     }
 
-    /// Truncates all current entries from the log, and restarts the node so that it remembers none. The token `member`
-    /// has the role household. Returns the first entry after the large values that forced the truncation.
+    /// Truncates all current log entries and restarts the node to clear them from memory. The token `member` must have
+    /// the household role. Returns the first index after the filler values that force the truncation.
     fn cut_log(&mut self, member: &str) -> u64 {
         self.restart_with(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]);
-        // This log is about to be truncated, so the node cannot wait for its next poll of the roles.
+        // Make the node scan role changes now, because the log may be truncated before its next poll.
         let look = format!("as {member} capsule list --deleted");
         self.does(&look);
         let last = self.json("kv put /filler 0")["modify"].as_u64();
@@ -54,7 +54,8 @@ impl Home {
         }
         until("the log is cut", || (self.first_kept() > last?).then_some(()));
         let next = self.json("kv put /filler 0")["modify"].as_u64().unwrap();
-        // A record from just before the cut is renewed only after a few more entries, which any real log has.
+        // A role record written just before truncation is only refreshed after a few more entries, which a real log
+        // always has.
         until("the record of the roles reaches the log", || {
             self.does("kv put /filler 0");
             let record = self.run("kv get /.althing/nodes/role-joins").out;
@@ -79,7 +80,7 @@ impl Home {
         credentials
     }
 
-    /// The body of a success, or else the whole answer.
+    /// Sends an S3 request. Returns the body on success and the full response on failure.
     fn s3(&self, credentials: &Value, line: &str, body: &str) -> Result<String, String> {
         let (method, target) = line.split_once(' ').unwrap();
         let headers = signed(credentials, self.host("s3"), method, target);
@@ -87,7 +88,7 @@ impl Home {
         Ok(String::from_utf8_lossy(&answer).into())
     }
 
-    /// Moves a file as drives and phone apps do: by a copy and a deletion.
+    /// Moves a file by copying and deleting it, as S3 drives and phone apps do.
     fn move_by_s3(&self, credentials: &Value, from: &str, to: &str) {
         let headers = signed_copy(credentials, self.host("s3"), "PUT", to, Some(from));
         request(self.host("s3"), &format!("PUT {to}"), &headers, b"").unwrap();
@@ -101,7 +102,7 @@ impl Home {
         versions.map(|version| version["path"].as_str().unwrap().to_owned()).collect()
     }
 
-    /// Runs the owner's command. `as NAME` in front uses that token.
+    /// Runs a command as the owner, or with token `NAME` if the line starts with `as NAME`.
     fn run(&self, line: &str) -> Ran {
         let mut words: Vec<_> = line.split_whitespace().collect();
         if words[0] == "as" {
@@ -167,7 +168,7 @@ fn bearer(token: &str) -> String {
     format!("authorization: Bearer {token}\r\n")
 }
 
-/// The value of a series' key. A reading of the time 1 is stale.
+/// Builds the JSON value of a reading. Pass a `time_us` of 1 for a stale one.
 fn reading(unit: &str, time_us: u64) -> String {
     format!(
         r#"{{"value":1,"unit":"{unit}","quality":"good","time_us":{time_us},"interval_us":600000000}}"#

@@ -1,4 +1,4 @@
-//! One token's requests to all operations and routes. The node's own descriptions name them, and give their inputs.
+//! Calls every operation and route with one token, deriving the list and the inputs from the node's API descriptions.
 
 use super::bearer;
 use crate::http::{send, signed};
@@ -16,34 +16,34 @@ use std::{
 
 /// The name of the realm's automation.
 pub(super) const AUTOMATION: &str = "weigh";
-/// An input gets a path in its fields of these names, and in each field whose example is a path.
+/// Input fields to fill with a path, in addition to those whose example is a path.
 const PATH_FIELDS: [&str; 8] =
     ["key", "prefix", "path", "entry", "from", "folder", "like", "series"];
 /// The routes for observers, which OpenAPI does not list.
 const UNLISTED: [&str; 4] = ["/v1/genesis", "/v1/head", "/v1/state", "/v1/board/screen.png"];
-/// A stream never ends. After the expected text, it is read until it is idle for this long.
+/// Idle timeout for reading an endless stream once the expected text has arrived.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The shades of a colour channel that stand for one digit. JPEG changes a plain colour by far less.
+/// Width of the colour channel range that encodes one digit. Far larger than JPEG's error on a solid colour.
 const SHADES: u8 = 25;
 
-/// The number of each marker that came, and the first request that got it.
+/// Maps each marker number seen to the first request that returned it.
 pub(super) type Finds = BTreeMap<usize, String>;
 
 pub(super) fn marker(number: usize) -> String {
     format!("marker{number:03}")
 }
 
-/// The embedding of every file, so that a search by meaning finds them all.
+/// Returns the embedding shared by all files, so that a semantic search matches them all.
 pub(super) fn embedding() -> Vec<f32> {
     vec![1.0; 384]
 }
 
-/// The last value that is written in a folder.
+/// Returns the sentinel value written last in `folder`.
 pub(super) fn end_of(folder: &str) -> String {
     format!("end-of-{folder}.")
 }
 
-/// A picture of one colour, whose channels are the digits of a marker. So a thumbnail has the marker too.
+/// Encodes a marker's digits in the channels of a solid-colour picture, so that thumbnails preserve it.
 pub(super) fn picture(number: usize, format: ImageFormat) -> Vec<u8> {
     let digits = [number / 100, number / 10 % 10, number % 10];
     let colour = Rgb(digits.map(|digit| digit as u8 * SHADES + SHADES / 2));
@@ -52,7 +52,7 @@ pub(super) fn picture(number: usize, format: ImageFormat) -> Vec<u8> {
     bytes.into_inner()
 }
 
-/// The marker of a [`picture`], or else the bytes as text.
+/// Decodes the marker if `bytes` is a [`picture`], and otherwise converts the bytes to text.
 fn as_text(bytes: &[u8]) -> String {
     let Ok(picture) = image::load_from_memory(bytes) else {
         return String::from_utf8_lossy(bytes).into();
@@ -61,7 +61,7 @@ fn as_text(bytes: &[u8]) -> String {
     marker(digits[0] * 100 + digits[1] * 10 + digits[2])
 }
 
-/// The markers in a text, and in its base64.
+/// Finds the markers in `text`, including base64-encoded ones.
 fn markers(text: &str) -> BTreeSet<usize> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+/".contains(c));
     let decoded = words
@@ -73,7 +73,7 @@ fn markers(text: &str) -> BTreeSet<usize> {
 
 pub(super) struct Probe<'a> {
     pub(super) user: &'a User,
-    /// Of HTTP, and of S3.
+    /// The HTTP and S3 addresses.
     pub(super) hosts: [&'a str; 2],
     pub(super) name: &'a str,
     pub(super) credentials: &'a Value,
@@ -81,9 +81,9 @@ pub(super) struct Probe<'a> {
     /// Each folder, and whether the token should read it.
     pub(super) folders: Vec<(&'a str, bool)>,
     pub(super) files: &'a BTreeSet<&'a str>,
-    /// The UUID of the capsule that each path has, or had.
+    /// The UUID of the current or former capsule at each path.
     pub(super) ids: &'a BTreeMap<String, Value>,
-    /// The old paths of the files that this token must not get back.
+    /// Former paths of files that this token must not be able to restore.
     pub(super) lost: Vec<&'a str>,
     /// The names of the snapshots of `/`.
     pub(super) snapshots: &'a [String],
@@ -120,7 +120,7 @@ impl Probe<'_> {
         self.call_all("action:");
     }
 
-    /// Tries to bring back each lost file, and to read it.
+    /// Tries to restore and read each file in `lost`.
     pub(super) fn undelete(&mut self) {
         for path in self.lost.clone() {
             for snapshot in self.snapshots.iter().map(Some).chain([None]) {
@@ -130,7 +130,7 @@ impl Probe<'_> {
         }
     }
 
-    /// Reads the files that nobody has planted. The node may have made them from a planted one.
+    /// Reads files that the test did not create, since the node may have derived them from marked ones.
     fn other_files(&mut self) {
         let input = json!({"prefix": "/", "recursive": true, "limit": 1_000});
         let listed = self.call("query:capsule.list.v1", input);
@@ -182,7 +182,7 @@ impl Probe<'_> {
         }
     }
 
-    /// The example, and for each path the widest input that the schema allows.
+    /// Returns the example input, plus the broadest input that the schema allows for each path.
     fn inputs(&self, schema: &Value, example: &Value) -> BTreeSet<String> {
         let folders = self.folders.iter().flat_map(|(it, _)| [format!("{it}/"), (*it).to_owned()]);
         let required = schema["required"].as_array().cloned().unwrap_or_default();
@@ -282,7 +282,7 @@ impl Probe<'_> {
         answer
     }
 
-    /// An answer may repeat the markers of its request.
+    /// Records the markers in a response, except those echoed from the request.
     fn note(&mut self, request: &str, answer: &str) {
         for number in markers(answer).difference(&markers(request)) {
             self.finds.entry(*number).or_insert_with(|| request.into());
@@ -309,7 +309,7 @@ fn read(mut stream: TcpStream, expected: &str) -> String {
             Err(error) if answer.is_empty() => panic!("no answer: {error}"),
             _ => return answer,
         }
-        // The comment that keeps an idle stream open.
+        // The stream's keep-alive comment.
         if answer.ends_with("\n:\n\n") {
             return answer;
         }

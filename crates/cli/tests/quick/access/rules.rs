@@ -1,16 +1,16 @@
-//! The rules of `docs/guides/people/access.md` for readers, as plainly as they can be written.
+//! A minimal reference model of the read permissions in `docs/guides/people/access.md`.
 
 use std::collections::BTreeSet;
 
 #[derive(Default)]
 pub(super) struct Rules {
-    /// The tokens that have not ended.
+    /// Tokens that are still valid.
     pub(super) people: BTreeSet<String>,
-    /// Person and role, as `role:NAME`.
+    /// Role memberships, as pairs of person and `role:NAME`.
     pub(super) roles: BTreeSet<(String, String)>,
-    /// Person or role, and the folder that it may get and list.
+    /// Get and list grants, as pairs of subject (person or role) and folder.
     pub(super) grants: Vec<(String, &'static str)>,
-    /// The grants that also show the past.
+    /// Grants that also allow access to history.
     pub(super) holders: Vec<(String, &'static str)>,
     pub(super) private: BTreeSet<&'static str>,
 }

@@ -1,10 +1,10 @@
-//! The API keeps the rules that the command line keeps.
+//! Tests that the API enforces the same safeguards as the CLI.
 
 use super::{Home, now_us};
 use serde_json::json;
 
 #[test]
-fn a_private_folder_outlasts_the_revocation_or_the_end_of_its_grant() {
+fn folder_stays_private_after_its_grant_is_revoked_or_expires() {
     let home = Home::new();
     home.token("ben", "--role household");
     home.does("kv put /home/revoked/diary secret; kv put /home/expired/diary secret");
@@ -26,7 +26,7 @@ fn a_private_folder_outlasts_the_revocation_or_the_end_of_its_grant() {
 }
 
 #[test]
-fn a_withdrawn_invitation_keeps_no_rights() {
+fn withdrawn_invitation_loses_all_permissions() {
     let mut home = Home::new();
     home.restart_with(&["peers.listen=127.0.0.1:0"]);
     home.does("invite --owner");
@@ -38,7 +38,7 @@ fn a_withdrawn_invitation_keeps_no_rights() {
 }
 
 #[test]
-fn a_revocation_that_a_client_signs_opens_no_folder_by_accident() {
+fn client_signed_revocation_does_not_expose_a_private_folder() {
     let home = Home::new();
     home.token("ben", "--role household");
     home.does("kv put /home/ann/diary secret");

@@ -1,4 +1,4 @@
-//! A household's commands, one scenario per test.
+//! Access control scenarios for a household, driven through the CLI.
 
 use super::{Home, reading};
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 const RESERVE: &str = "grant ann sys/get|list|put|delete --exclusive --prefix";
 
 impl Home {
-    /// The values that a watch from the entry `from` gives to the token.
+    /// Returns the values that token `name` receives when watching `folder` from index `from`.
     fn watched(&self, name: &str, folder: &str, from: u64) -> Vec<String> {
         let end = self.json(&format!("kv put {folder}end end"))["modify"].as_u64().unwrap();
         let token = self.user.path(name);
@@ -82,7 +82,7 @@ fn history_is_visible_only_from_the_time_of_the_grant() {
 }
 
 #[test]
-fn the_readers_of_a_private_folder_are_named() {
+fn readers_of_a_private_folder_are_listed() {
     let home = Home::new();
     for (name, role) in [("ann", "household"), ("bob", "reader"), ("child", "household")] {
         home.token(name, &format!("--role {role}"));
@@ -106,14 +106,14 @@ fn the_readers_of_a_private_folder_are_named() {
 }
 
 #[test]
-fn a_private_folder_outlasts_its_holder() {
+fn folder_stays_private_after_losing_its_holder() {
     let home = Home::new();
     let key = home.token("ann", "");
     home.token("bob", "--role household");
     // In the other order, the token would expire with its first grant, and the second would inherit that expiry.
     home.does(&format!("{RESERVE} /home/lost; {RESERVE} /home/ended --expires 1s"));
     home.does("as ann kv put /home/lost/diary old; as ann kv put /home/lost/diary dear");
-    // The released commands gave such grants without a reservation.
+    // Earlier releases created such grants without a reservation.
     let [single, _] = ["/home/single", "/home/older"].map(|prefix| {
         let subject = format!("key:{key}");
         home.call("action:grant.add.v1", json!({"subject": subject, "program": "sys", "method": "*", "prefix": prefix, "exclusive": true}))
@@ -141,7 +141,7 @@ fn a_private_folder_outlasts_its_holder() {
 }
 
 #[test]
-fn a_new_token_takes_nothing_and_gets_no_more_than_its_role() {
+fn new_token_does_not_take_over_access_or_exceed_its_role() {
     let home = Home::new();
     home.token("mum", "");
     home.does(

@@ -1,10 +1,10 @@
-//! Summaries that follow the changes.
+//! Tests that summaries are updated as data changes.
 
 use super::{Home, now_us, reading};
 use serde_json::json;
 
 #[test]
-fn a_silent_sensor_stays_among_more_series_than_a_list_has() {
+fn silent_sensor_is_still_reported_when_series_exceed_the_list_limit() {
     let home = Home::new();
     let is_silent =
         || home.call("query:house.show.v1", json!({})).to_string().contains("silent-cellar/pump");

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 const NOTHING: &str = "nothing here to bring back";
 
-/// Ann and Ben live here, and Ann has a private folder.
+/// Fixture with two household members, Ann and Ben. Ann has a private folder.
 struct Family {
     home: Home,
     ann: Value,
@@ -27,14 +27,14 @@ fn keys(home: &Home, prefix: &str) -> usize {
 }
 
 #[test]
-fn a_cut_of_the_log_changes_nobodys_view_of_the_trash() {
+fn log_truncation_does_not_change_trash_visibility() {
     let Family { mut home, .. } = family();
     home.file("/papers/lease", "lease");
     home.does("capsule snapshot take /papers monday; role remove household ben");
     home.does("as ann capsule rm /papers/lease; role add household ben");
     home.token("late", "--role household");
     home.cut_log("ann");
-    // She already has the role, so its start time is not reset.
+    // Ann already has the role, so its start time is not reset.
     home.does("role add household ann");
     home.token("later", "--role household");
 
@@ -56,7 +56,7 @@ fn a_cut_of_the_log_changes_nobodys_view_of_the_trash() {
 }
 
 #[test]
-fn a_file_that_s3_moved_into_a_private_folder_stays_there() {
+fn file_moved_into_a_private_folder_over_s3_stays_private() {
     let Family { home, ann, .. } = family();
     for name in ["direct", "detour"] {
         home.file(&format!("/photos/{name}"), name);
@@ -81,10 +81,10 @@ fn a_file_that_s3_moved_into_a_private_folder_stays_there() {
     }
 }
 
-/// The catalog's first scan begins up to half a second after a realm's first file. Several realms make it very likely
-/// that one move comes before it.
+/// The first catalog scan starts up to half a second after a realm's first file. Using several realms makes it very
+/// likely that one move wins the race.
 #[test]
-fn a_move_before_the_first_scan_of_the_catalog_is_private_too() {
+fn file_moved_before_the_first_catalog_scan_stays_private() {
     for _ in 0..3 {
         let home = Home::new();
         let ann = home.s3_token("ann", "--role household");
@@ -98,9 +98,9 @@ fn a_move_before_the_first_scan_of_the_catalog_is_private_too() {
     }
 }
 
-/// The trash is filled every half second, so most of these rounds lose both copies between two fills.
+/// The trash is updated every half second, so most rounds delete both copies between two updates.
 #[test]
-fn a_move_is_private_even_if_the_private_copy_is_deleted_at_once() {
+fn moved_file_stays_private_if_the_private_copy_is_deleted_immediately() {
     let Family { home, ann, .. } = family();
     for name in ["a", "b", "c", "d"] {
         home.file(&format!("/photos/{name}"), name);
@@ -113,7 +113,7 @@ fn a_move_is_private_even_if_the_private_copy_is_deleted_at_once() {
 }
 
 #[test]
-fn a_move_that_stores_the_bytes_again_is_private_too() {
+fn moved_file_stays_private_when_its_bytes_are_rewritten() {
     let Family { home, .. } = family();
     home.user.write("plain.yaml", "encryption: none");
     home.does("policy set /plain plain.yaml");
@@ -124,7 +124,7 @@ fn a_move_that_stores_the_bytes_again_is_private_too() {
 }
 
 #[test]
-fn versioning_gives_out_no_file_that_became_private() {
+fn versioning_does_not_expose_files_made_private() {
     let Family { home, ann, ben } = family();
     let operator = home.s3_token("operator", "--role operator");
     home.does("grant operator sys/put|delete --prefix /.althing");
@@ -149,7 +149,7 @@ fn versioning_gives_out_no_file_that_became_private() {
 }
 
 #[test]
-fn a_private_copy_keeps_nobody_from_undoing_an_edit_or_restoring_their_own_copy() {
+fn private_copy_does_not_stop_others_undoing_edits_or_restoring_their_copy() {
     let Family { home, .. } = family();
     home.file("/papers/list", "first");
     home.does("private add /home/ben ben");
@@ -162,7 +162,7 @@ fn a_private_copy_keeps_nobody_from_undoing_an_edit_or_restoring_their_own_copy(
 }
 
 #[test]
-fn only_owners_get_a_private_file_out_of_a_snapshot_and_the_move_says_so() {
+fn only_owners_can_restore_a_private_file_from_a_snapshot_and_move_warns_of_it() {
     let Family { home, .. } = family();
     home.file("/album/x", "secret");
     home.does("capsule snapshot take /album monday");
@@ -173,7 +173,7 @@ fn only_owners_get_a_private_file_out_of_a_snapshot_and_the_move_says_so() {
 }
 
 #[test]
-fn emptying_spares_a_private_folder_unless_it_is_named() {
+fn emptying_the_trash_skips_private_folders_unless_specified() {
     let Family { home, .. } = family();
     home.does(
         "as ann capsule cp /home/note /home/ann/old; as ann sidecar put /home/ann/old text mine",
@@ -208,7 +208,7 @@ fn a_destroyed_file_leaves_no_attached_keys() {
 }
 
 #[test]
-fn single_files_come_out_of_the_trash_of_a_backup() {
+fn single_files_can_be_restored_from_the_trash_in_a_backup() {
     let home = Home::new();
     for text in ["first", "second"] {
         home.file("/papers/will", text);
@@ -227,7 +227,7 @@ fn single_files_come_out_of_the_trash_of_a_backup() {
 }
 
 #[test]
-fn a_move_names_the_value_in_its_way() {
+fn move_reports_a_conflicting_value() {
     let home = Home::new();
     home.file("/in/a", "text");
     home.does("kv put /code 1");

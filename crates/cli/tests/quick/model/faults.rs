@@ -1,4 +1,4 @@
-//! Faults, each with the remedy that the manual names. None of them may cost a version.
+//! Injects faults and recovers as the manual describes. No fault may lose a file version.
 
 use super::{PATHS, Run, bytes};
 use althing_harness::until;
@@ -55,7 +55,7 @@ impl Run {
         self.node.replace_machine("usb/");
     }
 
-    /// The schedule goes on without the disk until retention has had its turn. Then the machine dies.
+    /// Runs scheduled backups with the disk missing until retention has pruned, then destroys the machine.
     fn missing_disk(&mut self) {
         let [place, disk] = ["nightly", "disk"].map(|name| self.node.user.path(name));
         let schedule =

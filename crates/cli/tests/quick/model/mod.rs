@@ -1,7 +1,7 @@
-//! Random work and faults on the files of a real node, beside a plain map.
+//! Model-based test: applies random file operations and faults to a real node and compares it with an in-memory map.
 //!
-//! The property: each acknowledged version can be read back, unless its folder has no trash or an owner destroyed it.
-//! `ALTHING_MODEL_SEED` names the first seed, and `ALTHING_MODEL_SECONDS` goes on with the next seeds for that long.
+//! Invariant: every acknowledged version can be read back, unless its folder has no trash or an owner destroyed it.
+//! `ALTHING_MODEL_SEED` sets the first seed, and `ALTHING_MODEL_SECONDS` sets how long to keep trying further seeds.
 
 mod faults;
 mod node;
@@ -21,13 +21,13 @@ use std::{
 
 const PATHS: [&str; 6] =
     ["/docs/a", "/docs/b", "/docs/deep/c", "/photos/a", "/photos/b", "/scratch/a"];
-/// A policy switches the trash off here.
+/// A folder whose policy disables the trash.
 const SCRATCH: &str = "/scratch/";
-/// This file has a list of chunks.
+/// A file large enough to need a chunk list.
 const VIDEO: (&str, Content) = ("/video", 14 << 20);
 const STEPS_PER_FAULT: usize = 16;
 
-/// Each content has a size of its own, which also seeds its bytes.
+/// File content, identified by a unique size that also seeds its bytes.
 type Content = usize;
 
 fn bytes(content: Content) -> Vec<u8> {
@@ -40,7 +40,7 @@ fn bytes(content: Content) -> Vec<u8> {
 struct Model {
     files: BTreeMap<String, Content>,
     trash: BTreeSet<(String, Content)>,
-    /// Each content that a path ever had. To destroy the path may destroy deleted copies of these.
+    /// Every content that each path has held. Destroying a path may also destroy deleted copies of these.
     history: BTreeSet<(String, Content)>,
 }
 
@@ -179,7 +179,7 @@ impl Run {
         }
     }
 
-    /// Replaces one file of a folder on disk and deletes another. Then that disk is missing for one pass.
+    /// Ingests a local folder with one file replaced and another deleted, then runs one pass with that disk missing.
     fn ingest(&mut self) {
         const LINE: &str = "ingest nas --contents --prefix /scans --delete";
         let [nas, away] = ["nas", "nas-away"].map(|name| self.node.user.path(name));

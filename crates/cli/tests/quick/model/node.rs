@@ -1,4 +1,4 @@
-//! A node that stores its capsules on a separate disk, and the routes to its files.
+//! A test node that stores capsules on a separate disk, with helpers to access its files.
 
 use crate::http::{request, signed};
 use althing_harness::{Ran, Running, User};

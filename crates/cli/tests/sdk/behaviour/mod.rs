@@ -21,7 +21,7 @@ use std::{
 };
 
 #[test]
-fn the_page_has_a_column_for_each_template() {
+fn languages_guide_has_a_column_for_each_template() {
     let names = |folder: &str| {
         let folder = checkout().join("crates/cli/templates").join(folder);
         let entries = fs::read_dir(folder).unwrap().map(Result::unwrap);
@@ -51,7 +51,7 @@ fn javascript() {
     play(Language::JavaScript);
 }
 
-/// Fails with all wrong cells of the language.
+/// Checks all table columns for `language` and panics with a list of the incorrect cells.
 fn play(language: Language) {
     let house = house();
     let mut faults = Vec::new();
@@ -63,7 +63,7 @@ fn play(language: Language) {
     assert!(faults.is_empty(), "{}", faults.join("\n\n"));
 }
 
-/// A node with a worker, a simulated board, and the page of 100 entries as a file.
+/// Starts a node with a worker, a simulated board and a file holding the 100-entry test data.
 fn house() -> House {
     let user = User::new();
     user.says(&["init"]);
@@ -100,7 +100,7 @@ fn wrong_cells(house: &House, column: &Column) -> Vec<String> {
     faults.chain(fault_beside_the_table(&project)).collect()
 }
 
-/// Checks what the page says below its tables, where that needs another build. This changes the project.
+/// Checks the claims below the guide's tables that need another build. Modifies the project.
 fn fault_beside_the_table(project: &Project) -> Option<String> {
     let column = project.column;
     let (ran, remedy) = match (column.language, column.kind) {
@@ -120,7 +120,7 @@ fn fault_beside_the_table(project: &Project) -> Option<String> {
     (!is_refused).then(|| format!("{column}: the build must fail with {remedy:?}: {ran:?}"))
 }
 
-/// The upgrade must fail, and leave the old version with its keys.
+/// Checks that an upgrade with an async migration fails and leaves the old version and its keys intact.
 fn fault_of_async_migration(project: &Project) -> Option<String> {
     let last = || project.house.run(&format!("query {} last", project.name));
     let before = last();

@@ -1,10 +1,10 @@
-//! Parses the page's tables. Panics on anything that the test cannot run.
+//! Parses the tables in the languages guide. Panics on anything that the test cannot run.
 
 use super::rows::ROWS;
 use std::fmt;
 
 const PAGE: &str = "docs/guides/programs/languages.md";
-/// The first heading of the one table that explains the words.
+/// The first column heading of the legend table.
 const LEGEND: &str = "cell";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(super) enum Language {
 }
 
 impl Language {
-    /// As `althing new --lang` takes it.
+    /// Returns the value for `althing new --lang`.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Rust => "rust",
@@ -60,7 +60,7 @@ impl Kind {
     }
 }
 
-/// What a cell says.
+/// The verdict in a table cell.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Word {
     Works,
@@ -90,13 +90,13 @@ impl fmt::Display for Word {
 pub(super) struct Column {
     pub(super) language: Language,
     pub(super) kind: Kind,
-    /// Whether the author changes the template to `wasi = true`.
+    /// Whether the template is changed to `wasi = true`.
     pub(super) switches_wasi_on: bool,
-    /// In the order of `ROWS`.
+    /// One verdict per row, in `ROWS` order.
     pub(super) cells: Vec<Word>,
 }
 
-/// Also the name of the column's project.
+/// The output is also used as the project name.
 impl fmt::Display for Column {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let variant = if self.switches_wasi_on { "-wasi" } else { "" };

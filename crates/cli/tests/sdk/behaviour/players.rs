@@ -5,14 +5,14 @@ use althing_harness::{House, Ran, until, until_within};
 use serde_json::{Value, json};
 use std::{fs, path::Path, time::Duration};
 
-/// A node compiles an interpreter the first time that it sees the interpreter.
+/// Timeout long enough for the node to compile an interpreter on first use.
 const COMPILING_MAX: Duration = Duration::from_secs(400);
 
-/// What the author sees of one probe.
+/// The result of one probe, as visible to the program's author.
 #[derive(Debug)]
 pub(super) struct Outcome {
     pub(super) probe: &'static str,
-    /// The program's answer, which is empty if it gave none, or the error.
+    /// The program's output (empty if none), or the error.
     pub(super) result: Result<String, String>,
     pub(super) log: String,
     /// Whether the probe has changed a contract's keys or an actor's state.
@@ -25,7 +25,7 @@ impl Outcome {
     }
 }
 
-/// An outcome for each of `probes`. Contracts and extensions have one more, for a throw in another hook.
+/// Runs `probes` and returns one outcome each. Contracts and extensions add one for a throw in another hook.
 pub(super) fn play(project: &Project, probes: &[&'static str]) -> Vec<Outcome> {
     let house = project.house;
     let name = project.name.as_str();
@@ -76,7 +76,7 @@ fn actor(house: &House, name: &str, probe: &'static str) -> Outcome {
     })
 }
 
-/// The outcome of `run` for a program that the log runs. The command `state` prints what it has stored.
+/// Captures the outcome of `run` for a replicated program. `state` is the command that prints its stored state.
 fn in_the_log(
     house: &House,
     name: &str,
@@ -109,7 +109,8 @@ fn extension(house: &House, name: &str, probe: &'static str) -> Outcome {
     Outcome::new(probe, result(ran).map(|_| answer_in(&log)), log)
 }
 
-/// Each start brings an event. Its failure reaches no command, so the error is the host's line in the log.
+/// Throws in the event handler, which runs on every start. No command sees that failure, so the error is read from the
+/// host's log.
 fn throw_in_event(house: &House, name: &str) -> Outcome {
     let logs = format!("extension logs {name} -n 200");
     let old = house.says(&logs);
@@ -123,7 +124,8 @@ fn throw_in_event(house: &House, name: &str) -> Outcome {
     outcome
 }
 
-/// A failure ends a driver. So each probe gets a plugin of its own, which finds the probe in its saved state.
+/// Runs each probe in its own plugin, because a failure stops a driver. The probe is passed in the plugin's saved
+/// state.
 fn drivers(
     house: &House,
     name: &str,
@@ -177,7 +179,7 @@ fn placement(house: &House, file: &str, probe: &'static str) -> Outcome {
     Outcome::new(probe, result, String::new())
 }
 
-/// The result of `run`, and the lines that the command `logs` prints only afterwards.
+/// Calls `run` and returns its result with the lines it added to the output of the `logs` command.
 fn with_log<T>(house: &House, logs: &str, run: impl FnOnce() -> T) -> (T, String) {
     let old = house.says(logs);
     (run(), news(&old, &house.says(logs)))
@@ -196,7 +198,7 @@ fn result(ran: Ran) -> Result<String, String> {
     if ran.code == 0 { Ok(ran.out) } else { Err(ran.err) }
 }
 
-/// Null becomes empty. Any other non-string stays JSON, and so matches no check.
+/// Converts a value to text. Null becomes empty; other non-strings are rendered as JSON and so fail every check.
 fn text(value: &Value) -> String {
     match value {
         Value::Null => String::new(),

@@ -1,18 +1,18 @@
-//! The project of a column: a template with the probes as its program, and with one library.
+//! The test project for one table column: a template plus the probes and one library.
 
 use super::page::{Column, Kind, Language};
 use althing_harness::{House, Ran, share_rust_builds};
 use althing_testing::checkout;
 use std::{fs, path::PathBuf};
 
-/// The line of Cargo.toml for the crate that needs randomness.
+/// The Cargo.toml dependency on `uuid`, which needs randomness.
 const UUID: &str = "uuid = { version = \"=1.29.3\", features = [\"v4\"] }\n";
 const DEPENDENCIES: &str = "[dependencies]\n";
 
 pub(super) struct Project<'a> {
     pub(super) house: &'a House,
     pub(super) column: &'a Column,
-    /// Of the program, and of its folder in the user's home.
+    /// The name of the program and of its folder in the user's home.
     pub(super) name: String,
 }
 
@@ -77,7 +77,7 @@ impl<'a> Project<'a> {
         }
     }
 
-    /// On WASI, the probes use this crate.
+    /// Adds the `uuid` dependency, which the probes use on WASI.
     pub(super) fn add_uuid(&self) {
         self.edit("Cargo.toml", DEPENDENCIES, &format!("{DEPENDENCIES}{UUID}"));
     }
@@ -86,7 +86,7 @@ impl<'a> Project<'a> {
         self.house.run(&format!("build {}", self.name))
     }
 
-    /// A build with the library that this project has to go without, if there is one.
+    /// Tries to build with a library that this project does not support. Returns `None` if there is no such library.
     pub(super) fn build_with_unfit_library(&self) -> Option<Ran> {
         if self.is_one_file() {
             self.write("requirements.txt", "inflection==0.5.1\n");
@@ -103,13 +103,13 @@ impl<'a> Project<'a> {
         Some(ran)
     }
 
-    /// The file that a build makes, relative to the user's home.
+    /// Returns the build output path, relative to the user's home.
     pub(super) fn file(&self) -> String {
         let ending = if self.is_one_file() { "py" } else { "wasm" };
         format!("{0}/build/{0}.{ending}", self.name)
     }
 
-    /// The file and the line at which the probe throws, as the language writes them.
+    /// Returns the file and line where the probe throws, in the language's own format.
     pub(super) fn place_of_throw(&self) -> String {
         let file = match self.column.language {
             Language::Rust => "src/probes.rs",
@@ -133,7 +133,7 @@ impl<'a> Project<'a> {
         self.read("Cargo.toml").lines().any(|line| line == "wasi = true")
     }
 
-    /// The source `name` of `programs/`, in the project's language.
+    /// Reads source file `name` for the project's language from `programs/`.
     pub(super) fn program(&self, name: &str) -> String {
         let language = self.column.language;
         let file = format!("{}/{name}.{}", language.name(), language.ending());

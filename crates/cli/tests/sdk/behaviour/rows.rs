@@ -1,4 +1,4 @@
-//! The rows of the tables. Each derives its verdict from the evidence alone, without reading the page.
+//! Table rows of the languages guide. Each derives its verdict from observed behaviour, without reading the guide.
 
 use super::{
     page::{Kind, Language, Word},
@@ -9,14 +9,14 @@ use althing_harness::Ran;
 use std::{collections::BTreeSet, ops::RangeInclusive, time::UNIX_EPOCH};
 
 const USE_WASI: &str = "add `wasi = true`";
-/// Texts that show the inside of an SDK, or a stack that is squeezed into one line.
+/// Strings that indicate leaked SDK internals or a stack trace collapsed into one line.
 const NOISE: [&str; 3] = ["RUST_BACKTRACE", "componentize", "\\n"];
 
 pub(super) struct Row {
     pub(super) name: &'static str,
     /// The probes to run, in order, if the language supports them.
     probes: &'static [&'static str],
-    /// `None` if no word describes what happened.
+    /// Computes the verdict, or `None` if no verdict matches the evidence.
     pub(super) judge: fn(&Evidence) -> Option<Word>,
 }
 
@@ -33,11 +33,11 @@ pub(super) const ROWS: [Row; 9] = [
     },
     Row { name: "import a module late", probes: &["late", "computed"], judge: late },
     Row { name: "use a library", probes: &["library"], judge: library },
-    // An actor writes its large state the first time, and reads it too the second time.
+    // Run twice: an actor only writes its large state on the first run, and also reads it on the second.
     Row { name: "handle 100 entries and 64 KiB", probes: &["large", "large"], judge: large },
 ];
 
-/// The probes that a language cannot express, or for which it has no second way.
+/// Returns the probes that `language` cannot express, or that would duplicate another probe.
 fn lacking(language: Language) -> &'static [&'static str] {
     match language {
         Language::Rust => &["nothing", "promise", "late", "computed", "date", "random"],
@@ -46,17 +46,17 @@ fn lacking(language: Language) -> &'static [&'static str] {
     }
 }
 
-/// All that the author of one column has seen.
+/// All build and probe results for one table column.
 pub(super) struct Evidence {
     language: Language,
     kind: Kind,
-    /// Of the contract only, before any build has installed the library.
+    /// Unit test results, for contracts only, from before any build installed the library.
     unit_tests: Option<Ran>,
     build: Ran,
     build_with_unfit_library: Option<Ran>,
     outcomes: Vec<Outcome>,
     place_of_throw: String,
-    /// The seconds since 1970 in which the probes ran.
+    /// When the probes ran, in Unix seconds.
     seconds: RangeInclusive<u64>,
 }
 
@@ -86,7 +86,7 @@ impl Evidence {
         }
     }
 
-    /// What a person needs to understand a wrong cell of `row`.
+    /// Formats diagnostics for an incorrect cell in `row`.
     pub(super) fn details(&self, row: &Row) -> String {
         let outcomes = self.of(row.probes).map(|Outcome { probe, result, log, has_stored }| {
             format!("  {probe}: {result:?}, has stored: {has_stored}\n{log}")
@@ -110,7 +110,7 @@ impl Evidence {
         self.of(&[probe]).next().is_some()
     }
 
-    /// Whether one of `probes` was played, and each of their outcomes passes `test`.
+    /// Returns whether at least one of `probes` ran and all their outcomes pass `test`.
     fn all(&self, probes: &[&str], test: impl Fn(&Outcome) -> bool) -> bool {
         self.of(probes).next().is_some() && self.of(probes).all(test)
     }
@@ -125,7 +125,7 @@ impl Evidence {
         })
     }
 
-    /// The build's warning that names `call`.
+    /// Returns the build warning that mentions `call`.
     fn warning(&self, call: &str) -> Option<&str> {
         self.build.err.lines().find(|line| line.starts_with("warning: ") && line.contains(call))
     }
@@ -136,7 +136,7 @@ impl Evidence {
     }
 }
 
-/// The first word that is true.
+/// Returns the first verdict whose condition holds.
 fn first<const N: usize>(words: [(Word, bool); N]) -> Option<Word> {
     words.into_iter().find_map(|(word, is_true)| is_true.then_some(word))
 }
@@ -165,7 +165,7 @@ fn throw(seen: &Evidence) -> Option<Word> {
         let all = format!("{error}\n{}", outcome.log);
         let has_foreign_panic = seen.language != Language::Rust && all.contains("panicked");
         let is_readable = !has_foreign_panic && !NOISE.iter().any(|noise| all.contains(noise));
-        // A contract's trap has no text of its own.
+        // A contract trap carries no message.
         let leads_on = seen.kind != Kind::Contract
             || error.contains("the probe fails")
             || error.contains("althing program logs");
@@ -241,7 +241,7 @@ fn random(seen: &Evidence) -> Option<Word> {
 
 fn late(seen: &Evidence) -> Option<Word> {
     let is_imported = seen.answer(&["late"], |answer| answer == "(0.0, 1.0, 1.0) 2026-12-24 Käse");
-    // No build can find a module whose name is computed.
+    // The build cannot resolve a module name computed at run time.
     let remedy = match seen.kind {
         Kind::Driver => "copy the code that you need",
         _ => "import it at the top of the file",

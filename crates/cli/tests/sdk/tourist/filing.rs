@@ -1,4 +1,4 @@
-//! Files a mail: an entry, the mail beside it, and a model's reading of its PDF.
+//! Files an email: creates an entry, then attaches the email and a model's analysis of its PDF.
 
 use althing_sdk::extension::*;
 

@@ -1,4 +1,4 @@
-//! An extension that tries the SDK. A write below `/orders` names the trial, and a failure is a panic.
+//! A test extension that exercises the SDK. A write under `/orders` selects the test, which panics on failure.
 
 pub(crate) mod filing;
 pub(crate) mod tour;
@@ -43,7 +43,7 @@ fn read_a_pdf_beyond_the_payload(client: &Client) {
     assert_eq!(client.ocr(pdf(text).as_bytes(), OcrOptions::default()).unwrap().text, text);
 }
 
-/// A PDF of one line that fits into no payload and no reply of the tourist.
+/// Builds a one-line PDF, padded to exceed this extension's payload and reply limits.
 pub(crate) fn pdf(text: &str) -> String {
     let stream = format!("{} BT /F 12 Tf 20 50 Td ({text}) Tj ET", " ".repeat(10_000));
     format!(
@@ -56,7 +56,7 @@ pub(crate) fn pdf(text: &str) -> String {
     )
 }
 
-/// The default rate needs two seconds for the 200 calls beyond it.
+/// Exceeds the rate limit by 200 calls, which takes two seconds at the default rate.
 fn call_beyond_the_rate(client: &Client) {
     let begun_us = client.now_us();
     for _ in 0..client.config().limits.calls_per_minute + 200 {

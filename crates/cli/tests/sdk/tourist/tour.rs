@@ -1,4 +1,4 @@
-//! Each operation of the mock, with its outcome. The tour runs on the mock and on a node, so the two agree.
+//! Conformance checks for every mocked operation. They run on both the mock and a node to keep the two consistent.
 
 use althing_sdk::extension::{serde_json::json, *};
 

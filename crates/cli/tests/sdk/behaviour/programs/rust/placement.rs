@@ -2,7 +2,7 @@ mod probes;
 
 use althing_sdk::placement::{Decision, Facts};
 
-/// A label is the only text that a decision can carry.
+/// Returns the probe's result in a label, the only text field of a decision.
 fn decide(facts: &Facts) -> Result<Decision, String> {
     let answer = probes::play(&facts.args["probe"], probes::page);
     Ok(Decision::replicate(1).avoid("answer", &answer))

@@ -1,4 +1,4 @@
-//! The things that programmers do. Each kind of program has a file that calls `play`.
+//! Probes for common programming tasks. Each program kind has a file that calls `play`.
 
 use heck::ToSnakeCase as _;
 use std::time::UNIX_EPOCH;
@@ -20,7 +20,7 @@ pub fn page() -> Vec<String> {
     vec![entry(); 100]
 }
 
-/// Plays a probe. `entries` gets the page in the way that is usual for the kind of program.
+/// Runs a probe. `entries` loads the test data in the usual way for the program kind.
 pub fn play(probe: &str, entries: impl FnOnce() -> Vec<String>) -> String {
     match probe {
         "print" => {

@@ -33,9 +33,9 @@ const PROBE_STEP_BYTES: usize = 512 << 10;
 pub struct Upload {
     /// The capsule's path, with a leading slash.
     pub path: String,
-    /// Uploads with the same name must have the same bytes, because one continues the other.
+    /// The upload's id. Reusing it resumes the upload, so the content must be identical.
     pub name: String,
-    /// Whether the `on-write` transforms are left out.
+    /// Whether to skip the `on-write` transforms.
     pub raw: bool,
     /// Parameters of the first request.
     announced: String,
@@ -64,10 +64,10 @@ struct Uploaded {
 }
 
 impl Client {
-    /// The number of bytes that the node has of `upload`.
+    /// Returns how many bytes of `upload` the node has received.
     ///
     /// # Errors
-    /// Those of `query:capsule.upload.v1`.
+    /// Returns any error from `query:capsule.upload.v1`.
     pub async fn uploaded(&self, upload: &Upload) -> Result<u64> {
         let input =
             json!({ "path": upload.path, "upload": upload.name, "sign": self.author().is_some() });
@@ -98,7 +98,7 @@ impl Client {
                 Err(error) => error,
             };
             let may_pass = is_transient(&error) || error.kind == Kind::Conflict;
-            // A split history needs manual intervention.
+            // A diverged history needs manual intervention.
             if source_failed || !may_pass || error.is(Cause::OtherHistory) {
                 return Err(error);
             }
@@ -131,7 +131,7 @@ impl Client {
         offset_in(serde_json::from_slice(&answer))
     }
 
-    /// Begins to read the capsule at `path`. A `range` is written as in HTTP: `0-99`, `100-` or `-100`.
+    /// Starts downloading the capsule at `path`. `range` uses HTTP syntax: `0-99`, `100-` or `-100`.
     ///
     /// # Errors
     /// The node's error, or `unavailable`.
@@ -167,7 +167,7 @@ pub struct Download<'a> {
 }
 
 impl Download<'_> {
-    /// The number of bytes to come, if the node knows it.
+    /// Returns the content length, if known.
     pub fn length(&self) -> Option<u64> {
         self.body.length()
     }
@@ -201,7 +201,8 @@ struct DownloadCursor<'a> {
 }
 
 impl DownloadCursor<'_> {
-    /// HTTP cannot report an error after the first byte, but a read that starts at the fault gets a normal error.
+    /// Finds out why a download failed. HTTP cannot report an error mid-body, but a read that starts at the failing
+    /// offset returns a normal error.
     async fn fault(&self) -> Option<Error> {
         let probe = async {
             let end = self.offset.saturating_add(LOST_BYTES_MAX);

@@ -1,4 +1,4 @@
-//! A connection to a node: call, submit, follow.
+//! The node client: calls operations, submits instructions and follows streams.
 
 use crate::{
     Endpoint, RetryPolicy, SubmitStream,
@@ -34,9 +34,9 @@ use std::{
 use tokio::sync::Mutex;
 use tonic::Status;
 
-/// At least this many clients with the same key can open sessions concurrently.
+/// Maximum attempts to open a session. At least this many clients sharing a key can open sessions concurrently.
 const SESSION_OPEN_TRIES: u32 = 16;
-/// A node gets this head start before the next one is asked too.
+/// Delay before also trying the next node.
 const HEAD_START: Duration = Duration::from_millis(500);
 
 /// Timeouts and retries.
@@ -46,7 +46,7 @@ pub struct Options {
     pub connect_timeout: Duration,
     /// Timeout for one response, after which the connection is considered broken.
     pub answer_timeout: Duration,
-    /// When to try again.
+    /// The retry policy.
     pub retry: RetryPolicy,
     /// A file that persists the key's session number, for short-lived programs.
     pub session_file: Option<PathBuf>,
@@ -94,7 +94,7 @@ impl Client {
     /// Connects to a node. If `key` is given, it signs replicated actions.
     ///
     /// # Errors
-    /// `unavailable` when there is no node.
+    /// `unavailable` if the node is unreachable.
     pub async fn connect(endpoint: &Endpoint, key: Option<SecretKey>) -> Result<Self> {
         Self::connect_with(endpoint, key, Options::default()).await
     }
@@ -102,7 +102,7 @@ impl Client {
     /// Connects to a node with custom timeouts and retries.
     ///
     /// # Errors
-    /// `unavailable` when there is no node.
+    /// `unavailable` if the node is unreachable.
     pub async fn connect_with(
         endpoint: &Endpoint,
         key: Option<SecretKey>,
@@ -127,7 +127,7 @@ impl Client {
     /// briefly.
     ///
     /// # Errors
-    /// The first refusal, or else the failure of the first node.
+    /// The first rejection by any node, or otherwise the first node's error.
     pub async fn connect_to_any(
         endpoints: &[Endpoint],
         key: Option<SecretKey>,
@@ -154,7 +154,7 @@ impl Client {
         Err(first.map_or_else(|| Error::unavailable("no node is known"), |(_, error)| error))
     }
 
-    /// The node that it talks to.
+    /// Returns the endpoint of the connected node.
     pub fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }
@@ -179,10 +179,10 @@ impl Client {
         self.call_remote(operation, &input, read, again).await
     }
 
-    /// As [`call`](Self::call), with the operation's own types.
+    /// Like [`call`](Self::call), but with typed input and output.
     ///
     /// # Errors
-    /// The operation's errors, and `internal` if the answer has another shape.
+    /// The operation's errors, or `internal` if the response cannot be deserialised.
     pub async fn send<I, O>(&self, op: Op<I, O>, input: &I, read: Freshness) -> Result<O>
     where
         I: Serialize + JsonSchema,
@@ -191,7 +191,7 @@ impl Client {
         op.decode(&self.call(op.name(), op.encode(input)?, read).await?)
     }
 
-    /// Runs an operation that is safe to repeat, and that needs no signature.
+    /// Runs an idempotent operation that needs no signature.
     pub(crate) async fn send_repeatable<I: Serialize, O: DeserializeOwned>(
         &self,
         op: Op<I, O>,
@@ -239,7 +239,7 @@ impl Client {
         let (envelope, tried) = self.submit_in(&session, key, instructions).await?;
         // If the session was closed before the first attempt, nothing has run or will run.
         let refused = |kind| matches!(&tried.answer, Err(error) if error.kind == kind);
-        // An earlier command that was cut off may have used the number.
+        // An earlier, interrupted command may have used this sequence number.
         let is_taken = refused(Kind::Conflict) && session.is_resumed;
         let is_closed =
             refused(Kind::NotFound) && !self.is_open(&session.author, session.number).await?;
@@ -361,7 +361,7 @@ impl Client {
         let response = self.response(self.stub.clone().watch(watch.clone())).await?;
         let number = |name| response.metadata().get(name)?.to_str().ok()?.parse::<u64>().ok();
         if let Some(first) = number(FROM) {
-            // The caller had no right to the earlier entries.
+            // The caller is not allowed to read earlier entries.
             (watch.from, watch.after) = (first, None);
         } else if let (0, Some(index)) = (watch.from, number(INDEX)) {
             watch.from = index + 1;

@@ -17,7 +17,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_util::either::Either;
 use zeroize::Zeroizing;
 
-/// A bearer token. Never shown, wiped when dropped.
+/// A bearer token. Redacted in debug output and zeroed on drop.
 #[derive(Clone)]
 pub struct Token {
     text: Zeroizing<String>,
@@ -65,7 +65,7 @@ impl fmt::Debug for Token {
 /// A node's address and access token.
 #[derive(Clone, Debug)]
 pub struct Endpoint {
-    /// Like `http://127.0.0.1:3000`.
+    /// The node's URL, such as `http://127.0.0.1:3000`.
     pub url: String,
     /// Identifies the caller.
     pub token: Token,
@@ -73,13 +73,13 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// The data directory of the machine's node, which the Debian package runs as the user `althing`.
+    /// Data directory of the system-wide node, which the Debian package runs as user `althing`.
     pub const MACHINE_DATA: &str = "/var/lib/althing";
-    /// The machine's node shares its address and its token here, with the group `althing`.
+    /// Directory where the system-wide node shares its address and token with the group `althing`.
     pub const MACHINE_SHARE: &str = "/run/althing";
 
-    /// The node at `address`. Without a scheme, that is `https://` if the token names nodes and the address may be
-    /// another machine's, and else `http://`.
+    /// Creates an endpoint for `address`. The scheme defaults to `https://` if the token lists nodes and the address
+    /// may be remote, and to `http://` otherwise.
     pub fn new(address: &str, token: Token) -> Self {
         let address = address.trim().trim_end_matches('/');
         let mut endpoint = Self { url: address.to_owned(), token, trust: Arc::default() };
@@ -112,10 +112,10 @@ impl Endpoint {
         Ok(urls.map(endpoint).collect())
     }
 
-    /// The node that runs on `data_dir`, as its caller `local`.
+    /// Finds the node running on `data_dir` and uses the token of its `local` caller.
     ///
     /// # Errors
-    /// `unavailable` when no node runs there; `denied` when its files may not be read.
+    /// `unavailable` if no node is running there; `denied` if its files are not readable.
     pub fn discover(data_dir: &Path) -> Result<Self> {
         if data_dir == Path::new(Self::MACHINE_DATA) && is_closed(data_dir) {
             return Self::shared_in(Path::new(Self::MACHINE_SHARE));
@@ -126,7 +126,7 @@ impl Endpoint {
         Ok(Self::new(&address, Token::new(&token)))
     }
 
-    /// The machine's node, for a user who cannot read the node's data directory.
+    /// Finds the system-wide node without reading its data directory.
     fn shared_in(share: &Path) -> Result<Self> {
         if is_closed(share) {
             return Err(Error::denied(
@@ -211,9 +211,9 @@ impl Endpoint {
     }
 }
 
-/// The node applies the same rule, but only once the token has crossed the network.
+/// Returns whether the connection is local. The node checks this too, but only after the token has crossed the network.
 fn stays_on_this_machine(stream: &TcpStream) -> bool {
-    // A connection that has already ended carries nothing, and fails with its own error.
+    // A closed connection cannot leak the token, and will fail with its own error.
     let (Ok(peer), Ok(local)) = (stream.peer_addr(), stream.local_addr()) else { return true };
     peer.ip().to_canonical().is_loopback() || peer.ip() == local.ip()
 }
@@ -223,8 +223,8 @@ fn is_closed(dir: &Path) -> bool {
     fs::read_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
 }
 
-/// A killed node leaves its address file behind, and another process listening there must not get the token. So this
-/// checks the lock, which the OS releases when the node exits.
+/// Checks that the node is running by testing its lock, which the OS releases on exit. A killed node leaves its address
+/// file behind, and another process listening on that address must not receive the token.
 fn check_running(data_dir: &Path) -> Result<()> {
     let path = data_dir.join("lock");
     let is_held = match fs::File::open(&path) {
@@ -294,14 +294,14 @@ mod tests {
     }
 
     #[test]
-    fn addresses() {
+    fn addresses_are_normalised_to_urls() {
         for given in ["http://h:1", "http://h:1/", " h:1\n"] {
             assert_eq!(Endpoint::new(given, Token::new("t")).url, "http://h:1");
         }
     }
 
     #[test]
-    fn a_forgotten_scheme_sends_no_token_across_the_network_in_the_clear() {
+    fn missing_scheme_does_not_send_the_token_unencrypted() {
         let node = Contact { address: "pi:3000".into(), key: althing_protocol::PublicKey([1; 32]) };
         let token = AccessToken::new(&[7; 32], althing_protocol::RealmId([1; 32]), vec![node]);
         let url = |address| Endpoint::new(address, Token::new(&token.text())).url;

@@ -74,7 +74,7 @@ impl Body {
 }
 
 impl Endpoint {
-    /// Asks the node for `path` by HTTP.
+    /// Sends a `GET` request for `path`.
     ///
     /// # Errors
     /// The node's error; `unavailable` if it cannot be reached.
@@ -91,7 +91,8 @@ impl Endpoint {
         self.get_range(path, range.as_deref(), ANSWER_WAIT).await
     }
 
-    /// Asks the node for `path`, or for a `range` of it like `0-99`. The answer must begin within `wait`.
+    /// Sends a `GET` request for `path`, optionally for a byte `range` such as `0-99`. The response must start within
+    /// `wait`.
     ///
     /// # Errors
     /// The node's error; `unavailable` if it cannot be reached.
@@ -165,7 +166,7 @@ async fn feed(
     no_answer(TAKE_WAIT)
 }
 
-/// Asks the node at the other end of `stream` for `path`, without a token.
+/// Sends an unauthenticated `GET` request for `path` over `stream`.
 pub(crate) async fn get_on(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     authority: &str,

@@ -1,8 +1,7 @@
 //! Persists a session across commands.
 //!
-//! A realm keeps a limited number of sessions per key, and closes the oldest to make room. If each command opened its
-//! own, a script would soon evict a running program's session. So one session number is stored in a file next to the
-//! key.
+//! A realm limits the number of sessions per key and evicts the oldest. If each command opened its own, a script would
+//! soon evict a running program's session, so one session number is stored in a file next to the key.
 
 use althing_protocol::RealmId;
 use std::{
@@ -16,7 +15,7 @@ use std::{
 const HEADER: &str = "althing session v1";
 const FILE_BYTES_MAX: u64 = 1 << 10;
 
-/// The number of the session in `realm`, even while another process uses the session.
+/// Reads the saved session number for `realm` without taking the lock.
 pub(crate) fn peek(path: &Path, realm: &RealmId) -> Option<u64> {
     KeptSession(File::open(path).ok()?).number(realm)
 }
@@ -26,8 +25,8 @@ pub(crate) fn peek(path: &Path, realm: &RealmId) -> Option<u64> {
 pub(crate) struct KeptSession(File);
 
 impl KeptSession {
-    /// Returns `None` if another process is using the session or the file is unusable. The caller then opens its own
-    /// session.
+    /// Opens and locks the session file. Returns `None` if it is locked or unusable, in which case the caller opens a
+    /// new session.
     pub(crate) fn take(path: &Path) -> Option<Self> {
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).read(true).write(true).mode(0o600);
@@ -36,7 +35,7 @@ impl KeptSession {
         Some(Self(file))
     }
 
-    /// The number of the session in that realm, if there is one.
+    /// Returns the saved session number for `realm`, if any.
     pub(crate) fn number(&self, realm: &RealmId) -> Option<u64> {
         let mut text = String::new();
         let mut file = &self.0;

@@ -39,7 +39,7 @@ pub fn generate() -> Result<SecretKey> {
 /// Atomically writes a key file at `path`, with mode 0600. Never overwrites a file.
 ///
 /// # Errors
-/// `conflict` when there is a file already.
+/// `conflict` if the file already exists.
 pub fn write_key(path: &Path, key: &SecretKey) -> Result<()> {
     let seed = Zeroizing::new(HEXLOWER.encode(key.seed().as_slice()));
     let text = Zeroizing::new(format!("{HEADER}\n{}\n{COMMENT}{}\n", *seed, key.public()));
@@ -113,13 +113,13 @@ fn parse(text: &str) -> Result<SecretKey, &'static str> {
 /// Public information about a key.
 #[derive(Clone, Debug)]
 pub struct KeyInfo {
-    /// Its name in the store.
+    /// The key's name in the store.
     pub name: String,
     /// The public key, or the error from reading the file.
     pub public: Result<PublicKey>,
 }
 
-/// A directory of keys, `NAME.key` each.
+/// A directory with one `NAME.key` file per key.
 #[derive(Clone, Debug)]
 pub struct Keystore {
     dir: PathBuf,
@@ -137,10 +137,10 @@ impl Keystore {
         Ok(base.config_dir().join("althing").join("keys"))
     }
 
-    /// Opens the store of this user.
+    /// Opens the current user's keystore.
     ///
     /// # Errors
-    /// As [`Self::default_dir`] and [`Self::open`].
+    /// See [`Self::default_dir`] and [`Self::open`].
     pub fn open_default() -> Result<Self> {
         Self::open(Self::default_dir()?)
     }
@@ -151,7 +151,7 @@ impl Keystore {
     /// `denied` if other users can access the directory, with a command to fix that.
     pub fn open(dir: impl Into<PathBuf>) -> Result<Self> {
         let dir = dir.into();
-        // Parents that are missing get the same mode.
+        // Missing parent directories get the same mode.
         let made = fs::DirBuilder::new().mode(0o700).recursive(true).create(&dir);
         made.map_err(|e| failed(&dir, &e))?;
         let metadata = fs::metadata(&dir).map_err(|e| failed(&dir, &e))?;
@@ -167,10 +167,10 @@ impl Keystore {
         Ok(self.path(name)?.with_extension("session"))
     }
 
-    /// Makes a key called `name`.
+    /// Generates a key and stores it as `name`.
     ///
     /// # Errors
-    /// `conflict` when there is one already.
+    /// `conflict` if the key already exists.
     pub fn create(&self, name: &str) -> Result<SecretKey> {
         let path = self.path(name)?;
         let key = generate()?;
@@ -193,7 +193,7 @@ impl Keystore {
     /// refers to one of them.
     ///
     /// # Errors
-    /// As [`read_key`]; `conflict` when another key is called `former`.
+    /// Any error from [`read_key`], or `conflict` if another key is named `former`.
     pub fn succeed(&self, name: &str, successor: &str, former: &str) -> Result<()> {
         self.load(successor)?;
         self.import(former, &self.load(name)?)?;
@@ -208,12 +208,12 @@ impl Keystore {
         fs::File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(|e| failed(&self.dir, &e))
     }
 
-    /// The key called `name`.
+    /// Loads the secret key `name`.
     pub fn load(&self, name: &str) -> Result<SecretKey> {
         read_key(&self.path(name)?)
     }
 
-    /// The public half of the key called `name`.
+    /// Returns the public key for `name`.
     pub fn show(&self, name: &str) -> Result<PublicKey> {
         Ok(self.load(name)?.public())
     }

@@ -1,4 +1,4 @@
-//! The members that a client has learnt of since its token was made.
+//! Caches membership changes since the token was created.
 //!
 //! An authenticated node lists the current members. They replace those in the token, so a client finds machines that
 //! joined later, and stops trusting removed ones.
@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The part of a node's identity that is about its realm.
+/// The membership fields of a node's identity response.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Members {
     /// Empty if the node runs an earlier release.
@@ -27,7 +27,7 @@ struct Member {
 }
 
 impl Members {
-    /// The members, and then the realm's name with its authority.
+    /// Returns a contact for each member, followed by one for the realm's URL and certificate authority.
     fn contacts(&self) -> Vec<Contact> {
         let members = self.members.iter().map(|member| (&member.url, &member.node));
         let realm = self.realm_url.as_ref().zip(self.authority_id.as_ref());

@@ -1,11 +1,11 @@
-//! Finds a name under `.local`. Many servers and containers have no resolver for such names.
+//! Resolves `.local` names over mDNS, since many servers and containers have no resolver for them.
 
 use simple_dns::{CLASS, Name, Packet, Question, TYPE, rdata::RData};
 use std::{net::Ipv4Addr, time::Duration};
 use tokio::{net::UdpSocket, time::timeout};
 
 const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 251), 5353);
-/// The members of a realm take turns, and the first ones may be dead.
+/// Response timeout. Members respond in turn, and the first ones may be down.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
 /// Returns the first address received for `host`. Any machine on the network can respond, so it is untrusted.

@@ -1,4 +1,4 @@
-//! When to try again, and for how long.
+//! Retry policy and backoff.
 
 use althing_protocol::{Backoff, Error, Kind, Result};
 use std::time::Duration;
@@ -7,9 +7,9 @@ use tokio::time::Instant;
 /// Exponential backoff with jitter. The node can ask for a longer wait.
 #[derive(Clone, Copy, Debug)]
 pub struct RetryPolicy {
-    /// The first wait.
+    /// Initial backoff delay.
     pub wait_first: Duration,
-    /// The longest wait, unless the node asks for more.
+    /// Maximum backoff delay, unless the node requests a longer one.
     pub wait_max: Duration,
     /// Total time from the first attempt, after which the last error is returned.
     pub total: Duration,
@@ -55,11 +55,11 @@ pub(crate) fn is_refusal(error: &Error) -> bool {
 /// The result of the last attempt, with a summary of all attempts.
 pub(crate) struct Tried<T> {
     pub(crate) answer: Result<T>,
-    /// Whether every try was refused.
+    /// Whether every attempt was rejected.
     pub(crate) is_refused: bool,
 }
 
-/// Tries until it works, fails in a way that `again` does not accept, or time is up.
+/// Retries `attempt` until it succeeds, `again` returns false for its error, or the retry period expires.
 pub(crate) async fn retry<T, F: Future<Output = Result<T>>>(
     policy: RetryPolicy,
     again: fn(&Error) -> bool,

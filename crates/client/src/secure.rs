@@ -35,13 +35,13 @@ const IDENTITY_BYTES_MAX: usize = 16 << 10;
 /// The prefix of an authority's id. Released clients reject tokens with new fields, so the id is formatted as a key.
 const AUTHORITY_MARK: &[u8] = b"realm";
 
-/// The nodes that a client trusts, and the last certificate that each of them has shown.
+/// The trusted nodes and the certificate that each last presented.
 #[derive(Debug)]
 pub(crate) struct Trust {
-    /// The keys of nodes, and the id of the authority.
+    /// Trusted node keys and the certificate authority's id.
     nodes: Vec<PublicKey>,
     memory: Option<Memory>,
-    /// In the order of [`HttpVersion`].
+    /// TLS configurations, indexed by [`HttpVersion`].
     configs: [Arc<ClientConfig>; 2],
     known: Mutex<BTreeMap<PublicKey, CertificateDer<'static>>>,
 }
@@ -62,8 +62,8 @@ struct Identity {
     members: Members,
 }
 
-/// The value that stands for an authority in a token, in the place of a node's key. None if `certificate`, in DER, is
-/// malformed.
+/// Returns the id that represents a certificate authority in a token instead of a node key, or `None` if the DER
+/// `certificate` is malformed.
 pub fn authority_id(certificate: &[u8]) -> Option<PublicKey> {
     let store = store_of(CertificateDer::from(certificate))?;
     let mut id = Hash::of(&store.roots.first()?.subject_public_key_info).0;
@@ -71,7 +71,7 @@ pub fn authority_id(certificate: &[u8]) -> Option<PublicKey> {
     Some(PublicKey(id))
 }
 
-/// Whether the `key` of a contact stands for an authority, and not for a node.
+/// Returns whether a contact's `key` identifies a certificate authority rather than a node.
 pub fn is_authority_id(key: &PublicKey) -> bool {
     key.0.starts_with(AUTHORITY_MARK)
 }
@@ -86,7 +86,7 @@ fn public_key<'de, D: Deserializer<'de>>(deserializer: D) -> Result<PublicKey, D
 }
 
 impl Trust {
-    /// Trusts these nodes.
+    /// Creates a trust store for `nodes`.
     ///
     /// # Errors
     /// `denied` if `nodes` is empty, because no peer could be authenticated.
@@ -174,7 +174,8 @@ impl Trust {
         connector.connect(name, stream).await.map_err(|error| failed(&error))
     }
 
-    /// Whether `chain` leads to the authority that the token names. Any member will do, so the name is not checked.
+    /// Returns whether `chain` is rooted in the token's certificate authority. Any member is acceptable, so the host
+    /// name is not checked.
     fn vouches(&self, chain: &[CertificateDer<'_>]) -> bool {
         let [leaf, between @ .., authority] = chain else { return false };
         let is_named = authority_id(authority).is_some_and(|id| self.nodes.contains(&id));
@@ -194,7 +195,7 @@ impl Trust {
         .is_ok()
     }
 
-    /// The identity of a trusted node that has signed `shown` as its certificate.
+    /// Parses `identity` and verifies that a trusted node signed the presented certificate, `shown`.
     fn check(
         &self,
         identity: &[u8],

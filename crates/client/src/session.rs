@@ -8,22 +8,22 @@ use std::{
 };
 use tokio::sync::Notify;
 
-/// An open session that this client alone uses.
+/// An open session used exclusively by this client.
 pub(crate) struct Session {
     pub(crate) realm: RealmId,
     pub(crate) author: PublicKey,
     pub(crate) number: u64,
-    /// Whether an earlier process has used it.
+    /// Whether the session was resumed from an earlier process.
     pub(crate) is_resumed: bool,
     window: Mutex<Window>,
     freed: Notify,
 }
 
-/// Which sequence numbers are used.
+/// Tracks which sequence numbers are in use.
 ///
-/// The numbers in flight never span more outcomes than the realm retains, so a resent batch always finds its outcome.
-/// No number is further ahead of a decided one than the realm accepts. Definitely rejected numbers are reused;
-/// otherwise enough rejections would put the client permanently too far ahead.
+/// The in-flight range never exceeds the number of outcomes that the realm retains, so a resent batch always finds its
+/// outcome. It also stays within the realm's limit on distance from the last decided number. Definitely rejected
+/// numbers are reused; otherwise enough rejections would put the client permanently past that limit.
 struct Window {
     next: u64,
     /// The highest number known to be decided.
@@ -67,16 +67,16 @@ impl Window {
 /// The result of sending a range of sequence numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
-    /// They have outcomes.
+    /// The realm recorded outcomes for the batch.
     Decided,
-    /// The node rejected every attempt, so they have no outcomes.
+    /// The node rejected every attempt, so no outcomes were recorded.
     Refused,
     /// No definite response arrived.
     Unknown,
 }
 
 impl Fate {
-    /// `is_refused` says whether every try was refused.
+    /// Classifies a response. `is_refused` is true if every attempt was rejected.
     pub(crate) fn of<T>(answer: &Result<T>, is_refused: bool) -> Self {
         match answer {
             Ok(_) => Self::Decided,
@@ -86,7 +86,7 @@ impl Fate {
     }
 }
 
-/// Sequence numbers in flight. If they are dropped, their fate is unknown.
+/// A reserved range of sequence numbers. Dropping it unsettled marks its outcome as unknown.
 pub(crate) struct Numbers {
     session: Arc<Session>,
     pub(crate) sequence: u64,
@@ -132,19 +132,19 @@ impl Session {
         self.window.lock().has_gap
     }
 
-    /// The sequence number that is taken next.
+    /// Returns the next sequence number to be reserved.
     pub(crate) fn next(&self) -> u64 {
         self.window.lock().next
     }
 
-    /// The next `count` numbers, if the window has room.
+    /// Reserves `count` sequence numbers, or returns `None` if the window is full.
     pub(crate) fn try_take(self: &Arc<Self>, count: usize) -> Option<Numbers> {
         let sequence = self.window.lock().take(count as u64)?;
         let end = sequence + count as u64;
         Some(Numbers { session: Arc::clone(self), sequence, end, fate: Fate::Unknown })
     }
 
-    /// The next `count` numbers, as soon as the window has room.
+    /// Reserves `count` sequence numbers, waiting while the window is full.
     pub(crate) async fn take(self: &Arc<Self>, count: usize) -> Numbers {
         loop {
             // Register before checking, so that no wakeup is missed.
@@ -178,10 +178,10 @@ mod tests {
     }
 
     proptest! {
-        /// A model of the realm's rules accepts every number that is taken, in any order of
-        /// sending and of answers, and there is always room once nothing is in flight.
+        /// Checks against a model of the realm that every reserved number is accepted, in any order of requests and
+        /// responses, and that the window is never full when nothing is in flight.
         #[test]
-        fn the_realm_accepts_every_number(
+        fn realm_accepts_every_reserved_sequence_number(
             steps in prop::collection::vec(
                 (1..=256usize, any::<prop::sample::Index>(), 0..4u8), 1..300,
             ),
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_leave_no_gap() {
+    fn rejections_do_not_leave_sequence_gaps() {
         let session = session();
         for _ in 0..2 * limits::SESSION_WINDOW {
             let numbers = session.try_take(1).unwrap();
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_full_window_waits() {
+    async fn take_waits_while_the_window_is_full() {
         let session = session();
         let mut held: Vec<Numbers> = (0..4).map(|_| session.try_take(256).unwrap()).collect();
         let mut waiting = std::pin::pin!(session.take(1));

@@ -1,4 +1,4 @@
-//! Many signed batches in flight over one stream.
+//! Pipelines signed batches over a single stream.
 
 use crate::{
     Options,
@@ -41,7 +41,7 @@ pub struct SubmitStream {
     driver: JoinHandle<()>,
 }
 
-/// The answer to a batch: one outcome for each instruction, in order.
+/// A future that resolves to a batch's outcomes, one per instruction, in order.
 #[derive(Debug)]
 pub struct Pending(oneshot::Receiver<Result<Vec<v1::Outcome>>>);
 
@@ -55,11 +55,11 @@ impl Future for Pending {
 }
 
 impl SubmitStream {
-    /// Queues 1 to 256 instructions to be signed together, waiting for room if needed. The returned future resolves to
-    /// their outcomes.
+    /// Queues 1 to 256 instructions to be signed together, waiting if the queue is full. The returned future resolves
+    /// to their outcomes.
     ///
     /// # Errors
-    /// `invalid` when an instruction breaks a limit.
+    /// `invalid` if an instruction exceeds a limit.
     pub async fn send(&self, instructions: Vec<v1::Instruction>) -> Result<Pending> {
         check(&instructions)?;
         let (answer, pending) = oneshot::channel();
@@ -119,7 +119,7 @@ struct InFlight {
     answer: Answer,
     give_up: Instant,
     numbers: Numbers,
-    /// Whether every try so far was refused.
+    /// Whether every attempt so far was rejected.
     is_refused: bool,
 }
 
@@ -129,11 +129,11 @@ struct Driver {
     key: SecretKey,
     session: Arc<Session>,
     queue: mpsc::Receiver<Job>,
-    /// Taken from the queue, waiting for room in the window.
+    /// A dequeued batch waiting for free sequence numbers.
     next: Option<Job>,
-    /// Whether the user has handed over the last batch.
+    /// Whether the caller has submitted its last batch.
     ended: bool,
-    /// Signed and not answered, by sequence number.
+    /// Signed batches awaiting a response, by sequence number.
     unanswered: BTreeMap<u64, InFlight>,
     unanswered_bytes: usize,
     /// The unanswered batches not yet sent on this connection.
@@ -145,7 +145,7 @@ struct Driver {
 struct Progress {
     /// Batches sent but not yet answered. Responses arrive in this order.
     sent: VecDeque<u64>,
-    /// Nothing is sent before this.
+    /// Sending is paused until this time.
     pause_until: Instant,
     /// The response deadline of the oldest sent batch.
     answer_by: Instant,
@@ -160,7 +160,7 @@ impl Driver {
         }
     }
 
-    /// Waits for something to send; false when there never will be.
+    /// Waits for a batch to send. Returns false once the stream is closed and drained.
     async fn has_work(&mut self) -> bool {
         loop {
             self.sign_next();
@@ -175,7 +175,7 @@ impl Driver {
         }
     }
 
-    /// Signs the next waiting batch, if there is room.
+    /// Signs the next queued batch if the in-flight limits allow it.
     fn sign_next(&mut self) {
         if self.unanswered_bytes >= IN_FLIGHT_BYTES_MAX {
             return;
@@ -236,7 +236,7 @@ impl Driver {
         Some((sequence, in_flight.envelope.clone()))
     }
 
-    /// Connects, and sends and receives until all is done, or the connection breaks.
+    /// Drives one connection until all batches complete or it fails.
     async fn converse(&mut self) -> Result<()> {
         let (outgoing, mut incoming, mut progress) = self.connect().await?;
         loop {

@@ -19,7 +19,7 @@ use tower::{Service, service_fn};
 
 /// Keepalive interval. A machine that loses power does not close its connections.
 const PING: Duration = Duration::from_secs(3);
-/// A node answers a ping however long its work takes.
+/// Keepalive timeout. A node responds to pings even during slow requests.
 const PING_WAIT: Duration = Duration::from_secs(10);
 
 pub(crate) type Stub = NodeClient<InterceptedService<Channel, Bearer>>;
@@ -60,7 +60,7 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
         .connect_timeout(options.connect_timeout)
         .http2_keep_alive_interval(ping)
         .keep_alive_timeout(ping_wait)
-        // A stream that has outlived its client counts as idle.
+        // Streams that outlive their client count as idle, so they need this to get keepalives.
         .keep_alive_while_idle(endpoint.is_encrypted());
     let channel = channel.connect_with_connector(connector(endpoint.clone())).await;
     let channel = channel.map_err(|e| no_node(url, &e))?;
@@ -69,7 +69,7 @@ pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub>
         .max_decoding_message_size(REPLY_BYTES_MAX))
 }
 
-/// Makes connections to the node at `endpoint`.
+/// Returns a connector service for `endpoint`.
 fn connector(
     endpoint: Endpoint,
 ) -> impl Service<Uri, Response = impl Read + Write + Send + Unpin, Future: Send, Error = Error> {
@@ -88,7 +88,7 @@ fn no_node(url: &str, error: &tonic::transport::Error) -> Error {
     if let Some(error) = cause.downcast_ref::<Error>() {
         return error.clone();
     }
-    // On a machine without a node, `althing up` would found a second realm.
+    // Do not suggest `althing up` for a remote node: running it here would create a second realm.
     let remedy = match url.starts_with("https://") {
         true => "check that its machine is on, or name another node with --url",
         false => "start it with `althing up`",

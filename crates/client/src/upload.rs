@@ -4,7 +4,7 @@ use crate::Client;
 use althing_operations::{Freshness, api, blob, text::encode_base64};
 use althing_protocol::{Error, Hash, Kind, Result, limits};
 
-/// How often an upload restarts after the node drops its partial data.
+/// Maximum number of restarts after the node discards a partial upload.
 const RESTARTS_MAX: u32 = 3;
 
 impl Client {
@@ -26,7 +26,7 @@ impl Client {
                 chunk_base64: encode_base64(chunk),
                 chunk_hash: Hash::of(chunk).to_string(),
             };
-            // Sending a chunk twice does no harm, so it is tried again.
+            // Chunk uploads are idempotent, so they can be retried.
             match self.send_repeatable(api::BLOB_PUT, &input, Freshness::default()).await {
                 Ok(sent) => {
                     progress(sent.received);

@@ -1,5 +1,4 @@
-//! Sends the commands of an outbox. Only one command is in flight, because no command may run after
-//! a refusal.
+//! Sends queued commands one at a time, because none may run after an earlier one is rejected.
 
 use super::{
     Command, Outbox, State,
@@ -23,18 +22,18 @@ pub struct Report<'a> {
     pub id: u64,
     /// The command.
     pub command: &'a Command,
-    /// The output of its action. None if the outcome is unknown.
+    /// The action's output, or `None` if the outcome is unknown.
     pub output: Option<&'a Value>,
 }
 
 /// The totals of a completed flush.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Flushed {
-    /// Commands that took effect and left the outbox.
+    /// Number of commands applied and removed from the outbox.
     pub done: u64,
-    /// Commands that stay with [`State::Unknown`].
+    /// Number of commands left in [`State::Unknown`].
     pub unknown: u64,
-    /// Commands that stay for other realms.
+    /// Number of commands still queued for other realms.
     pub elsewhere: u64,
 }
 
@@ -43,8 +42,8 @@ impl Outbox {
     /// else: a sent command may own the next sequence number of the key's session.
     ///
     /// # Errors
-    /// Names the first command that is rejected, damaged or unanswered. It stays in the outbox with all later commands.
-    /// `conflict` if another process keeps flushing for longer than the response timeout.
+    /// Fails at the first command that is rejected, corrupt or unanswered, leaving it and all later commands queued.
+    /// Returns `conflict` if another process keeps flushing for longer than the response timeout.
     pub fn flush<'a>(
         &'a self,
         client: &'a Client,
@@ -70,7 +69,7 @@ impl Outbox {
         .boxed()
     }
 
-    /// Opens the key's session unless it is open, and notes the session for [`Self::push`].
+    /// Opens the key's session if needed and records it for [`Self::push`].
     ///
     /// # Errors
     /// `denied` when the key holds no grant in the realm.
@@ -97,8 +96,8 @@ impl Outbox {
         }
     }
 
-    /// The error of a flush that stops at a command. The reason comes last, because a denial ends
-    /// with a command to paste.
+    /// Builds the error for a flush that stopped at command `id`. The reason goes last because a permission error ends
+    /// with a command to copy.
     fn stopped(&self, id: u64, command: Option<&Command>, error: &Error) -> Error {
         let flush = self.hint("flush");
         let drop = self.hint(&format!("drop {id}"));
@@ -122,13 +121,13 @@ impl Outbox {
     }
 }
 
-/// The answer to an envelope.
+/// The result of sending an envelope.
 enum Verdict {
-    /// The command took effect, and gave this output.
+    /// The command was applied and returned this output.
     Done(Value),
     /// The session is closed, or the sequence number is used up. The envelope can no longer run.
     Unseated { error: Error, may_have_run: bool },
-    /// The command stays in this state.
+    /// The command remains queued in this state.
     Stays(State, Error),
 }
 
@@ -149,11 +148,11 @@ impl Flush<'_> {
         for place in places {
             let id = place.id;
             let found = outbox.folder.read(place).map_err(|e| outbox.stopped(id, None, &e))?;
-            // The process that had the lock before may have sent the command.
+            // The previous lock holder may already have sent the command.
             let Some(mut command) = found else { continue };
             let output = self.one(place, &mut command).await;
             let output = output.map_err(|e| outbox.stopped(id, Some(&command), &e))?;
-            // The report comes before the deletion, so that a crash loses no output.
+            // Report before deleting, so that a crash cannot lose the output.
             report(Report { id, command: &command, output: output.as_ref() });
             if output.is_some() {
                 self.front.remove(place)?;
@@ -174,7 +173,7 @@ impl Flush<'_> {
             }
             State::Sent => {
                 let tried = self.client.send_envelope(&command.envelope).await;
-                // A rejection now says nothing about the earlier flush's attempt.
+                // The earlier flush's attempt may have run even if this one is rejected.
                 self.judge(command, Tried { is_refused: false, ..tried }).await?
             }
             State::Waiting | State::Refused => match self.send_fresh(place, command).await? {
@@ -199,7 +198,7 @@ impl Flush<'_> {
     async fn send_fresh(&self, place: CommandFile, command: &mut Command) -> Result<Verdict> {
         let key = self.client.key()?;
         let batch = Batch::decode(&command.envelope)?;
-        // A new signature must not vouch for more than the old signature did.
+        // Only re-sign what this key already signed for this realm.
         if batch.realm != place.realm || verify(&command.envelope, &key.public()).is_err() {
             return Err(Error::denied("the key did not sign this command for this realm"));
         }

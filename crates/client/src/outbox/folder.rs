@@ -1,12 +1,12 @@
-//! The folder `NAME.outbox` beside a key.
+//! Layout of the `NAME.outbox` directory next to a key file.
 //!
 //! | file | |
 //! |---|---|
-//! | `ID.REALM` | one command, so damage to a file costs one command |
+//! | `ID.REALM` | one command, so a corrupt file loses only that command |
 //! | `head` | the last id, and the sessions |
 //! | `tail.lock` | held to add a command; never held during a request to a node |
 //! | `front.lock` | held to change or delete commands |
-//! | `tail.new`, `front.new` | the file that the holder of the lock writes, before its rename |
+//! | `tail.new`, `front.new` | temporary files that the lock holder writes and then renames |
 
 use super::record::{self, Command, FILE_BYTES_MAX, Head};
 use crate::keystore::failed;
@@ -43,7 +43,7 @@ impl CommandFile {
 pub(super) struct Folder(pub(super) PathBuf);
 
 impl Folder {
-    /// All commands, oldest first.
+    /// Lists the command files, oldest first.
     pub(super) fn places(&self) -> Result<Vec<CommandFile>> {
         // Every online command calls this. An empty outbox needs neither a lock nor a writable disk.
         if self.scan()?.is_empty() {
@@ -68,7 +68,7 @@ impl Folder {
         self.path(place).exists()
     }
 
-    /// None if the command has left the outbox.
+    /// Reads a command, or returns `None` if it has been removed.
     pub(super) fn read(&self, place: CommandFile) -> Result<Option<Command>> {
         let path = self.path(place);
         let damaged = |fault| Error::invalid(format!("file {}: damaged, {fault}", path.display()));
@@ -81,7 +81,7 @@ impl Folder {
         Ok(Tail { folder: self, _lock: lock })
     }
 
-    /// None while another process has the lock.
+    /// Tries to take the front lock. Returns `None` if another process holds it.
     pub(super) fn try_lock_front(&self) -> Result<Option<Front<'_>>> {
         let lock = self.lock_file("front.lock")?;
         match lock.try_lock() {
@@ -106,7 +106,7 @@ impl Folder {
         sync(&self.0)
     }
 
-    /// After a crash, `path` has its old bytes or all new bytes.
+    /// Atomically replaces `path`, using the temporary file `scratch`.
     fn write(&self, scratch: &str, path: &Path, bytes: &[u8]) -> Result<()> {
         let scratch = self.0.join(scratch);
         create(&scratch)
@@ -128,7 +128,8 @@ pub(super) struct Tail<'a> {
 }
 
 impl Tail<'_> {
-    /// A missing or damaged head is rebuilt from the files. Only its session cursors are lost.
+    /// Reads the head file. If it is missing or corrupt, rebuilds it from the commands, losing only the session
+    /// cursors.
     pub(super) fn head(&self) -> Result<Head> {
         let bytes = bytes_of(&self.folder.0.join(HEAD))?.unwrap_or_default();
         record::decode(&bytes).or_else(|_| {
@@ -152,7 +153,7 @@ impl Tail<'_> {
         self.folder.write("tail.new", &self.folder.0.join(HEAD), &record::encode(head))
     }
 
-    /// Writes the head first, so a crash may skip an id but never reuses one.
+    /// Appends a command. The head is written first, so a crash may skip an id but never reuses one.
     pub(super) fn append(&self, mut head: Head, realm: RealmId, command: &[u8]) -> Result<u64> {
         head.last_id += 1;
         head.commands += 1;
@@ -174,7 +175,7 @@ impl Front<'_> {
         self.folder.write("front.new", &self.folder.path(place), &record::encode(command))
     }
 
-    /// The deletion is durable after the next write, or after [`Folder::sync`].
+    /// Deletes a command. This becomes durable on the next write or [`Folder::sync`].
     pub(super) fn remove(&self, place: CommandFile) -> Result<()> {
         let path = self.folder.path(place);
         fs::remove_file(&path).map_err(|e| failed(&path, &e))
@@ -195,7 +196,7 @@ fn bytes_of(path: &Path) -> Result<Option<Vec<u8>>> {
     present(read.map(|_| bytes), path)
 }
 
-/// None if `path` does not exist.
+/// Maps a not-found error to `None`.
 fn present<T>(result: io::Result<T>, path: &Path) -> Result<Option<T>> {
     if_exists(result).map_err(|e| failed(path, &e))
 }

@@ -1,10 +1,10 @@
 //! Stores commands that were signed offline until a node has answered them.
 //!
-//! `folder.rs` has the files and their locks, `record.rs` their bytes. `flush.rs` sends the commands.
+//! `folder.rs` manages files and locks, `record.rs` defines the file format, and `flush.rs` sends the commands.
 //!
-//! One rule makes each command take effect at most once. Before an envelope leaves the machine, its
-//! file says [`State::Sent`]. From then on only the same envelope is sent, until the realm has decided
-//! it. All other commands may be signed anew, with any session and sequence number.
+//! Each command is applied at most once: its file is marked [`State::Sent`] before the envelope is sent, and only that
+//! exact envelope is resent until the realm has decided the outcome. All other commands may be re-signed with any
+//! session and sequence number.
 
 mod flush;
 mod folder;
@@ -28,7 +28,7 @@ const BYTES_MAX: u64 = 1 << 30;
 /// Longer titles are truncated.
 const TITLE_BYTES_MAX: usize = 256;
 
-/// The outbox of one key. Several processes may use it at once. All methods block on the disk.
+/// A key's queue of offline commands. Safe to use from several processes. All methods do blocking disk I/O.
 #[derive(Debug)]
 pub struct Outbox {
     name: String,
@@ -45,19 +45,19 @@ pub enum Destination {
     Url(String),
 }
 
-/// A file of the outbox.
+/// An item in an outbox listing.
 #[derive(Debug)]
 pub struct Listed {
     /// The command's number. Later commands have higher numbers.
     pub id: u64,
-    /// The only realm that gets the command.
+    /// The command's target realm.
     pub realm: RealmId,
     /// The command, or the reason why its file cannot be read.
     pub command: Result<Command>,
 }
 
 impl Outbox {
-    /// The outbox of the key `name`. Makes no file.
+    /// Returns the outbox for key `name` without creating any files.
     ///
     /// # Errors
     /// `invalid` if `name` is not a valid key name.
@@ -128,7 +128,7 @@ impl Outbox {
         ))
     }
 
-    /// The session and the sequence number for the next command.
+    /// Returns the session and sequence number for the next command.
     fn seat(&self, head: &Head, to: &Destination) -> Result<SessionCursor> {
         let found = match to {
             Destination::Url(url) => head.seats.iter().find(|seat| seat.url == *url).cloned(),
@@ -154,7 +154,7 @@ impl Outbox {
         })
     }
 
-    /// The commands for all realms, oldest first. The iterator reads one file at a time.
+    /// Lists the commands for all realms, oldest first. Files are read lazily.
     pub fn list(&self) -> Result<impl Iterator<Item = Listed>> {
         Ok(self.folder.places()?.into_iter().filter_map(|place| {
             let command = self.folder.read(place).transpose()?;
@@ -165,8 +165,8 @@ impl Outbox {
     /// Deletes commands. Returns the numbers of those that may have taken effect.
     ///
     /// # Errors
-    /// `not-found` when one of `ids` is not in the outbox; `conflict` while another process sends
-    /// the commands. Both delete nothing.
+    /// `not-found` if any of `ids` is not in the outbox; `conflict` if another process is flushing. Nothing is deleted
+    /// in either case.
     pub fn remove(&self, ids: &BTreeSet<u64>) -> Result<Vec<u64>> {
         let front = self.folder.try_lock_front()?.ok_or_else(|| self.busy())?;
         let mut places = self.folder.places()?;
@@ -180,7 +180,7 @@ impl Outbox {
             )));
         }
         let mut doubtful = Vec::new();
-        // Newest first: after a crash, no command is left that needs a deleted one.
+        // Delete newest first, so that a crash cannot leave a command that depends on a deleted one.
         for place in places.into_iter().rev() {
             let state = self.folder.read(place).ok().flatten().map(|command| command.state());
             if !matches!(state, Some(State::Waiting | State::Refused)) {
@@ -200,7 +200,7 @@ impl Outbox {
         ))
     }
 
-    /// A subcommand of `althing outbox` for this key, to paste.
+    /// Formats an `althing outbox` command for this key, for the user to copy.
     pub fn hint(&self, subcommand: &str) -> String {
         format!("`althing --key {} outbox {subcommand}`", self.name)
     }
@@ -215,7 +215,7 @@ mod tests {
 
     const REALM: RealmId = RealmId([7; 32]);
 
-    /// An outbox whose head is lost, and the path of the file of a command.
+    /// Returns an outbox without a head file, and a function from command id to file path.
     fn outbox(home: &tempfile::TempDir) -> (Outbox, impl Fn(u64) -> PathBuf) {
         let keys = Keystore::open(home.path().join("keys")).unwrap();
         kept::KeptSession::take(&keys.session_file("phone").unwrap()).unwrap().keep(&REALM, 256);
@@ -230,10 +230,10 @@ mod tests {
     }
 
     #[test]
-    fn too_many_commands_are_refused_until_one_leaves() {
+    fn push_fails_at_the_command_limit_until_one_is_removed() {
         let home = tempfile::tempdir().unwrap();
         let (outbox, path) = outbox(&home);
-        // A link is much cheaper than a file, but a file has a limited number of links.
+        // Hard links are much cheaper than new files, but each file allows only a limited number.
         for id in 1..COMMANDS_MAX {
             match (id - 1) % 1_000 {
                 0 => fs::write(path(id), "").unwrap(),
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_bytes_are_refused_until_some_leave() {
+    fn push_fails_at_the_size_limit_until_space_is_freed() {
         let home = tempfile::tempdir().unwrap();
         let (outbox, path) = outbox(&home);
         fs::File::create(path(1)).unwrap().set_len(BYTES_MAX - 700).unwrap();
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_head_overwrites_no_command() {
+    fn stale_head_file_does_not_overwrite_commands() {
         let home = tempfile::tempdir().unwrap();
         let (outbox, path) = outbox(&home);
         let head = path(0).with_file_name("head");

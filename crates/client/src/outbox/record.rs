@@ -6,9 +6,9 @@ use prost::Message;
 use std::time::UNIX_EPOCH;
 
 const HEADER: &[u8] = b"althing outbox v1\n";
-/// An envelope, with room for the other fields.
+/// Maximum file size: one envelope plus headroom for the other fields.
 pub(super) const FILE_BYTES_MAX: u64 = limits::ENVELOPE_BYTES_MAX as u64 + (64 << 10);
-/// Pairs of realm and address that an outbox remembers.
+/// Maximum number of (realm, address) session cursors kept per outbox.
 const SEATS_MAX: usize = 64;
 
 /// The state of a command. Completed commands are removed from the outbox.
@@ -19,11 +19,11 @@ pub enum State {
     Waiting = 0,
     /// The command may have reached the log. The next flush sends the same envelope.
     Sent = 1,
-    /// The realm refused the command, and nothing changed. The next flush tries again.
+    /// The realm rejected the command with no effect. The next flush retries it.
     Refused = 2,
     /// Only some of the command's instructions took effect. Each flush stops here.
     Partial = 3,
-    /// The command was sent, and the realm no longer has its outcome. No flush sends it again.
+    /// The command was sent, but the realm no longer retains its outcome. It is never resent.
     Unknown = 4,
 }
 
@@ -46,7 +46,7 @@ pub struct Command {
     /// A title for display.
     #[prost(string, tag = "1")]
     pub title: String,
-    /// The action that made the instructions, and that reads their outcomes.
+    /// The action that produced the instructions and decodes their outcomes.
     #[prost(string, tag = "2")]
     pub operation: String,
     /// When the key first signed the command, on this machine's clock.
@@ -75,8 +75,8 @@ impl Command {
 pub(super) struct Head {
     #[prost(uint64, tag = "1")]
     pub(super) last_id: u64,
-    /// An upper bound, like `bytes`. Removed commands are not subtracted, so a crash cannot make it too low. The files
-    /// are recounted when a limit is reached.
+    /// Upper bound on the command count. As with `bytes`, removals are not subtracted, so a crash cannot make it too
+    /// low. The files are recounted when a limit is reached.
     #[prost(uint64, tag = "2")]
     pub(super) commands: u64,
     #[prost(uint64, tag = "3")]
@@ -96,12 +96,12 @@ impl Head {
     }
 }
 
-/// The key's session in a realm, and the next sequence number as far as the outbox knows.
+/// The key's session in a realm and its last known next sequence number.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct SessionCursor {
     #[prost(bytes = "vec", tag = "1")]
     pub(super) realm: Vec<u8>,
-    /// The address of a node of the realm, or empty.
+    /// A node URL for this realm, or empty if unknown.
     #[prost(string, tag = "2")]
     pub(super) url: String,
     #[prost(uint64, tag = "3")]

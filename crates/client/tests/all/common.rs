@@ -24,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming, service::interceptor::Intercep
 pub const REALM: RealmId = RealmId([7; 32]);
 pub const TOKEN: &str = "let-me-in";
 
-/// What goes wrong with the next envelope or call.
+/// A fault to inject into the next envelope or call.
 pub enum Fault {
     /// The request is rejected without running.
     Refuse(Error),
@@ -32,13 +32,13 @@ pub enum Fault {
     DoThenFail(Error),
     /// The request runs, but never gets a response.
     DoThenHang,
-    /// Another client of the key opens a session just before.
+    /// Another client with the same key opens a session just before the request.
     SessionOpenedByAnother,
-    /// The session is closed just before.
+    /// The session is closed just before the request.
     SessionClosed,
     /// The request runs, then all connections drop.
     DoThenCut,
-    /// Nothing goes wrong.
+    /// The request is handled normally.
     Nothing,
 }
 

@@ -1,4 +1,4 @@
-//! Keys on disk: readable by their owner only, never overwritten, never silently wrong.
+//! Tests key file permissions, overwrite protection and corruption detection.
 #![cfg(unix)]
 
 use althing_client::{Keystore, generate, read_key, write_key};
@@ -40,7 +40,7 @@ fn a_key_is_private_to_its_owner_and_round_trips() {
 }
 
 #[test]
-fn keys_differ() {
+fn generated_keys_are_distinct() {
     assert_ne!(generate().unwrap().public(), generate().unwrap().public());
 }
 
@@ -103,7 +103,7 @@ fn list_reports_damaged_keys() {
 }
 
 #[test]
-fn names_stay_in_the_directory() {
+fn key_names_cannot_escape_the_directory() {
     let (_dir, store) = store();
     for bad in ["", "../up", "a/b", ".hidden", "a b", "ä", "a\0b", &"a".repeat(65)] {
         assert_eq!(store.create(bad).unwrap_err().kind, Kind::Invalid, "{bad:?}");
@@ -121,7 +121,7 @@ fn damaged(path: &PathBuf, text: &str) -> Result<SecretKey, Error> {
 proptest! {
     /// Changing any significant character is detected, and the message does not leak the secret.
     #[test]
-    fn a_changed_character_is_found(at in 0..1000usize, to in "[0-9a-z #]") {
+    fn changed_character_is_detected(at in 0..1000usize, to in "[0-9a-z #]") {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("key");
         let key = SecretKey::from_seed(&[0xab; 32]);

@@ -1,4 +1,4 @@
-//! The client, against nodes that follow a script.
+//! Tests the client against scripted fake nodes.
 #![allow(clippy::expect_used, clippy::unwrap_used, missing_docs)]
 
 mod common;

@@ -24,7 +24,7 @@ fn has(node: &crate::common::Running, hash: &Hash) -> Option<Vec<u8>> {
 }
 
 #[tokio::test]
-async fn an_upload_in_chunks_survives_refusals() {
+async fn chunked_upload_retries_rejected_chunks() {
     let (_dir, node) = start_with_blobs().await;
     let client = node.client_without_key().await;
     node.fail([
@@ -90,7 +90,7 @@ async fn an_upload_gives_up_after_repeated_rejections() {
 }
 
 #[tokio::test]
-async fn log_and_events_carry_errors() {
+async fn log_and_event_streams_propagate_errors() {
     let node = start().await;
     let client = node.client_without_key().await;
     let entries: Vec<_> = client.log(7, false).await.unwrap().collect().await;
@@ -114,7 +114,7 @@ async fn a_wrong_token_is_denied() {
 
 #[tokio::test]
 async fn connecting_fails_if_no_node_is_listening() {
-    // Bound and dropped: nobody listens on that port.
+    // Bind and drop a listener to get an unused port.
     let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let endpoint = Endpoint::new(&address.to_string(), Token::new("x"));
     let error = Client::connect(&endpoint, None).await.unwrap_err();

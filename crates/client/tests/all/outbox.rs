@@ -17,7 +17,7 @@ struct Phone {
 }
 
 impl Phone {
-    /// A phone with two identical commands. If they shared a sequence number, one would be lost.
+    /// Creates an outbox with two identical commands. If they shared a sequence number, one would be lost.
     async fn new() -> Self {
         let home = tempfile::tempdir().unwrap();
         let keys = Keystore::open(home.path().join("keys")).unwrap();
@@ -29,7 +29,7 @@ impl Phone {
         phone
     }
 
-    /// A client that tries each request once.
+    /// Creates a client with retries disabled.
     async fn client(&self) -> Client {
         let mut options =
             Options { session_file: self.keys.session_file("phone").ok(), ..options() };
@@ -63,7 +63,7 @@ fn lost() -> Error {
 }
 
 #[tokio::test]
-async fn a_lost_request_and_a_lost_answer_both_take_effect_once() {
+async fn command_is_applied_once_after_a_lost_request_or_response() {
     for fault in [Fault::Refuse(lost()), Fault::DoThenFail(lost())] {
         let phone = Phone::new().await;
         assert_eq!(phone.flush([fault]).await.unwrap_err().kind, Kind::Unavailable);
@@ -74,7 +74,7 @@ async fn a_lost_request_and_a_lost_answer_both_take_effect_once() {
 }
 
 #[tokio::test]
-async fn a_refusal_after_a_lost_answer_allows_no_new_signature() {
+async fn command_is_not_re_signed_when_rejected_after_a_lost_response() {
     let phone = Phone::new().await;
     phone.flush([Fault::DoThenFail(lost())]).await.unwrap_err();
     phone.flush([Fault::Refuse(Error::exhausted("disk: full"))]).await.unwrap_err();
@@ -91,7 +91,7 @@ async fn a_session_that_closes_during_a_flush_is_replaced() {
 }
 
 #[tokio::test]
-async fn a_command_in_flight_is_marked_and_blocks_only_drops() {
+async fn in_flight_command_is_marked_sent_and_blocks_only_removal() {
     let phone = Phone::new().await;
     let meanwhile = async {
         while phone.effects() == 0 {

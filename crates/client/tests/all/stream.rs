@@ -1,4 +1,4 @@
-//! Batches in a stream are done once each, whatever happens to the connection.
+//! Tests that streamed batches run exactly once despite connection failures.
 
 use crate::common::{Fault, key, options, start};
 use althing_client::{Client, Pending};

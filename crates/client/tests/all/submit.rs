@@ -1,4 +1,4 @@
-//! A submitted batch is done once, however often it is sent.
+//! Tests that a batch runs exactly once, however often it is resent.
 
 use crate::common::{Fault, key, options, start};
 use althing_client::{Client, Options, RetryPolicy};
@@ -40,7 +40,7 @@ async fn a_timeout_is_treated_as_a_lost_response() {
 }
 
 #[tokio::test]
-async fn the_node_says_when_to_try_again() {
+async fn client_honours_retry_after() {
     let node = start().await;
     let client = node.client().await;
     let busy = Error::exhausted("queue: full").retry_after_ms(80);
@@ -86,7 +86,7 @@ async fn retries_time_out_with_the_last_error() {
 }
 
 #[tokio::test]
-async fn another_client_of_the_key_may_open_sessions_too() {
+async fn opening_a_session_tolerates_a_race_with_another_client() {
     let node = start().await;
     let client = node.client().await;
     node.fail((0..3).map(|_| Fault::SessionOpenedByAnother));
@@ -111,7 +111,7 @@ async fn clients_of_one_key_never_share_a_session() {
 }
 
 #[tokio::test]
-async fn many_refusals_do_not_use_up_the_window() {
+async fn rejections_do_not_exhaust_the_window() {
     let node = start().await;
     let client = node.client().await;
     client.submit(vec![instruction("x")]).await.unwrap();
@@ -179,7 +179,7 @@ async fn concurrent_submits_share_a_session() {
 }
 
 #[tokio::test]
-async fn limits_are_checked_before_a_number_is_used() {
+async fn limits_are_checked_before_reserving_a_sequence_number() {
     let node = start().await;
     let client = node.client().await;
     let too_large = vec![instruction(vec![0; 1 << 20]); 5];
@@ -207,7 +207,7 @@ async fn with_a_key_actions_are_signed_locally() {
 }
 
 #[tokio::test]
-async fn without_a_key_the_node_acts_and_nothing_is_sent_twice() {
+async fn token_actions_run_on_the_node_and_are_not_resent() {
     let node = start().await;
     let client = node.client_without_key().await;
     let call = |name: &'static str| client.call(name, json!({"key": "/a"}), Freshness::Local);
@@ -234,7 +234,7 @@ async fn without_a_key_the_node_acts_and_nothing_is_sent_twice() {
 }
 
 #[tokio::test]
-async fn the_commands_of_a_key_share_a_session() {
+async fn commands_with_the_same_key_share_a_session() {
     let node = start().await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("phone.session");

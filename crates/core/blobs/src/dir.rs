@@ -65,7 +65,7 @@ impl Dir {
         Ok(to)
     }
 
-    /// Makes the directory of a blob, durably.
+    /// Durably creates a blob's parent directory.
     pub(crate) fn make_parent(&self, hash: &Hash) -> Result<PathBuf> {
         let parent = self.whole.join(&hash.to_string()[..2]);
         match fs::create_dir(&parent) {
@@ -76,7 +76,7 @@ impl Dir {
         Ok(parent)
     }
 
-    /// All blobs with their sizes, in order of their hashes.
+    /// Lists all blobs and their sizes, sorted by hash.
     pub(crate) fn list(&self) -> Result<Vec<(Hash, u64)>> {
         let mut found = Vec::new();
         for folder in fs::read_dir(&self.whole).at(&self.whole)? {
@@ -94,7 +94,7 @@ impl Dir {
     }
 }
 
-/// Makes the names in a directory durable.
+/// Syncs a directory so that its entries are durable.
 pub(crate) fn sync(dir: &Path) -> Result<()> {
     File::open(dir).and_then(|dir| dir.sync_all()).at(dir)
 }

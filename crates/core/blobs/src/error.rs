@@ -1,4 +1,4 @@
-//! What can go wrong with a blob.
+//! Blob store errors.
 
 use althing_protocol::{Error, Hash};
 use std::{
@@ -6,24 +6,24 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What can go wrong with a blob.
+/// An error from the blob store.
 #[derive(Debug, thiserror::Error)]
 pub enum BlobError {
-    /// The request is at fault.
+    /// The request was rejected.
     #[error(transparent)]
     Refused(#[from] Error),
-    /// The bytes on disk changed. They were moved out of the way, so the blob is missing now.
+    /// The blob is corrupt on disk. It was quarantined and now counts as missing.
     #[error(
         "blob {hash}: its bytes on disk have changed; they were moved to {}, upload the blob again",
         moved_to.display()
     )]
     Damaged {
-        /// The blob.
+        /// The blob's hash.
         hash: Hash,
-        /// Where its bytes are now.
+        /// Where the corrupt file was moved to.
         moved_to: PathBuf,
     },
-    /// The directory is of another version.
+    /// The directory has an unsupported format version.
     #[error("{}: expected {expected:?}, found {found:?}", path.display())]
     Format {
         /// The version file.
@@ -33,7 +33,7 @@ pub enum BlobError {
         /// The supported version.
         expected: &'static str,
     },
-    /// The file system failed.
+    /// An I/O error.
     #[error("{}: {source}", path.display())]
     Io {
         /// The file or directory.
@@ -61,7 +61,7 @@ impl From<BlobError> for Error {
     }
 }
 
-/// Says which path an I/O error is about.
+/// Adds a path to an I/O error.
 pub(crate) trait At<T> {
     fn at(self, path: &Path) -> Result<T>;
 }

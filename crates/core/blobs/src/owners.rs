@@ -1,28 +1,27 @@
-//! Garbage collection. Owners list the blobs that they hold, and the store removes the others once they are old.
+//! Garbage collection. Removes old blobs that no owner references.
 
 use crate::{Blobs, Result, error::At};
 use althing_protocol::{Error, Hash};
 use parking_lot::Mutex;
 use std::{collections::BTreeSet, fs, sync::Weak, time::Duration};
 
-/// A part of the node that keeps blobs in the store.
+/// A node component that references blobs in the store.
 ///
-/// An answer may be a moment old when the store acts on it. So if an owner begins to hold a blob
-/// that may be old, the owner calls [`Blobs::touch`] first.
+/// The set of references may be slightly stale when the store acts on it, so an owner must call [`Blobs::touch`] before
+/// referencing a blob that may be old.
 pub trait Owner: Send + Sync {
-    /// The hashes that this owner holds, whether the store has these blobs or not. May block.
+    /// Returns the hashes that this owner references, including blobs missing from the store. May block.
     ///
     /// # Errors
-    /// When the owner cannot name all of them now. The store then removes nothing.
+    /// If the complete set is currently unavailable. The store then removes nothing.
     fn held(&self) -> Result<BTreeSet<Hash>, Error>;
 }
 
-/// The owners with their names. Weak, because an owner holds the store.
+/// Registered owners and their names. The references are weak because owners hold the store.
 pub(crate) type Owners = Mutex<Vec<(&'static str, Weak<dyn Owner>)>>;
 
 impl Blobs {
-    /// From now on, the store asks `owner` before each removal. An owner that was dropped cannot
-    /// answer, so all blobs stay.
+    /// Registers an owner to consult before each garbage collection. If it is dropped, no more blobs are removed.
     pub fn add_owner(&self, name: &'static str, owner: Weak<dyn Owner>) {
         self.owners.lock().push((name, owner));
     }
@@ -31,7 +30,7 @@ impl Blobs {
     /// Returns the hashes of the removed blobs.
     ///
     /// # Errors
-    /// `unavailable` when an owner does not answer; when the file system fails.
+    /// `unavailable` if an owner cannot list its blobs, or an I/O error.
     pub fn remove_unheld(&self, age: Duration) -> Result<Vec<Hash>> {
         let held = self.held()?;
         let mut removed = Vec::new();
@@ -47,7 +46,8 @@ impl Blobs {
         Ok(removed)
     }
 
-    /// Asks all owners. No lock is held meanwhile: an owner may be slow, and may use the store.
+    /// Collects the hashes referenced by all owners. Holds no lock, because an owner may be slow or call into the
+    /// store.
     fn held(&self) -> Result<BTreeSet<Hash>, Error> {
         let owners = self.owners.lock().clone();
         let mut held = BTreeSet::new();

@@ -10,9 +10,9 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-/// Uploads that may be unfinished at the same time; each is at most a blob's size.
+/// Maximum number of concurrent partial uploads. Each is bounded by the blob size limit.
 pub const PARTIALS_MAX: usize = 16;
-/// Further unfinished blobs, which only the node's own fetches may begin.
+/// Extra partial upload slots reserved for the node's own fetches.
 pub const PARTIALS_RESERVED: usize = 4;
 /// An unfinished upload that has been idle this long is evicted when there are too many.
 pub const PARTIAL_IDLE_MAX: Duration = Duration::from_secs(15 * 60);
@@ -20,9 +20,9 @@ pub const PARTIAL_IDLE_MAX: Duration = Duration::from_secs(15 * 60);
 /// A part of a blob, with its own hash.
 #[derive(Clone, Copy, Debug)]
 pub struct Chunk<'a> {
-    /// Where it starts in the blob, in bytes.
+    /// Byte offset within the blob.
     pub offset: u64,
-    /// Its bytes.
+    /// The chunk data.
     pub bytes: &'a [u8],
     /// The BLAKE3 hash of `bytes`.
     pub hash: Hash,
@@ -33,7 +33,7 @@ pub struct Chunk<'a> {
 pub struct Received {
     /// The number of bytes received, which is the offset of the next chunk.
     pub received: u64,
-    /// Whether the blob is whole, verified and on disk.
+    /// Whether the blob is complete, verified and on disk.
     pub complete: bool,
 }
 
@@ -74,7 +74,7 @@ impl Blobs {
     /// Stores a chunk that this node fetched itself. The limit on unfinished uploads never blocks it.
     ///
     /// # Errors
-    /// As [`Self::receive`], but never `exhausted`.
+    /// Same as [`Self::receive`], but never `exhausted`.
     pub fn receive_fetched(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received> {
         self.take(hash, size, chunk, Self::make_room_for_fetch)
     }
@@ -89,7 +89,7 @@ impl Blobs {
         check_size(size)?;
         let end = check_chunk(hash, size, chunk)?;
         let _writing = self.writing.lock();
-        // A client may send the blob because the one here is damaged.
+        // The client may be re-uploading to replace a corrupt copy.
         let is_here = match chunk.offset {
             0 => self.has_intact(hash)?,
             _ => self.size(hash)?.is_some(),
@@ -144,7 +144,7 @@ impl Blobs {
         Ok(Received { received: size, complete: true })
     }
 
-    /// Checks that there is room for another upload, evicting those that have been idle too long.
+    /// Evicts idle uploads and checks that another one can start.
     fn make_room(&self) -> Result<()> {
         let mut left = 0;
         let mut oldest_idle = Duration::ZERO;
@@ -189,7 +189,7 @@ impl Blobs {
             let file = file.at(dir)?;
             let Some(hash) = hash_of_name(&file.file_name()) else { continue };
             let path = file.path();
-            // It may be finished and gone by now.
+            // The upload may have completed since the directory was listed.
             let Ok(metadata) = file.metadata() else { continue };
             let touched = metadata.modified().at(&path)?;
             partials.push(Partial { hash, path, received: metadata.len(), touched });
@@ -257,7 +257,7 @@ fn write(file: &mut File, received: u64, chunk: Chunk<'_>, end: u64) -> io::Resu
     Ok(end)
 }
 
-/// The hash in the name of a partial, `HASH.SIZE`.
+/// Parses the hash from a partial upload's file name, `HASH.SIZE`.
 fn hash_of_name(name: &OsStr) -> Option<Hash> {
     let (hash, size) = name.to_str()?.split_once('.')?;
     size.parse::<u64>().ok()?;

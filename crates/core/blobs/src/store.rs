@@ -1,4 +1,4 @@
-//! Whole blobs: put, get, list.
+//! Stores, reads and lists complete blobs.
 
 use crate::{
     BlobError, Result,
@@ -15,12 +15,12 @@ use std::{
     time::SystemTime,
 };
 
-/// A store of blobs in a directory that nobody else writes.
+/// A blob store. It must be the only writer to its directory.
 #[derive(Debug)]
 pub struct Blobs {
     pub(crate) dir: Dir,
     pub(crate) owners: Owners,
-    /// Held while a file of the store changes: uploads are rare and one at a time.
+    /// Serialises all file changes. One lock is enough because uploads are rare.
     pub(crate) writing: Mutex<()>,
 }
 
@@ -28,7 +28,7 @@ impl Blobs {
     /// Opens or creates the store in `dir`.
     ///
     /// # Errors
-    /// When the directory is of another version or the file system fails.
+    /// If the directory has an unsupported format version, or on an I/O error.
     pub fn open(dir: impl AsRef<Path>) -> Result<Self> {
         let dir = Dir::open(dir.as_ref())?;
         let store = Self { dir, owners: Owners::default(), writing: Mutex::default() };
@@ -36,7 +36,7 @@ impl Blobs {
         Ok(store)
     }
 
-    /// Size of a blob in bytes, if it is here and whole.
+    /// Returns a blob's size in bytes, or `None` if it is missing or incomplete.
     pub fn size(&self, hash: &Hash) -> Result<Option<u64>> {
         let path = self.dir.whole(hash);
         if_exists(fs::metadata(&path).map(|metadata| metadata.len())).at(&path)
@@ -45,7 +45,7 @@ impl Blobs {
     /// Stores `bytes`; they are on disk when this returns.
     ///
     /// # Errors
-    /// `invalid` above the limit; when the file system fails.
+    /// `invalid` if `bytes` exceeds the size limit, or an I/O error.
     pub fn put(&self, bytes: &[u8]) -> Result<Hash> {
         check_size(bytes.len() as u64)?;
         let hash = Hash::of(bytes);
@@ -59,21 +59,21 @@ impl Blobs {
         Ok(hash)
     }
 
-    /// The bytes of a blob, verified, if it is here.
+    /// Reads and verifies a blob. Returns `None` if it is missing.
     ///
     /// # Errors
-    /// [`BlobError::Damaged`] when they no longer have this hash; when the file system fails.
+    /// [`BlobError::Damaged`] on a hash mismatch, or an I/O error.
     pub fn get(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
         match self.read(hash)? {
             Some(bytes) if Hash::of(&bytes) != *hash => {}
             found => return Ok(found),
         }
-        // Another thread may have set it aside and stored it again before we got the lock.
+        // Another thread may have quarantined and replaced the blob before we got the lock.
         let _writing = self.writing.lock();
         self.read_or_set_aside(hash)
     }
 
-    /// As [`Self::get`]. The caller holds [`Self::writing`].
+    /// Like [`Self::get`], but the caller must hold [`Self::writing`].
     fn read_or_set_aside(&self, hash: &Hash) -> Result<Option<Vec<u8>>> {
         match self.read(hash)? {
             Some(bytes) if Hash::of(&bytes) != *hash => {}
@@ -115,7 +115,7 @@ impl Blobs {
         Ok(self.part(hash, 0, limits::IMAGE_BYTES_MAX + 1)?.map(|(_, bytes)| bytes))
     }
 
-    /// All whole blobs with their sizes in bytes, in order of their hashes.
+    /// Lists all complete blobs and their sizes in bytes, sorted by hash.
     pub fn list(&self) -> Result<Vec<(Hash, u64)>> {
         self.dir.list()
     }

@@ -79,7 +79,7 @@ fn holder(blobs: &Blobs, name: &'static str, held: Result<BTreeSet<Hash>, Error>
 }
 
 #[test]
-fn a_blob_stays_while_it_is_young_or_any_owner_holds_it() {
+fn gc_keeps_recent_and_referenced_blobs() {
     let (_dir, blobs) = store();
     let [own, shared, stray] = [b"a", b"b", b"c"].map(|bytes| blobs.put(bytes).unwrap());
     let first = holder(&blobs, "first", Ok([own, shared].into()));
@@ -92,7 +92,7 @@ fn a_blob_stays_while_it_is_young_or_any_owner_holds_it() {
 }
 
 #[test]
-fn no_blob_is_removed_until_all_owners_have_answered() {
+fn gc_removes_nothing_unless_all_owners_respond() {
     let (_dir, blobs) = store();
     let stray = blobs.put(b"a").unwrap();
     let _first = holder(&blobs, "first", Ok([].into()));
@@ -124,14 +124,14 @@ fn touch_resets_the_age() {
 }
 
 #[test]
-fn too_large() {
+fn oversized_blob_is_rejected() {
     let (_dir, blobs) = store();
     let error = Error::from(blobs.put(&vec![0; limits::IMAGE_BYTES_MAX + 1]).unwrap_err());
     assert_eq!(error.kind, Kind::Invalid);
 }
 
 #[test]
-fn a_directory_of_another_version_is_refused() {
+fn unsupported_format_version_is_rejected() {
     let (dir, blobs) = store();
     drop(blobs);
     fs::write(dir.path().join("format"), "althing blobs 2\n").unwrap();

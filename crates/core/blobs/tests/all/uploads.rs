@@ -1,4 +1,4 @@
-//! Uploads: any order of mistakes ends in the right bytes or in an error that says what to do.
+//! Tests that faulty uploads end in either the correct blob or an actionable error.
 
 use althing_blobs::{Blobs, Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, PARTIALS_RESERVED, Received};
 use althing_protocol::{Error, Hash, Kind, limits};
@@ -84,7 +84,7 @@ fn wrong_bytes_from_another_client_are_replaced() {
 }
 
 #[test]
-fn a_partial_truncated_or_corrupted_by_a_crash() {
+fn upload_recovers_from_a_truncated_or_corrupt_partial_file() {
     let (dir, blobs) = store();
     let hash = Hash::of(b"abcdef");
     blobs.receive(&hash, 6, chunk(0, b"abcde")).unwrap();
@@ -95,7 +95,7 @@ fn a_partial_truncated_or_corrupted_by_a_crash() {
 }
 
 #[test]
-fn bounds() {
+fn out_of_bounds_chunks_are_rejected() {
     let (_dir, blobs) = store();
     let hash = Hash::of(b"x");
     let too_large = vec![0; limits::CHUNK_BYTES_MAX + 1];
@@ -134,7 +134,7 @@ fn unfinished_uploads_are_bounded_and_idle_ones_are_evicted() {
 }
 
 #[test]
-fn fetches_always_find_room_and_stay_bounded() {
+fn fetches_always_get_a_slot_and_are_bounded() {
     let (dir, blobs) = store();
     for n in 1..=2 * PARTIALS_MAX {
         let receive = if n <= PARTIALS_MAX { Blobs::receive } else { Blobs::receive_fetched };

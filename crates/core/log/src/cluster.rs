@@ -22,7 +22,7 @@ use std::time::Duration;
 
 /// Timeout for committing one step of a membership change.
 const CHANGE_WAIT: Duration = Duration::from_secs(10);
-/// The largest lag of a node that takes over leadership, in entries. Writes stall while it catches up.
+/// Maximum lag of a leadership transfer target, in entries. Writes stall while it catches up.
 const TRANSFER_LAG_MAX: u64 = 4_096;
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
@@ -47,16 +47,16 @@ impl Members {
     }
 }
 
-/// The term, the leader and the members, as this node knows them.
+/// This node's view of the term, leader and membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leadership {
     /// Current term.
     pub term: u64,
     /// The leader, when one is known.
     pub leader: Option<u64>,
-    /// Whether this node leads.
+    /// Whether this node is the leader.
     pub leads: bool,
-    /// The nodes.
+    /// The cluster membership.
     pub members: Members,
 }
 
@@ -110,7 +110,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.standing().members
     }
 
-    /// The term, the leader and the members. After a fault it names no leader, because the last one known may be stale.
+    /// Returns the term, leader and membership. After a fault the leader is `None`, because the last known one may be
+    /// stale.
     pub fn standing(&self) -> Leadership {
         standing(&self.engine.server_metrics().borrow_watched(), &self.fault)
     }
@@ -122,8 +123,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Watch { seen, fault: self.fault.clone(), metrics }
     }
 
-    /// Sets the membership: adds the new nodes, replaces the voters, then removes the other nodes. Works only on the
-    /// leader, and is idempotent. It waits for no node to catch up, so promote only a learner that is close behind.
+    /// Sets the membership: adds new nodes, replaces the voters, then removes the rest. Leader only, and idempotent.
+    /// Does not wait for nodes to catch up, so only promote learners with little lag.
     pub async fn change_members(
         &self,
         voters: BTreeSet<u64>,
@@ -178,7 +179,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// Hands the leadership to the voter `to`, and waits until `to` leads. Fails if `to` cannot take over at once.
+    /// Transfers leadership to voter `to` and waits for completion. Fails if `to` cannot take over immediately.
     pub async fn transfer_leader(&self, to: u64) -> Result<(), Refusal> {
         self.check_leads()?;
         if to == self.config.node {
@@ -242,23 +243,23 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.runtime_config().elect(on);
     }
 
-    /// Lets this leader resend entries that `follower` has acknowledged and then lost, once. This is safe only if the
-    /// follower helps to elect no leader that lacks them, which the caller must ensure.
+    /// Allows the leader, once, to resend entries that `follower` acknowledged and then lost. The caller must ensure
+    /// that the follower does not help elect a leader that lacks them.
     pub async fn allow_reversion(&self, follower: u64) -> Result<()> {
         let allowed = self.engine.trigger().allow_next_revert(&follower, true).await;
         // The engine only refuses if it has no progress to reset for that follower.
         allowed.map(drop).map_err(|fatal| self.fault.error(fatal))
     }
 
-    /// The index that a state must reach to show every write acknowledged before this call. Works only on the leader.
-    /// Waits until a quorum confirms the leadership after the call began, so it trusts no clock. It does not wait for
-    /// the local state.
+    /// Returns the index that must be applied to observe every write acknowledged before this call. Leader only.
+    /// Confirms leadership with a quorum after the call starts, so it does not rely on clocks. Does not wait for the
+    /// local state.
     pub async fn read_index(&self) -> Result<u64, Refusal> {
         let read = self.engine.get_read_linearizer(ReadPolicy::ReadIndex).await;
         read.map(|read| read.read_log_id().index()).map_err(|error| self.read_refusal(error))
     }
 
-    /// The progress of the other members. Empty unless this node leads.
+    /// Returns each follower's replication progress. Empty unless this node is the leader.
     pub fn progress(&self) -> BTreeMap<u64, Progress> {
         let seen = self.raft_metrics();
         let (Some(replication), Some(heartbeat)) = (seen.replication, seen.heartbeat) else {

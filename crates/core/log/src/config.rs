@@ -1,4 +1,4 @@
-//! The settings of a log.
+//! Log configuration.
 
 use althing_protocol::Error;
 use openraft::{SnapshotPolicy, StepDownPolicy};
@@ -14,7 +14,7 @@ pub(crate) const APPEND_ENTRIES_MAX: u64 = 1_024;
 /// Options of a log. `LogConfig::new` has defaults for all but `dir` and `node`.
 #[derive(Clone, Debug)]
 pub struct LogConfig {
-    /// The log's directory; it belongs to the log alone.
+    /// The directory for the log's exclusive use.
     pub dir: PathBuf,
     /// Raft id of this node: assigned by the realm, never reused, at most [`NODE_MAX`]. Stored in the directory.
     pub node: u64,
@@ -26,14 +26,14 @@ pub struct LogConfig {
     /// The segment index is saved whenever the log has grown by this many bytes, and opening the log reads only the
     /// segments written since. With `None`, opening checks every record.
     pub index_interval_bytes: Option<NonZeroU64>,
-    /// The newest entries that are kept in memory, in bytes; older ones are read from disk.
+    /// Size of the in-memory cache of recent entries, in bytes. Older entries are read from disk.
     pub cache_bytes_max: usize,
     /// The interval of a leader's heartbeats, in milliseconds. A heartbeat counts only if it is answered within this
     /// time, so the value must exceed the round trip to a majority of the nodes.
     pub heartbeat_ms: u64,
-    /// The election timeout, in milliseconds; more than two heartbeats. The leader's lease lasts 1.5 timeouts. A voter
-    /// that has heard nothing for a whole lease stands for election after 1 to 1.5 more timeouts. So a lost leader has
-    /// a successor after about 2.75 timeouts. A candidate that meets a longer log than its own waits up to 3 more.
+    /// The election timeout, in milliseconds. Must exceed two heartbeats. The leader's lease lasts 1.5 timeouts. After
+    /// a full lease without contact, a voter campaigns within another 1 to 1.5 timeouts, so failover takes about 2.75
+    /// timeouts. A candidate that sees a longer log than its own waits up to 3 more.
     pub election_ms: u64,
     /// How long opening the log waits for leadership if this node is the only voter, in milliseconds. Replay has no
     /// time limit.
@@ -46,7 +46,7 @@ pub struct LogConfig {
 }
 
 impl LogConfig {
-    /// The defaults, for one directory and one node.
+    /// Creates a default configuration for `dir` and `node`.
     pub fn new(dir: impl Into<PathBuf>, node: u64) -> Self {
         Self {
             dir: dir.into(),
@@ -82,7 +82,7 @@ impl LogConfig {
             heartbeat_interval: self.heartbeat_ms,
             election_timeout_min: self.election_ms,
             election_timeout_max: self.election_max_ms(),
-            // With pre-vote, a node that returns does not depose the leader with a higher term.
+            // Pre-vote stops a rejoining node from deposing the leader with a higher term.
             enable_pre_vote: Some(true),
             // A restarted leader must be elected again. Its saved commit index, and so its state, may lack writes that
             // it had acknowledged.
@@ -91,7 +91,7 @@ impl LogConfig {
             max_payload_entries: APPEND_ENTRIES_MAX,
             // Backoff between attempts to contact an unreachable node.
             backoff: Some("50ms 100ms 200ms ...1s".into()),
-            // A removed leader stays long enough to tell the others of its removal.
+            // Delay a removed leader's step-down so that it can replicate its own removal.
             removed_leader_step_down: StepDownPolicy::After(self.election_ms),
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,

@@ -1,4 +1,4 @@
-//! Why the log stopped for good.
+//! Records the fatal error that stopped the log.
 
 use althing_protocol::Error;
 use openraft::alias::WatchReceiverOf;
@@ -9,7 +9,7 @@ use openraft::{RaftMetrics, RaftTypeConfig};
 use std::fmt::Display;
 use std::sync::{Arc, OnceLock};
 
-/// The advice in errors about a log that cannot be opened.
+/// Advice appended to errors when the log cannot be opened.
 pub(crate) const REMEDY: &str = "restore the node from a snapshot or a backup; if the realm has other \
                                  members, `althing repair` explains how to bring the node back";
 
@@ -29,7 +29,8 @@ impl FirstFault {
         self.0.get().map(String::as_str)
     }
 
-    /// The error for a caller after the engine has stopped. It names the first failure, or else `consequence`.
+    /// Builds the error for calls made after the engine stopped. Reports the first failure, or `consequence` if none
+    /// was recorded.
     pub(crate) fn error(&self, consequence: impl Display) -> Error {
         match self.get() {
             Some(reason) => Error::unavailable(format!(
@@ -42,8 +43,8 @@ impl FirstFault {
     }
 }
 
-/// Waits until the engine ends, and records a failure as the fault. A failed engine leaves its last metrics in place,
-/// so without a fault a leader would seem to lead for ever.
+/// Waits for the engine to exit and records any error. A failed engine keeps its last metrics, so a leader would
+/// otherwise appear to lead forever.
 pub(crate) async fn follow<C: RaftTypeConfig>(
     mut seldom: WatchReceiverOf<C, RaftServerMetrics<C>>,
     metrics: WatchReceiverOf<C, RaftMetrics<C>>,

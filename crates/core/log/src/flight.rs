@@ -8,15 +8,15 @@ use std::task::{Context, Poll, Waker};
 
 /// Maximum number of in-flight requests per exchange, on both the sending and the receiving side.
 pub(crate) const REQUESTS_MAX: usize = 64;
-/// No request is taken while the unanswered ones have this many bytes. The last one taken may exceed the limit.
+/// In-flight size at which new requests are paused. The last request accepted may exceed it.
 pub(crate) const BYTES_MAX: usize = 8 << 20;
 
-/// A source of requests that pauses while too many are unanswered. The side that takes requests and the side that reads
-/// answers share it, and may be different tasks.
+/// A request source with backpressure. Shared by the request sender and the response reader, which may be different
+/// tasks.
 pub(crate) struct Flight<S, V>(Mutex<State<S, V>>);
 
 struct State<S, V> {
-    /// `None` after the source has ended or was cut off.
+    /// The request stream, or `None` once it has ended or been cancelled.
     source: Option<S>,
     /// The size and the caller's value of each unanswered request.
     open: VecDeque<(usize, V)>,
@@ -63,12 +63,12 @@ impl<S, V> Flight<S, V> {
         }
     }
 
-    /// The oldest request without an answer.
+    /// Calls `look` with the value of the oldest in-flight request.
     pub(crate) fn oldest<U>(&self, look: impl FnOnce(&V) -> U) -> Option<U> {
         self.state().open.front().map(|(_, value)| look(value))
     }
 
-    /// Whether no more requests come and all are answered.
+    /// Returns whether the source has ended and no requests are in flight.
     pub(crate) fn is_over(&self) -> bool {
         let state = self.state();
         state.source.is_none() && state.open.is_empty()
@@ -88,8 +88,8 @@ impl<S, V> Flight<S, V> {
 }
 
 impl<S: Stream + Unpin, V> Flight<S, V> {
-    /// Polls for the next request, if there is room. `launch` returns the output, its size, and a value to keep until
-    /// the answer. If `launch` returns `None`, the stream ends.
+    /// Polls for the next request if the in-flight limits allow it. `launch` returns the output, its size and a value
+    /// to keep until the response, or `None` to end the stream.
     pub(crate) fn poll_next<O>(
         &self,
         cx: &mut Context<'_>,
@@ -114,7 +114,7 @@ impl<S: Stream + Unpin, V> Flight<S, V> {
     }
 }
 
-/// Held by the side that reads the answers. Dropping it ends the requests.
+/// Guard held by the response reader. Dropping it ends the request stream.
 pub(crate) struct FlightGuard<S, V>(pub(crate) Arc<Flight<S, V>>);
 
 impl<S, V> Deref for FlightGuard<S, V> {
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_request_is_the_last() {
+    fn rejected_request_ends_the_stream() {
         let flight = Flight::new(stream::iter([1, 0, 2]));
         assert_eq!(next(&flight), Some(Some(1)));
         assert_eq!(next(&flight), Some(None));

@@ -1,6 +1,6 @@
 //! Feeds entries committed by a cluster to a log that is not a member of it.
 //!
-//! No leader knows about such a log, so its owner supplies the entries. The engine writes and applies them as if they
+//! No leader replicates to such a log, so its owner supplies the entries. The engine writes and applies them as if they
 //! came from a leader. It never votes, because its node is not in any membership.
 
 use crate::machine::parts;
@@ -28,7 +28,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// already has.
     ///
     /// # Errors
-    /// `conflict` when there is a gap before them, or an earlier leader proposed them.
+    /// `conflict` if the entries would leave a gap or come from an earlier leader.
     pub async fn follow(&self, decided: Vec<Record>) -> Result<()> {
         let last = self.state()?.last;
         let next = last.map_or(0, |last| last.index + 1);

@@ -12,9 +12,10 @@
 //! ```
 //!
 //! # Between nodes
-//! Votes and heartbeats are calls. Entries go through an exchange: a pipeline of appends, bounded in number and in
-//! bytes, and answered in order. A follower whose next entry is purged gets a snapshot. A request that times out is
-//! retried with backoff, and a silent node delays no other. `wire.rs` refuses messages that no correct node would send.
+//! Votes and heartbeats are single RPCs. Entries use an exchange: a pipeline of appends, bounded in count and size,
+//! with responses in order. A follower whose next entry has been purged gets a snapshot. Timed-out requests are retried
+//! with backoff, and an unresponsive node does not delay the others. `wire.rs` rejects messages that no correct node
+//! would send.
 //!
 //! # The directory
 //! | name      | contents                                                                         |
@@ -25,11 +26,12 @@
 //! | `wal/`    | `r-OFFSET.wal`: records with a CRC-32 each; the name is the first byte's offset    |
 //!
 //! # Why a crash loses nothing that was acknowledged
-//! A proposal is acknowledged after the `fdatasync` that covers its record. A file's name is flushed before its first
-//! record. A vote is flushed before it counts. So power loss can tear only the bytes after the last flush, which were
-//! never acknowledged. Opening drops such a tail. Damage to flushed bytes makes opening fail, and the error names the
-//! place. Bytes count as flushed if they lie before the offset in `durable`, or before the durable offset that a later
-//! record carries. Any failed write or flush stops the log for good, and so does an entry that the engine cannot read.
+//! A proposal is acknowledged after the `fdatasync` that covers its record. A file's directory entry is flushed before
+//! its first record, and a vote is flushed before it takes effect. So power loss can only tear bytes written after the
+//! last flush, which were never acknowledged, and opening the log truncates them. If flushed bytes are corrupt, opening
+//! fails with their location. Bytes count as flushed if they precede the offset in `durable` or the durable offset
+//! stored in a later record. A failed write or flush stops the log permanently, as does an entry that the engine cannot
+//! read.
 
 mod cluster;
 mod config;

@@ -25,11 +25,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// The pause between retries while a new leader has no lease yet, and so refuses writes.
+/// Retry interval while a new leader rejects writes because it has no lease yet.
 pub(crate) const LEASE_RETRY: Duration = Duration::from_millis(5);
-/// The retries take two seconds in all.
+/// Maximum number of lease retries, two seconds in total.
 pub(crate) const LEASE_RETRIES: u32 = 400;
-/// The size limit of one page of entries that are read back.
+/// Maximum size of one page of entries returned by a read.
 const READ_BYTES_MAX: usize = 4 << 20;
 /// How long a compaction waits for one step of the engine.
 const COMPACT_WAIT: Duration = Duration::from_secs(10);
@@ -73,8 +73,8 @@ pub(crate) type Call =
     Arc<dyn Fn(u64, Bytes, Duration) -> BoxFuture<'static, io::Result<Bytes>> + Send + Sync>;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Proposes an entry; returns when it is durable on a quorum and applied here, with its index
-    /// and the replica's response. Proposals that wait together share writes and flushes.
+    /// Proposes an entry and waits until it is committed and applied locally. Returns its index and the replica's
+    /// response. Concurrent proposals share writes and flushes.
     pub async fn propose(&self, bytes: Bytes) -> Result<(u64, R::Response), Refusal> {
         let mut answers = self.propose_all(vec![bytes]).await?;
         answers.pop().unwrap_or_else(|| Err(undecided(&self.config).into()))
@@ -93,7 +93,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             let written = self.engine.client_write_many(commands, Default::default()).await;
             let mut written = written.map_err(|fatal| self.fault.error(fatal))?;
             let mut answers = Vec::with_capacity(entries.len());
-            // One message is refused as a whole or not at all.
+            // The engine rejects either all entries in a message or none.
             let mut refused = false;
             while let Ok(next) = T::timeout_at(deadline, written.next()).await {
                 let Some(result) = next else { break };
@@ -117,8 +117,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Err(no_lease().into())
     }
 
-    /// Reads the kept and committed entries of a range, in order and without gaps. The page has at most `bytes_max`
-    /// bytes, capped at 4 MiB, but its first entry may be larger. Reads run one at a time.
+    /// Reads the committed, unpurged entries in `range`, in order and without gaps. Returns at most `bytes_max` bytes,
+    /// capped at 4 MiB, unless the first entry is larger. Reads are serialised.
     pub async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Committed>> {
         let records = self.records(range, bytes_max).await?.into_iter();
         let read = records.map(|record| entry(record).map(committed));
@@ -130,7 +130,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let store = self.store.clone();
         let bytes_max = bytes_max.min(READ_BYTES_MAX);
         let _turn = self.reading.lock().await;
-        // Old entries come from disk, and a thread of the reactor must not block.
+        // Old entries are read from disk, which must not block a runtime thread.
         let records = T::spawn_blocking(move || store.read_page(range, bytes_max)).await;
         records.and_then(|records| records).map_err(unreadable)
     }
@@ -150,7 +150,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.watch_log_progress().get()?.last_log_id.as_ref().map(id_of)
     }
 
-    /// The index of the first entry that is not purged. If no entry is kept, the next index.
+    /// Returns the first unpurged index, or the next index if the log is empty.
     pub fn first_kept(&self) -> Result<u64> {
         let state = self.state()?;
         Ok(state.purged.map_or(0, |id| id.index + 1))
@@ -207,14 +207,14 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
     }
 
-    /// Why the log stopped for good, if it did.
+    /// Returns the fatal error that stopped the log, if any.
     pub fn fault(&self) -> Option<String> {
         self.fault.get().map(str::to_owned)
     }
 
-    /// Stops the engine, flushes, and unlocks the directory. Later calls find the log closed.
+    /// Stops the engine, flushes and unlocks the directory. The log cannot be used afterwards.
     pub async fn shutdown(&self) -> Result<()> {
-        // If the engine has failed, the fault has the reason. The files must still be closed.
+        // An engine failure is already recorded in `fault`. The files must still be closed.
         if let Err(error) = self.engine.shutdown().await {
             tracing::warn!(%error, "the consensus engine did not stop cleanly");
         }
@@ -227,7 +227,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.engine.metrics().borrow_watched().clone()
     }
 
-    /// The vote and the ends of the log, flushed or not.
+    /// Returns the vote and the log's bounds, including unflushed changes.
     pub fn state(&self) -> Result<State> {
         self.store.state().map_err(|error| self.fault.error(error))
     }

@@ -13,7 +13,7 @@ use openraft::{AsyncRuntime, OptionalSend, RaftSnapshotBuilder};
 use std::io;
 use std::sync::Arc;
 
-/// A batch for the replica ends at this many entries, or bytes. Answers go out after each batch.
+/// Entry and byte limits for one apply batch. Responses are sent after each batch.
 const BATCH_ENTRIES_MAX: usize = 256;
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
@@ -51,7 +51,7 @@ impl<R: Replica> Machine<R> {
         io::Error::other(halt.0)
     }
 
-    /// The batch is empty after the last entry.
+    /// Collects the next batch. Returns an empty one at the end of the stream.
     async fn next_batch<T: AsyncRuntime>(
         &self,
         entries: &mut (impl Stream<Item = io::Result<EntryResponder<Types<R::Response, T>>>> + Unpin),
@@ -157,7 +157,7 @@ impl<R: Replica, T: AsyncRuntime> RaftStateMachine<Types<R::Response, T>> for Ma
         let mut refill = Refill::new(self.store.clone());
         let mut batch = self.next_batch(&mut entries, &mut refill).await?;
         while !batch.entries.is_empty() {
-            // In a replay, the next batch comes from the disk while this one runs.
+            // During replay, read the next batch from disk while applying this one.
             let (applied, next) =
                 join(self.apply_batch(batch), self.next_batch(&mut entries, &mut refill)).await;
             batch = applied.and(next)?;

@@ -12,10 +12,10 @@ struct StoredMessage {
     /// The entry that set the membership. Absent before the first entry, and in the body of an entry.
     #[prost(message, optional, tag = "1")]
     at: Option<Id>,
-    /// One set of voters, or two while they change.
+    /// One set of voters, or two during joint consensus.
     #[prost(message, repeated, tag = "2")]
     configs: Vec<ConfigMessage>,
-    /// Address by id, of voters and learners.
+    /// Addresses of voters and learners, by node id.
     #[prost(btree_map = "uint64, string", tag = "3")]
     nodes: BTreeMap<u64, String>,
 }
@@ -52,7 +52,7 @@ pub(crate) fn encode_stored(stored: &StoredMembership) -> Vec<u8> {
     message(stored.membership(), stored.log_id().as_ref()).encode_to_vec()
 }
 
-/// Empty bytes are the membership before the first entry.
+/// Decodes a stored membership. Empty input yields the default, as before the first entry.
 pub(crate) fn decode_stored(bytes: &[u8]) -> io::Result<StoredMembership> {
     if bytes.is_empty() {
         return Ok(StoredMembership::default());
@@ -92,7 +92,7 @@ mod tests {
     use crate::types::LeaderId;
 
     #[test]
-    fn a_membership_survives() {
+    fn membership_round_trips() {
         let nodes: BTreeMap<u64, BasicNode> =
             [(1, "a:1"), (2, "b:2"), (9, "")].map(|(id, addr)| (id, BasicNode::new(addr))).into();
         let configs = vec![BTreeSet::from([1]), BTreeSet::from([1, 2])];

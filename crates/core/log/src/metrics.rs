@@ -9,20 +9,20 @@ pub struct Metrics {
     pub term: u64,
     /// The leader, when one is known.
     pub leader: Option<u64>,
-    /// Whether this node leads.
+    /// Whether this node is the leader.
     pub leads: bool,
     /// The last entry written.
     pub last: Option<u64>,
-    /// The last entry known to be on a quorum.
+    /// The last entry known to be committed.
     pub committed: Option<u64>,
     /// The last entry applied.
     pub applied: Option<u64>,
-    /// The first entry not purged, where there is one.
+    /// The first unpurged entry, if any.
     pub first_kept: Option<u64>,
-    /// The last entry that a compaction found durable in the state.
+    /// The last entry that was durable in the state at the latest compaction.
     pub snapshot: Option<u64>,
-    /// Statistics of the flushes.
+    /// Flush statistics.
     pub flush: FlushStats,
-    /// Why the log stopped for good, if it did.
+    /// The fatal error that stopped the log, if any.
     pub fault: Option<String>,
 }

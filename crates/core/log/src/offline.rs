@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// The range of entries in a log. A successful read proves that no acknowledged entry is missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogExtent {
-    /// Raft id of its node.
+    /// Raft id of the node that owns the log.
     pub node: u64,
     /// The index after the last purged entry.
     pub first: u64,
@@ -24,7 +24,7 @@ impl LogExtent {
     /// Reads the log in `dir`, and checks it for damage.
     ///
     /// # Errors
-    /// `unavailable` when a process has the log open. Other errors name the missing or damaged part.
+    /// `unavailable` if another process has the log open. Other errors identify the missing or corrupt part.
     pub fn read(dir: &Path) -> Result<Self> {
         let (node, storage) = open(dir)?;
         let State { last, purged, .. } = storage.state();
@@ -36,8 +36,8 @@ impl LogExtent {
     }
 }
 
-/// Makes the log in `dir` continue after a state at `at`, which other nodes have committed. The vote never decreases.
-/// Later entries are kept if the log has the entry at `at`.
+/// Aligns the log in `dir` with a state at position `at` that other nodes have committed. The vote never decreases.
+/// Later entries are kept if the log contains the entry at `at`.
 ///
 /// # Errors
 /// `conflict` when the log is purged past `at`, or its committed entries contradict the state. Also fails when the log
@@ -50,7 +50,7 @@ pub fn fit(dir: &Path, at: &Position) -> Result<()> {
     closed
 }
 
-/// A log that takes entries from another node before its engine starts. All functions block.
+/// A log opened without its engine, to import entries from another node. All methods block.
 pub struct StoppedLog {
     dir: PathBuf,
     storage: Box<dyn Storage>,
@@ -93,7 +93,7 @@ pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Resul
     raise_vote(storage, at)
 }
 
-/// A node that has a leader's entries must also have seen its term.
+/// Raises the vote to match `entry`, since a node that has a leader's entries must have seen its term.
 fn raise_vote(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
     let heard = Vote { term: entry.term, node: entry.node, committed: false };
     let vote = storage.state().vote;
@@ -105,7 +105,7 @@ fn raise_vote(storage: &mut dyn Storage, entry: Id) -> io::Result<()> {
 
 pub(crate) fn open(dir: &Path) -> Result<(u64, Box<dyn Storage>)> {
     let node = Dir::owner(dir)?;
-    // The commands that work on a stopped node must see any damage.
+    // Bypass the saved index, so that offline commands detect all corruption.
     let config = LogConfig { index_interval_bytes: None, ..LogConfig::new(dir, node) };
     let storage = Segments::open(Dir::open(dir, node)?, &config)?;
     Ok((node, Box::new(storage)))
@@ -191,7 +191,7 @@ mod tests {
             (None, (4, 9), (Some(9), 9, 4)),
             (None, (5, 9), (Some(9), 9, 5)),
             (Some(1), (3, 9), (Some(9), 9, 4)),
-            // The cluster diverged before the log's end, which is from an earlier leader or a later one.
+            // The cluster diverged before the log's last entry, which is from an earlier or a later leader.
             (None, (5, 2), (Some(2), 2, 5)),
             (Some(1), (5, 3), (Some(3), 3, 5)),
             (None, (3, 2), (Some(2), 2, 4)),
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_from_before_the_log_is_refused() {
+    fn state_older_than_the_retained_log_is_rejected() {
         let dir = log(&[1, 1, 2, 2], Some(2));
         let error = fit(dir.path(), &at(1, 1)).unwrap_err();
         assert!(error.message.contains("begins after entry 1"), "{error}");

@@ -1,11 +1,11 @@
-//! The error of a request to the log.
+//! Errors for log requests.
 
 use althing_protocol::Error;
 
 /// Why a proposal or a leader-only request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// This node does not lead, and did nothing: ask the leader, when one is known.
+    /// This node is not the leader and did nothing. Retry on the leader, if one is known.
     #[error("{}", elsewhere(*.leader))]
     Elsewhere {
         /// The leader, as far as this node knows.

@@ -27,8 +27,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The timeout for the answer to an append, and for opening an exchange. A follower flushes before it answers, which
-/// takes seconds on a busy SD card.
+/// Timeout for an append response and for opening an exchange. A follower flushes before responding, which takes
+/// seconds on a busy SD card.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
@@ -86,7 +86,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         Unreachable::from_string(format!("node {}: {why}", self.node))
     }
 
-    /// Makes a call, and decodes the answer with `read`.
+    /// Sends an RPC and decodes the response with `read`.
     async fn ask<V, T: AsyncRuntime>(
         &self,
         ask: Ask<R::Response, T>,
@@ -106,9 +106,9 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         self.ask(Ask::Append(request), ANSWER_WAIT, read).await
     }
 
-    /// Yields the next answer of a stream of appends. Requests without entries, such as heartbeats, go as calls until
-    /// the first entries open an exchange. Nothing is sent or dialled before the engine yields a request, because the
-    /// engine's backoff for a lost node happens in that stream.
+    /// Yields the next response in an append stream. Requests without entries, such as heartbeats, are single RPCs
+    /// until the first entries open an exchange. Nothing is sent or dialled until the engine yields a request, because
+    /// that stream is where it backs off from an unreachable node.
     async fn step<T: AsyncRuntime>(
         &self,
         mut phase: Phase<R, T>,
@@ -135,7 +135,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
                 }
                 Phase::Over => return None,
             };
-            // A failure ends the stream. The engine decides how to go on.
+            // A failure ends the stream, and the engine handles recovery.
             let next = if matches!(answer, Ok(Ok(_))) { next } else { Phase::Over };
             return Some((answer, next));
         }
@@ -161,10 +161,10 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         Ok(Exchange { sent, answers: answers.map_err(|error| self.unreachable(error))? })
     }
 
-    /// The engine notes the time at which it yields a request. It credits an answer to every request that ends with the
-    /// same entry, even to a later one that only carries the commit index. So an old answer could confirm a read that
-    /// began between the two requests. To prevent that, only the last of such answers reaches the engine, and no
-    /// request is taken until the engine has counted it.
+    /// Returns the next response. The engine timestamps each request when it yields it, and credits a response to every
+    /// request with the same last entry, even a later one that only carries the commit index. A stale response could
+    /// thus confirm a read that started between the two. To prevent this, only the last such response is forwarded, and
+    /// new requests are paused until the engine has processed it.
     async fn next_answer<T: AsyncRuntime>(
         &self,
         exchange: &mut Exchange<R, T>,

@@ -26,9 +26,9 @@ pub struct Committed {
 pub struct Position {
     /// Index of the last entry applied.
     pub index: u64,
-    /// Its term.
+    /// Term of the last applied entry.
     pub term: u64,
-    /// Its leader.
+    /// Leader that proposed the last applied entry.
     pub node: u64,
     /// The last membership applied; empty at the start.
     pub membership: Vec<u8>,
@@ -55,9 +55,9 @@ pub struct SnapshotFile {
     pub path: Option<PathBuf>,
 }
 
-/// A state that follows the log.
+/// A state machine driven by the log.
 pub trait Replica: Send + Sync + 'static {
-    /// The result of an entry, for its proposer.
+    /// The result of applying an entry, returned to its proposer.
     type Response: Send + Sync + 'static;
 
     /// The last position applied. At start this is the durable position, and the log replays the later entries.
@@ -93,7 +93,6 @@ pub trait Replica: Send + Sync + 'static {
         async { Err(Error::unavailable("this node does not send snapshots; try another node")) }
     }
 
-    /// Durably replaces the state with a snapshot that a leader sent. A crash leaves the whole old state or the whole
-    /// new one.
+    /// Atomically and durably replaces the state with a snapshot from the leader.
     fn install(&self, snapshot: SnapshotFile) -> impl Future<Output = Result<(), Halt>> + Send;
 }

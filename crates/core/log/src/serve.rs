@@ -1,4 +1,4 @@
-//! Answers the requests of other nodes.
+//! Handles requests from other nodes.
 
 use crate::flight::{Flight, FlightGuard};
 use crate::replica::{Position, Replica};
@@ -14,12 +14,12 @@ use openraft::AsyncRuntime;
 use std::sync::atomic::Ordering;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Answers a call of node `from`: a vote, a heartbeat or a transfer of leadership. The caller must have
-    /// authenticated `from`.
+    /// Handles a vote, heartbeat or leadership transfer from node `from`. The caller must have authenticated `from`.
     pub async fn handle_call(&self, from: u64, message: Bytes) -> Result<Bytes> {
         Ok(match Ask::<R::Response, T>::decode(from, message)? {
             Ask::Vote(mut request) => {
-                // A successor campaigns in the term after its leader's. A late request must not end a newer lease.
+                // A transfer target campaigns in the leader's term plus one. A delayed request must not end a newer
+                // lease.
                 let leader = self.raft_metrics().vote;
                 let is_successor = |own: &RaftVote| own.leader_id.term == leader.leader_id.term + 1;
                 request.leadership_transfer_from =
@@ -37,7 +37,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 wire::encode_append_answer::<R::Response, T>(&answer)
             }
             Ask::Transfer(request) => {
-                // The other voters only learn that the leader's lease is over.
+                // For voters other than the target, the request only ends the leader's lease.
                 if *request.to_node_id() == self.config.node {
                     self.check_campaigns()?;
                 }
@@ -54,8 +54,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// Answers the appends of node `from`, in order. The stream ends at the first malformed or refused append. Dropping
-    /// the stream drops `frames`.
+    /// Handles appends from node `from` in order. The response stream ends at the first malformed or rejected append.
+    /// Dropping it drops `frames`.
     pub fn handle_exchange(
         &self,
         from: u64,
@@ -88,8 +88,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(self.useful(from, offer)?.position)
     }
 
-    /// Replaces the state with a snapshot that node `from` sent, unless this node has moved on. `file.position` must
-    /// come from the file itself, and must match the offer.
+    /// Installs a snapshot from node `from` unless it is outdated. `file.position` must be read from the file itself
+    /// and match the offer.
     pub async fn handle_snapshot(
         &self,
         from: u64,
@@ -104,7 +104,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             )));
         }
         if self.extends_past(&vote, &position)? {
-            // Flush first: the answer promises that the entries up to the snapshot are durable here.
+            // Flush first: the response guarantees that entries up to the snapshot are durable on this node.
             let flushed = self.store.durably(|_| Ok(())).await;
             flushed.map_err(|error| self.fault.error(error))?;
             return Ok(wire::encode_snapshot_answer(&vote));

@@ -1,9 +1,9 @@
 //! A disk for simulations, which loses unflushed changes in a crash.
 //!
-//! A [`Disk`] outlives the runs of a node. Each run opens it as a [`Storage`], which invalidates the handles of earlier
-//! runs. Changes are a sequence of operations. A flush hands the operations so far to a simulated writer thread, which
-//! makes them durable. A crash of the machine or the process keeps the durable operations, and a prefix of those handed
-//! over. All others were only in the memory of the process, and are lost.
+//! A [`Disk`] survives node restarts. Each run opens it as a [`Storage`], which invalidates earlier handles. Changes
+//! are recorded as a sequence of operations. A flush submits them to a simulated writer thread, which makes them
+//! durable. A machine or process crash keeps the durable operations and a prefix of the submitted ones. The rest
+//! existed only in process memory and are lost.
 
 use crate::store::{Done, FlushStats, Id, Record, State, Storage, Vote};
 use std::collections::{BTreeMap, VecDeque};
@@ -26,7 +26,7 @@ pub type Sync = Arc<dyn Fn(&mut dyn FnMut()) -> io::Result<()> + Send + std::mar
 /// Called when a flush waits for [`Disk::complete`].
 pub type Wake = Arc<dyn Fn() + Send + std::marker::Sync>;
 
-/// A simulated disk. Clones are the same disk.
+/// A simulated disk. Clones share the same state.
 #[derive(Clone, Default)]
 pub struct Disk(Arc<Mutex<Inner>>);
 
@@ -35,12 +35,12 @@ struct Inner {
     durable: Image,
     /// The log with all operations applied.
     now: Image,
-    /// The operations after the durable ones.
+    /// Operations that are not yet durable.
     unflushed: VecDeque<Operation>,
-    /// The waiting flushes, each with the number of operations that it needs, counted over the life of the disk.
+    /// Pending flushes, each with the cumulative operation count that completes it.
     flushes: VecDeque<(u64, Done)>,
     done: u64,
-    /// The number of operations handed over in the life of the disk.
+    /// Total number of operations submitted to the writer.
     handed: u64,
     run: u64,
     bugs: Bugs,
@@ -87,7 +87,7 @@ impl Image {
 }
 
 impl Disk {
-    /// An empty disk with these defects.
+    /// Creates an empty disk with the given injected bugs.
     pub fn new(bugs: Bugs) -> Self {
         let disk = Self::default();
         disk.inner().bugs = bugs;
@@ -113,7 +113,7 @@ impl Disk {
         self.sync(usize::MAX)
     }
 
-    /// Simulates a crash. A prefix of the operations that were handed over survives, and `seed` chooses its length.
+    /// Simulates a crash. A prefix of the submitted operations survives, with a length chosen by `seed`.
     pub fn crash(&self, seed: u64) {
         let mut inner = self.inner();
         inner.run += 1;
@@ -146,7 +146,7 @@ impl Disk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes operations durable, and answers the flushes that they satisfy.
+    /// Makes operations durable and completes the flushes that they satisfy.
     fn sync(&self, operations: usize) -> usize {
         let mut inner = self.inner();
         let operations = operations.min(inner.unwritten());
@@ -176,7 +176,7 @@ impl Disk {
 }
 
 impl Inner {
-    /// How many operations were handed over and are not durable.
+    /// Returns the number of submitted operations that are not yet durable.
     fn unwritten(&self) -> usize {
         (self.handed - self.done) as usize
     }
@@ -191,7 +191,7 @@ impl Inner {
     }
 }
 
-/// The disk, as one run of its node sees it.
+/// A handle to the disk, valid until the node restarts.
 struct Handle {
     disk: Disk,
     run: u64,

@@ -216,7 +216,7 @@ async fn begin_after(
     begin.await.map_err(|error| fault.error(error))
 }
 
-/// Checks that log and state fit together. If they do not, one of them has lost acknowledged entries.
+/// Checks that the log and the state are consistent. If not, one of them has lost acknowledged entries.
 fn check(config: &LogConfig, start: Start, state: &State, applied: &Position) -> Result<()> {
     let dir = config.dir.display();
     let Some(last) = state.last else {

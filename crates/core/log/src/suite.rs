@@ -52,16 +52,16 @@ impl StoreBuilder<C, Store, Machine<toy::Toy>, ()> for Simulated {
 }
 
 #[test]
-fn the_engines_suite_passes() {
+fn openraft_suite_passes_on_disk_storage() {
     TokioRuntime::run(async { Suite::test_all(OnDisk).await }).unwrap();
 }
 
 #[test]
-fn the_engines_suite_passes_in_simulation() {
+fn openraft_suite_passes_on_simulated_storage() {
     TokioRuntime::run(async { Suite::test_all(Simulated).await }).unwrap();
 }
 
-/// An operation of the engine on a storage. `take` fits the numbers to the storage's contents.
+/// A storage operation that the engine might perform. `take` adapts its arguments to the storage's contents.
 #[derive(Clone, Debug)]
 enum Step {
     Append(Vec<usize>),

@@ -1,4 +1,4 @@
-//! How a log reaches the other nodes of its realm.
+//! The network interface between the logs of a realm.
 
 use crate::SnapshotFile;
 use bytes::Bytes;
@@ -7,9 +7,8 @@ use std::future::Future;
 use std::io;
 use std::time::Duration;
 
-/// Carries opaque messages to other nodes of the realm, by raft id. The receiving side passes each message to the
-/// method of [`Log`](crate::Log) that is named here. The log treats every error alike: the node is unreachable for now,
-/// and is tried again later.
+/// Sends opaque messages to other nodes by raft id. Each method documents the [`Log`](crate::Log) handler that the
+/// receiver must call. The log treats every error as a temporarily unreachable node and retries later.
 pub trait Transport: Clone + Send + Sync + 'static {
     /// Sends `message` to [`handle_call`](crate::Log::handle_call) on node `to`. Returns the answer within `deadline`.
     fn call(

@@ -26,7 +26,7 @@ impl fmt::Debug for Command {
     }
 }
 
-/// A leader is a term and a node: two nodes may lead in one term, and the greater id wins.
+/// Identifies a leader by term and node. Two nodes may lead in the same term, and the higher id wins.
 pub(crate) type LeaderId = leader_id_adv::LeaderId<u64, u64>;
 pub(crate) type LogId = openraft::LogId<LeaderId>;
 pub(crate) type Payload = EntryPayload<Command, Membership>;
@@ -39,7 +39,7 @@ pub(crate) type Snapshot = openraft::storage::Snapshot<LeaderId, Membership, cra
 
 impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type D = Command;
-    /// None for the engine's own entries.
+    /// The response type. `None` for the engine's internal entries.
     type R = Option<A>;
     type NodeId = u64;
     type Node = BasicNode;
@@ -62,7 +62,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type ErrorSource = BoxedErrorSource;
 }
 
-// Written out, because derives would put bounds on `A` and `T`. The type has only one value.
+// Implemented manually, because derives would add bounds on `A` and `T`. The type has only one value.
 impl<A, T> fmt::Debug for Types<A, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Types")

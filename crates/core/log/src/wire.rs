@@ -1,8 +1,8 @@
 //! The encoding of the messages between nodes.
 //!
-//! The engine trusts its input, so each incoming message is checked as far as one message allows. Its encoding must be
-//! the shortest. Terms and nodes must fit the storage, a request's vote must be the sender's, and entries must be in
-//! log order.
+//! The engine trusts its input, so each incoming message is validated as far as possible in isolation. Its encoding
+//! must be minimal, terms and node ids must fit the storage format, a request's vote must be the sender's, and entries
+//! must be in log order.
 
 use crate::NODE_MAX;
 use crate::config::APPEND_ENTRIES_MAX;
@@ -20,7 +20,7 @@ use openraft::raft::{
 use prost::encoding::{DecodeContext, decode_key, skip_field};
 use prost::{DecodeError, Message, Oneof};
 
-/// A request is small: entries go through an exchange.
+/// Size limit for a single RPC. It is small because entries are sent through an exchange.
 const ASK_BYTES_MAX: usize = 64 << 10;
 /// The field number of the entries in an [`AppendMessage`].
 const ENTRIES_TAG: u32 = 4;
@@ -71,12 +71,12 @@ struct VoteAnswer {
 struct AppendMessage {
     #[prost(message, required, tag = "1")]
     vote: Vote,
-    /// The entry before the first; none before entry 0.
+    /// The entry preceding `entries`, or `None` at the start of the log.
     #[prost(message, optional, tag = "2")]
     prev: Option<Id>,
     #[prost(message, optional, tag = "3")]
     commit: Option<Id>,
-    /// Their indexes continue from `prev`.
+    /// The entries to append. Their indexes continue from `prev`.
     #[prost(message, repeated, tag = "4")]
     entries: Vec<EntryMessage>,
 }
@@ -87,7 +87,7 @@ struct EntryMessage {
     term: u64,
     #[prost(uint64, tag = "2")]
     node: u64,
-    /// None for a leader's first entry.
+    /// The payload, or `None` for a leader's initial blank entry.
     #[prost(oneof = "EntryBody", tags = "3, 4")]
     body: Option<EntryBody>,
 }
@@ -141,7 +141,7 @@ struct OfferMessage {
     membership: Vec<u8>,
 }
 
-/// A request that goes to another node as a call.
+/// A request sent to another node as a single RPC.
 pub(crate) enum Ask<A: Send + Sync + 'static, T: AsyncRuntime> {
     Vote(VoteRequest<Types<A, T>>),
     PreVote(VoteRequest<Types<A, T>>),
@@ -233,8 +233,8 @@ pub(crate) fn encode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     encode(&AppendAnswer { result: Some(result) })
 }
 
-/// Decodes the answer to the append `sent`. The answer must name `sent.last`, a conflict at `sent.prev`, or a higher
-/// vote.
+/// Decodes the response to the append `sent`. It must report a match at `sent.last`, a conflict at `sent.prev`, or a
+/// higher vote.
 pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     bytes: Bytes,
     sent: &Sent,
@@ -260,7 +260,7 @@ pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     .ok_or_else(|| malformed(WHAT, "it does not match what was sent"))
 }
 
-/// The facts of an append that are needed to check its answer.
+/// The fields of a sent append that are needed to validate its response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sent {
     pub(crate) vote: RaftVote,
@@ -404,7 +404,7 @@ fn parse_vote_request<A: Send + Sync + 'static, T: AsyncRuntime>(
         return Err(malformed("a candidate's message", "the sender is not the candidate"));
     }
     let mut request = VoteRequest::new(vote, parse_at(message.last)?);
-    // The message does not name the leader that hands over. The voter puts its own leader here.
+    // The message omits the outgoing leader. The receiving voter replaces this with its own leader.
     request.leadership_transfer_from = message.transfer.then_some(vote);
     Ok(request)
 }

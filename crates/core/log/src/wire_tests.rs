@@ -164,7 +164,7 @@ fn responses_must_match_the_request() {
 
 /// Eight million entries fit into one network frame, and would take a gigabyte once decoded.
 #[test]
-fn entries_are_counted_before_they_are_read() {
+fn entry_count_is_checked_before_decoding() {
     let message = |count: u64| AppendMessage {
         vote: Vote { term: 5, node: 1, committed: true },
         prev: None,
@@ -175,12 +175,12 @@ fn entries_are_counted_before_they_are_read() {
     assert_eq!(decode(APPEND_ENTRIES_MAX).unwrap().entries.len() as u64, APPEND_ENTRIES_MAX);
     let error = decode(APPEND_ENTRIES_MAX + 1).unwrap_err();
     assert!(error.message.contains("more entries than the limit"), "{error}");
-    // The count comes first: decoding would have failed on the malformed first entry.
+    // The count is checked first: decoding would have failed on the malformed first entry.
     let mut noise = vec![0x22, 0x01, 0xff];
     noise.extend([0x22, 0x00].repeat(APPEND_ENTRIES_MAX as usize));
     let error = decode_append::<u64, TokioRuntime>(1, noise.into()).unwrap_err();
     assert!(error.message.contains("more entries than the limit"), "{error}");
-    // A call has a size limit in place of the count.
+    // Single RPCs are limited by size instead of entry count.
     let entries = message(16 << 10);
     let ask = encode(&AskMessage { body: Some(AskBody::Append(entries)) });
     let error = AnyAsk::decode(1, ask).err().unwrap();

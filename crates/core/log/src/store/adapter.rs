@@ -17,8 +17,8 @@ use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// The size limit of a read that may stop early.
 pub(super) const READ_BYTES_MAX: usize = 1 << 20;
-/// Beyond this, an append waits for the disk. A leader can commit using only its followers, so its own disk could fall
-/// behind indefinitely. The limit is high, because a waiting leader sends no heartbeats.
+/// Unflushed size at which appends wait for the disk. A leader can commit using only its followers, so its own disk
+/// could fall behind indefinitely. The limit is high because a blocked leader sends no heartbeats.
 const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
 /// The size limit of one read from disk. Such a read may hold the storage's lock, which blocks appends.
 const SLICE_BYTES_MAX: usize = 64 << 10;
@@ -52,7 +52,7 @@ impl Store {
         Self { withheld_upto, ..self }
     }
 
-    /// The id of the entry at `index`, if it is kept.
+    /// Returns the id of the entry at `index`, if the log still has it.
     fn id_at(&self, index: u64) -> io::Result<Option<Id>> {
         Ok(self.read(index..index + 1, 0)?.first().map(|record| record.id))
     }
@@ -89,8 +89,8 @@ impl Store {
         self.with(|storage| storage.read(range, bytes_max))
     }
 
-    /// Reads entries for the engine. Entries on disk are read in slices, on a blocking thread. A failed read stops the
-    /// log for good.
+    /// Reads entries for the engine. Disk reads are done in slices on a blocking thread. A failed read stops the log
+    /// permanently.
     pub(super) async fn fetch<T: AsyncRuntime>(
         &self,
         range: Range<u64>,
@@ -168,7 +168,7 @@ impl Store {
         read(guard.as_deref().ok_or_else(closed)?)
     }
 
-    /// Any failed write stops the log, because the contents of the disk are then unknown.
+    /// Runs a write on the storage. Any failure stops the log, because the disk contents are then unknown.
     fn with_mut<V>(&self, write: impl FnOnce(&mut dyn Storage) -> io::Result<V>) -> io::Result<V> {
         let mut guard = self.write_lock()?;
         write(guard.as_deref_mut().ok_or_else(closed)?)

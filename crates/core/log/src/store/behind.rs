@@ -3,7 +3,7 @@
 use super::{Id, State, Storage};
 use std::io;
 
-/// Makes a log continue after a state that ends with the entry `at`.
+/// Aligns a log with a state whose last applied entry is `at`.
 ///
 /// A crash between installing a snapshot and purging can leave a log that lacks `at`. Its entries from that index on
 /// will never commit, because all later leaders have `at`. Those between its last committed entry and the state may be

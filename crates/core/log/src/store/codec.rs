@@ -7,7 +7,7 @@
 //! X?        0 u8; or 1 u8, X
 //! ```
 //!
-//! The released binary reads and writes these bytes with the crate raft-log. `released.rs` compares both ways.
+//! The released binary uses the raft-log crate for this format. `released.rs` tests compatibility in both directions.
 
 use super::{Body, Id, Record, State, Vote};
 use crate::{ENTRY_BYTES_MAX, NODE_MAX};
@@ -26,7 +26,7 @@ const BEGIN_FRAME: (u8, u8) = (1, 0);
 const NODE_BITS: u32 = (NODE_MAX + 1).trailing_zeros();
 /// The largest term that fits into an encoded entry id.
 pub(crate) const TERM_MAX: u64 = u64::MAX >> NODE_BITS;
-/// The largest index accepted. No real log reaches it, and counting on from here cannot overflow.
+/// The largest accepted index. No real log reaches it, and it leaves enough headroom to rule out overflow.
 pub(crate) const INDEX_MAX: u64 = 1 << 62;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// Adds the bytes of the change to `out`.
+    /// Appends the encoded change to `out`.
     pub(super) fn encode(&self, out: &mut Vec<u8>) -> io::Result<()> {
         let start = out.len();
         match self {
@@ -149,7 +149,7 @@ impl Iterator for Changes<'_> {
     }
 }
 
-/// Each method returns `None` if the input is truncated or invalid.
+/// A field decoder. Each method returns `None` on truncated or invalid input.
 struct Fields<'a> {
     all: &'a Bytes,
     rest: &'a [u8],

@@ -7,7 +7,7 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-/// Version of the directory that this binary writes and reads.
+/// The directory format version that this binary reads and writes.
 pub(crate) const VERSION: u32 = 1;
 
 /// A directory that this process holds exclusively until the value is dropped.

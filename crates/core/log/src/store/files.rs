@@ -11,7 +11,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The file of the segment that begins at the offset `start`: `r-00_000_000_000_004_194_304.wal`.
+/// Returns the path of the segment starting at offset `start`, such as `r-00_000_000_000_004_194_304.wal`.
 pub(super) fn path(dir: &Path, start: u64) -> PathBuf {
     let mut digits = format!("{start:020}");
     for at in (2..digits.len()).step_by(3).rev() {
@@ -20,7 +20,7 @@ pub(super) fn path(dir: &Path, start: u64) -> PathBuf {
     dir.join(format!("r-{digits}.wal"))
 }
 
-/// The offsets at which the segments in `dir` begin, oldest first.
+/// Lists the start offsets of the segments in `dir`, oldest first.
 pub(super) fn list(dir: &Path) -> io::Result<Vec<u64>> {
     let mut starts = Vec::new();
     for entry in fs::read_dir(dir)? {
@@ -51,14 +51,15 @@ impl Files {
         }
     }
 
-    /// No thread holds this lock while it waits for the disk.
+    /// Locks the index. Never hold this lock during disk I/O.
     pub(super) fn index(&self) -> MutexGuard<'_, Index> {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds the entries of a range, as long as there is room. If a purge overtakes the reader, the page ends early.
+    /// Reads the entries in `range` into `page` until it is full. A concurrent purge may end the page early.
     pub(super) fn read(&self, range: Range<u64>, page: &mut Page) -> io::Result<()> {
-        // The next start must detect the damage, even though the segment looks unmodified.
+        // On error, discard the saved index so that the next start detects the corruption even though the segment looks
+        // unmodified.
         self.read_stretches(range, page)
             .inspect_err(|_| self.saved.iter().for_each(SavedIndex::discard))
     }

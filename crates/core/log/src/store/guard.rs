@@ -1,8 +1,8 @@
 //! Checks the last segment on opening, and distinguishes a tail torn by power loss from damage.
 //!
-//! Bytes are written, then flushed, then acknowledged, in batches that do not overlap. So an unreadable record at
-//! offset `at` was acknowledged if a mark lies beyond `at`: the one in the file `durable`, or the one in a later
-//! record. Otherwise `at` lies in the batch that was being flushed, and the log is truncated at `at`.
+//! Bytes are written, flushed and acknowledged in non-overlapping batches. So an unreadable record at offset `at` was
+//! acknowledged if a durable offset, from the `durable` file or a later record, exceeds `at`. Otherwise it belongs to
+//! the batch that was being flushed, and the log is truncated at `at`.
 
 use super::Id;
 use super::codec::{APPEND, Change, Changes};
@@ -12,7 +12,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Where acknowledged bytes are damaged or gone.
+/// The location of acknowledged data that is corrupt or missing.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {what} at byte {at}, after entry {}", file.display(), last.map_or("none".into(), |id| id.index.to_string()))]
 pub(crate) struct Damage {
@@ -108,7 +108,7 @@ fn durable_beyond(bytes: &Bytes, from: usize, start: u64, salt: u64) -> bool {
             return false;
         };
         let mark = mark ^ salt;
-        // A real record's mark never lies beyond the record's own offset.
+        // A genuine record's durable offset never exceeds its own offset.
         mark > start + from as u64 && mark <= start + at as u64
     })
 }

@@ -1,7 +1,7 @@
-//! Keeps the commands that wait for apply out of memory.
+//! Keeps the payloads of unapplied entries out of memory.
 //!
-//! The engine reads all committed entries ahead of apply, whatever their size. A node that catches up would hold its
-//! whole backlog. So the engine gets such entries without their commands, and apply reads each again in its turn.
+//! The engine reads ahead all committed entries regardless of size, so a node that is catching up would hold its entire
+//! backlog in memory. To avoid this, commands are stripped from those entries and reloaded when each is applied.
 
 use super::{Store, adapter::READ_BYTES_MAX};
 use crate::types::{Command, Entry, Payload};
@@ -9,7 +9,7 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use std::{collections::VecDeque, io};
 
-/// How many entries the engine reads ahead. It reads a longer range only in one piece.
+/// Number of entries that the engine reads ahead. Longer ranges are only ever read all at once.
 const AHEAD_ENTRIES_MAX: u64 = 1_024;
 /// Smaller commands are not stripped, so that a typical write is read only once.
 const CARRIED_BYTES_MAX: usize = 4 << 10;
@@ -35,7 +35,7 @@ impl Refill {
         Self { store, piece: VecDeque::new() }
     }
 
-    /// A command that really is empty is read again too, which does no harm.
+    /// Reloads the command of a stripped entry. Genuinely empty commands are also reloaded, which is harmless.
     pub(crate) async fn whole<T: AsyncRuntime>(&mut self, entry: Entry) -> io::Result<Entry> {
         if !matches!(&entry.payload, Payload::Normal(Command(bytes)) if bytes.is_empty()) {
             return Ok(entry);

@@ -1,8 +1,8 @@
-//! The file `durable`: up to which byte the log has been flushed.
+//! The `durable` file, which stores the offset up to which the log has been flushed.
 //!
-//! Written after each flush and not flushed itself: after a killed process it is exact, after power
-//! loss it may lag, and it never runs ahead. Layout: 16 bytes of name, then two slots of
-//! {offset u64, CRC-32 of those 8 bytes as u64}, little-endian, written in turn.
+//! It is written after each flush but not synced, so it is exact after a process kill, may lag after power loss, and is
+//! never ahead. Layout: a 16-byte magic, then two alternating slots of {offset u64, CRC-32 of those 8 bytes as u64},
+//! little-endian.
 
 use std::fs::File;
 use std::io;
@@ -12,7 +12,7 @@ use std::path::Path;
 const NAME: &[u8; 16] = b"althing durable1";
 const SLOT_BYTES: usize = 16;
 
-/// The offset, in memory and in the file.
+/// The log's durable offset and the file that stores it.
 #[derive(Debug)]
 pub(crate) struct Mark {
     file: File,

@@ -62,7 +62,7 @@ pub struct Vote {
 /// The payload of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// Nothing: a leader's first entry.
+    /// An empty payload, used for a leader's first entry.
     Blank,
     /// The proposed bytes.
     Command(Bytes),
@@ -107,9 +107,9 @@ pub struct State {
     pub purged: Option<Id>,
 }
 
-/// The effect of each change on the state. An error means a bug in the caller.
+/// State transitions. An error indicates a bug in the caller.
 impl State {
-    /// The indices of the entries that are kept.
+    /// Returns the index range of retained entries.
     fn held(&self) -> Range<u64> {
         let behind = |id: Option<Id>| id.map_or(0, |id| id.index + 1);
         behind(self.purged)..behind(self.last)
@@ -172,7 +172,7 @@ impl State {
     }
 }
 
-/// Statistics of the flushes since the log opened.
+/// Flush statistics since the log was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FlushStats {
     /// Flushes to disk.
@@ -204,11 +204,11 @@ pub trait Storage: Send + Sync + 'static {
     fn save_committed(&mut self, committed: Id) -> io::Result<()>;
     /// Makes everything so far durable, then calls `done`, exactly once, whatever happens.
     fn flush(&mut self, done: Done) -> io::Result<()>;
-    /// Reads the kept entries of a range, in order. Their bodies have at most `bytes_max` bytes together, but the first
-    /// one may be larger.
+    /// Reads the retained entries in `range`, in order. Their bodies total at most `bytes_max` bytes, unless the first
+    /// alone is larger.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Record>>;
-    /// Prepares a `read` of a range that begins on disk. The read does not borrow the storage, so the engine can go on
-    /// meanwhile. It may end before the range does. Returns `None` if `read` would not block.
+    /// Prepares a deferred `read` of a range that starts on disk. It does not borrow the storage, so the engine can run
+    /// concurrently. It may return only part of the range. Returns `None` if `read` would not block.
     fn read_later(&self, _range: Range<u64>, _bytes_max: usize) -> Option<Later> {
         None
     }
@@ -217,7 +217,7 @@ pub trait Storage: Send + Sync + 'static {
     fn first_within(&self, bytes_max: u64) -> u64;
     /// The first index that can be read without disk access.
     fn first_in_memory(&self) -> u64;
-    /// Statistics of the flushes.
+    /// Returns flush statistics.
     fn stats(&self) -> FlushStats;
     /// Makes everything durable, and closes the files.
     fn close(self: Box<Self>) -> io::Result<()>;

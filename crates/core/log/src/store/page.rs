@@ -1,8 +1,8 @@
-//! Entries that are read together.
+//! A size-limited page of entries.
 
 use super::Record;
 
-/// Consecutive records whose bodies have at most `bytes_max` bytes together. The first one may be larger.
+/// Consecutive records whose bodies total at most `bytes_max` bytes, unless the first alone is larger.
 pub(crate) struct Page {
     records: Vec<Record>,
     bytes: usize,

@@ -1,11 +1,11 @@
-//! The newest entries, in memory.
+//! In-memory cache of the newest entries.
 
 use super::Record;
 use super::page::Page;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// The newest consecutive entries, bounded in number and in bytes. Unwritten entries stay even beyond the bounds.
+/// A cache of the newest consecutive entries, bounded in count and size. Unwritten entries are never evicted.
 pub(crate) struct Recent {
     records: VecDeque<Record>,
     bytes: usize,
@@ -56,7 +56,7 @@ impl Recent {
         self.next - self.records.len() as u64
     }
 
-    /// Adds the entries of a range, as long as there is room.
+    /// Copies the entries in `range` into `page` until it is full.
     pub(crate) fn read(&self, range: Range<u64>, page: &mut Page) {
         let from = range.start.saturating_sub(self.first()) as usize;
         let records = self.records.iter().skip(from);
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_entries_within_both_bounds_are_in_memory() {
+    fn cache_keeps_the_newest_entries_within_count_and_size_limits() {
         let mut recent = Recent::new(10, 3, 100);
         assert_eq!(recent.first(), 10);
         for (index, size, first) in

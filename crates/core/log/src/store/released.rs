@@ -1,5 +1,5 @@
-//! The released binary stores its log with the crate raft-log, and a node can downgrade to that binary. So raft-log and
-//! [`Segments`] take turns on one directory here, and both must agree with an in-memory model.
+//! Downgrade compatibility test. The released binary stores its log with the raft-log crate, so raft-log and
+//! [`Segments`] alternate on one directory here, and both must match an in-memory model.
 
 use super::codec::Change;
 use super::{Body, Dir, Id, Record, Segments, State, Storage, Vote};
@@ -14,7 +14,7 @@ use std::sync::{Arc, mpsc};
 /// Large enough for a few index stretches per segment.
 const SEGMENT_BYTES_MAX: usize = 80 << 10;
 
-/// The released types as tuples, which have the same bytes.
+/// The released binary's types, modelled as tuples with the same encoding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Released;
 
@@ -54,7 +54,7 @@ struct Model {
 type Step = (u8, u16);
 
 impl Model {
-    /// Makes a change that Raft could ask for now, if the step fits.
+    /// Turns a random step into a change, if Raft could request it in the current state.
     fn step(&mut self, (kind, size): Step) -> Option<Change> {
         let next = Id { term: self.term, node: 7, index: self.state.held().end };
         let decided = self.state.committed.max(self.state.purged);

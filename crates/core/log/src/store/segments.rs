@@ -1,4 +1,4 @@
-//! The storage on disk.
+//! The on-disk storage backend.
 
 use super::codec::Change;
 use super::dir::{Dir, io_error};
@@ -31,7 +31,7 @@ pub(crate) struct Segments {
     writer: Writer,
     state: State,
     recent: Recent,
-    /// The changes since the last flush. Only a flush wakes the thread.
+    /// Changes since the last flush. Only a flush wakes the writer thread.
     changes: Vec<Change>,
     appended: u64,
     // The last field, so that the directory is unlocked only after the thread has ended.
@@ -68,7 +68,7 @@ impl Segments {
         range.start.max(held.start)..range.end.min(held.end)
     }
 
-    /// If the state refuses a change, the change never reaches a file.
+    /// Applies a change to the state and queues it for writing. Rejected changes are never written.
     fn change(&mut self, change: Change) -> io::Result<()> {
         self.state.change(&change)?;
         self.changes.push(change);

@@ -1,4 +1,4 @@
-//! The end of the log on disk. Defines the order of writes and flushes, which `guard.rs` relies on.
+//! Appends to the newest segment. `guard.rs` relies on the order of writes and flushes here.
 
 use super::codec::Change;
 use super::files::{self, Files};
@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Between two flushes, the buffer keeps at most this much memory.
+/// Maximum buffer capacity retained between flushes.
 const BUFFER_KEPT_BYTES_MAX: usize = 256 << 10;
 
 /// The newest segment. After an error, it must not be used again.
@@ -19,7 +19,7 @@ pub(super) struct Tail {
     salt: u64,
     segment_bytes_max: u64,
     file: File,
-    /// The offsets of the segment in the log, with the bytes of `buffer`.
+    /// The segment's byte range within the log, including `buffer`.
     segment: Range<u64>,
     buffer: Vec<u8>,
     /// The changes in `buffer`, with their offsets.
@@ -83,7 +83,7 @@ impl Tail {
         self.unwritten.drain(..).try_for_each(|(change, bytes)| index.note(&change, bytes))
     }
 
-    /// Removes the segments that a durable purge covers. The oldest goes first, so that a crash leaves no gap.
+    /// Deletes the segments covered by a durable purge, oldest first so that a crash cannot leave a gap.
     pub(super) fn remove_purged(&self) -> io::Result<()> {
         let purged: Vec<_> = std::iter::from_fn(|| self.files.index().take_purged()).collect();
         for start in &purged {
@@ -97,7 +97,7 @@ impl Tail {
     }
 }
 
-/// The name of a segment is durable before its first byte is written.
+/// Creates a segment file and makes its directory entry durable before anything is written to it.
 fn create(dir: &Path, start: u64) -> io::Result<File> {
     let file = File::create_new(files::path(dir, start))?;
     File::open(dir)?.sync_all()?;

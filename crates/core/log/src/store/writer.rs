@@ -28,14 +28,14 @@ struct Progress {
     flushes: AtomicU64,
 }
 
-/// The queue of jobs. Dropping it ends the thread, after the jobs that are queued.
+/// Handle to the writer thread. Dropping it drains the queue and stops the thread.
 pub(super) struct Writer {
     running: Option<(mpsc::Sender<Job>, JoinHandle<io::Result<()>>)>,
     progress: Arc<Progress>,
 }
 
 impl Writer {
-    /// Starts the thread. After a shared flush, the next one waits for `wait`, so that more jobs share it.
+    /// Starts the thread. After a flush that batched several jobs, the next is delayed by `wait` to batch more.
     pub(super) fn start(tail: Tail, wait: Duration) -> io::Result<Self> {
         let (queue, jobs) = mpsc::channel();
         let progress = Arc::<Progress>::default();

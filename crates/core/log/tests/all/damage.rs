@@ -1,4 +1,4 @@
-//! Power loss and damaged bytes: acknowledged entries survive, or an error names the loss.
+//! Tests power loss and corruption: acknowledged entries either survive or their loss is reported.
 
 use crate::toy::{self, Toy, command, config, copy_dir, segments};
 use althing_log::LogConfig;
@@ -58,7 +58,7 @@ impl Machine {
         self.dir.path().join(name)
     }
 
-    /// A copy of `name` to damage.
+    /// Makes a scratch copy of directory `name` for the test to corrupt.
     fn copy(&self, name: &str) -> PathBuf {
         let to = self.path("damaged");
         fs::remove_dir_all(&to).ok();
@@ -66,8 +66,8 @@ impl Machine {
         to
     }
 
-    /// A copy as after power loss during the batch, with nothing torn yet. The batch's bytes are there, but `durable`
-    /// does not cover them.
+    /// Makes a copy that simulates power loss during the last batch: its bytes are intact, but `durable` does not cover
+    /// them.
     fn copy_unflushed(&self) -> PathBuf {
         let to = self.copy("after");
         fs::copy(self.path("before").join("durable"), to.join("durable")).unwrap();
@@ -104,7 +104,7 @@ async fn held(dir: &Path) -> Result<usize, Error> {
         commands.iter().enumerate().all(|(i, bytes)| *bytes == value(i)),
         "not the first {count}"
     );
-    // The log still takes proposals.
+    // The log still accepts proposals.
     log.propose(value(count)).await.unwrap();
     log.shutdown().await.unwrap();
     Ok(count)
@@ -198,7 +198,7 @@ async fn a_flipped_bit_in_any_segment_is_found() {
 
 /// After power loss, `durable` may be stale or missing. The marks in later records then reveal the damage.
 #[tokio::test]
-async fn a_flipped_bit_is_found_without_the_mark() {
+async fn bit_flip_is_detected_without_the_durable_file() {
     let machine = Machine::run(1 << 20).await;
     let flushed = len(&last(&machine.path("before")));
     let mut places = Places(5);
@@ -224,7 +224,7 @@ async fn a_missing_segment_is_detected() {
 }
 
 #[tokio::test]
-async fn a_damaged_mark_is_harmless() {
+async fn corrupt_durable_file_is_harmless() {
     let machine = Machine::run(1 << 20).await;
     for at in 0..len(&machine.path("after").join("durable")) {
         let dir = machine.copy("after");
@@ -247,8 +247,8 @@ fn forged(mark: u64) -> Vec<u8> {
     bytes
 }
 
-/// An author cannot put a record into a value that makes a torn tail look acknowledged, for lack
-/// of the log's salt. With the salt it would.
+/// An author does not know the log's salt, so cannot embed a record in a value that makes a torn tail look
+/// acknowledged. With the salt, the forgery works.
 #[tokio::test]
 async fn a_forged_record_cannot_make_a_torn_tail_look_acknowledged() {
     let machine = Machine::run(1 << 20).await;
@@ -267,7 +267,7 @@ async fn a_forged_record_cannot_make_a_torn_tail_look_acknowledged() {
         log.propose(value.into()).await.unwrap();
         log.shutdown().await.unwrap();
         fs::write(dir.join("durable"), mark).unwrap();
-        // The record with the value is torn at its end.
+        // Tear the end of the record that contains the value.
         let file = last(&dir);
         let bytes = fs::read(&file).unwrap();
         let at = bytes.windows(6).rposition(|window| window == b"forged").unwrap() as u64;

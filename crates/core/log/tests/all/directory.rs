@@ -17,7 +17,7 @@ async fn the_directory_cannot_be_opened_twice() {
 }
 
 #[tokio::test]
-async fn a_newer_version_is_refused_and_named() {
+async fn newer_format_is_rejected_with_its_version_in_the_error() {
     let dir = tempfile::tempdir().unwrap();
     toy::create(config(dir.path()), Toy::new()).await.unwrap().shutdown().await.unwrap();
     let format = dir.path().join("format");
@@ -53,7 +53,7 @@ async fn create_needs_a_new_log_and_open_needs_an_existing_one() {
     log.shutdown().await.unwrap();
     let error = toy::create(config(dir.path()), Toy::new()).await.err().unwrap();
     assert_eq!(error.kind, Kind::Conflict);
-    // The refused creation unlocked the directory, and changed nothing.
+    // The failed create must have released the lock and changed nothing.
     let toy = Toy::new();
     let log = toy::open(config(dir.path()), toy.clone()).await.unwrap();
     assert_eq!(toy.commands(), vec![command(0)]);
@@ -64,7 +64,7 @@ async fn create_needs_a_new_log_and_open_needs_an_existing_one() {
 async fn an_interrupted_creation_resumes() {
     let dir = tempfile::tempdir().unwrap();
     toy::create(config(dir.path()), Toy::new()).await.unwrap().shutdown().await.unwrap();
-    // As after a crash before the first flush: the format is there, the log is empty.
+    // Simulate a crash before the first flush: the format file exists but the log is empty.
     for segment in toy::segments(dir.path()) {
         std::fs::remove_file(segment).unwrap();
     }

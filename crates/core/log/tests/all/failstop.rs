@@ -14,9 +14,9 @@ use std::thread::{self, ThreadId};
 struct Control {
     /// Pending flushes. With `None`, flushes complete immediately.
     held: Option<Vec<Done>>,
-    /// Why flushes fail.
+    /// If set, flushes fail with this message.
     broken: Option<&'static str>,
-    /// Why reads fail.
+    /// If set, reads fail with this message.
     unreadable: Option<&'static str>,
     /// Whether the next append panics.
     panics: bool,
@@ -120,7 +120,7 @@ async fn start(control: &Arc<Mutex<Control>>) -> (Log<Toy>, Arc<Toy>) {
     (log.await.unwrap(), toy)
 }
 
-/// Waits until the log has stopped, checks that it names no leader, and returns the fault.
+/// Waits for the log to stop, asserts that it reports no leader, and returns the fault.
 async fn stopped(log: &Log<Toy>) -> String {
     let mut watch = log.watch();
     while watch.changed().await.is_some() {}
@@ -221,7 +221,7 @@ async fn an_engine_that_panics_stops_the_log() {
 }
 
 #[tokio::test]
-async fn a_log_that_is_shut_down_has_not_failed() {
+async fn clean_shutdown_does_not_record_a_fault() {
     let control = Arc::default();
     let (log, _) = start(&control).await;
     log.shutdown().await.unwrap();
@@ -230,7 +230,7 @@ async fn a_log_that_is_shut_down_has_not_failed() {
     assert_eq!(log.fault(), None);
 }
 
-/// Entries on disk are read in small slices on a blocking thread. The test's own thread is the reactor's only one.
+/// Disk reads must run in small slices on a blocking thread. The runtime's only thread is the test thread.
 #[tokio::test]
 async fn disk_reads_do_not_run_on_the_reactor() {
     let control: Arc<Mutex<Control>> = Arc::default();

@@ -42,7 +42,7 @@ async fn concurrent_proposals_are_applied_once_and_in_order_across_restarts() {
     let mut done = propose_concurrently(&log, 0..2_000, 64).await;
     log.shutdown().await.unwrap();
 
-    // The state had saved nothing: all is replayed from the log.
+    // The state was never saved, so the whole log is replayed.
     let toy = toy.crashed();
     let log = toy::open(config(dir.path()), toy.clone()).await.unwrap();
     done.extend(propose_concurrently(&log, 2_000..3_000, 64).await);
@@ -50,7 +50,7 @@ async fn concurrent_proposals_are_applied_once_and_in_order_across_restarts() {
     done.extend(propose_concurrently(&log, 3_000..3_100, 64).await);
     log.shutdown().await.unwrap();
 
-    // The state had saved a part.
+    // This time, part of the state was saved.
     let toy = toy.crashed();
     let log = toy::open(config(dir.path()), toy.clone()).await.unwrap();
     let applied: Vec<_> = toy.now().entries;

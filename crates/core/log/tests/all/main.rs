@@ -1,4 +1,4 @@
-//! The log over real files and over a network of threads.
+//! Integration tests for the log, with real files and an in-process network.
 //!
 //! All files are modules of one test binary, because each separate binary would recompile the consensus engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]

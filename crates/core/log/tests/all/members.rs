@@ -19,7 +19,7 @@ fn decided(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lone_node_grows_and_shrinks() {
+async fn single_node_cluster_grows_and_shrinks() {
     let mut cluster = Cluster::of(1).await;
     propose(&cluster.node(1), 0..100).await;
     assert_eq!(cluster.node(1).membership(), decided([1], []));
@@ -125,7 +125,7 @@ async fn leadership_is_not_transferred_to_an_ineligible_node() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_blocked_node_never_leads() {
+async fn node_with_campaigning_disabled_never_leads() {
     let mut cluster = Cluster::of(3).await;
     for round in 0..4 {
         let leader = cluster.leader().await;

@@ -1,4 +1,4 @@
-//! Cut or silent links: an isolated node serves no stale read, and blocks no other node.
+//! Tests network partitions: an isolated node must not serve stale reads or block other nodes.
 
 use crate::cluster::{Cluster, Link, propose};
 use crate::toy::command;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_is_cut_off_answers_no_linearizable_read() {
+async fn partitioned_leader_does_not_serve_linearizable_reads() {
     for link in [Link::Silent, Link::Refused] {
         let cluster = Cluster::of(3).await;
         let old = cluster.leader().await;
@@ -19,7 +19,7 @@ async fn a_leader_that_is_cut_off_answers_no_linearizable_read() {
         let rest: Vec<_> = (1..=3).filter(|id| *id != old).collect();
         let reading = tokio::spawn({
             let node = cluster.node(old);
-            // Reads fail until a new leader has written, and long after.
+            // Reads on the old leader must fail, both before and long after a new leader writes.
             async move {
                 let start = Instant::now();
                 while start.elapsed() < Duration::from_secs(5) {
@@ -96,13 +96,13 @@ async fn a_dead_peer_is_retried_with_backoff() {
     }
     let calls = attempts().0 - calls;
     let exchanges = attempts().1 - exchanges;
-    // Ten seconds: heartbeats, and a handful of attempts to send entries.
+    // In ten seconds, expect only heartbeats and a few replication attempts.
     assert!(calls < 150, "{calls}");
     assert!((2..40).contains(&exchanges), "{exchanges}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_refuses_requests_until_it_hears_from_its_followers() {
+async fn leader_rejects_requests_until_its_followers_respond() {
     for link in [Link::Silent, Link::Refused] {
         let cluster = Cluster::of(3).await;
         let deaf = cluster.leader().await;

@@ -73,8 +73,8 @@ async fn a_response_to_an_earlier_append_does_not_confirm_a_read() {
         async move { node.read_index().await }
     });
     tokio::time::sleep(SHORT).await;
-    // The answer of `near` commits the entry. The new commit index never reaches `far`. Then the old answer of `far`
-    // arrives.
+    // The response from `near` commits the entry. `far` never receives the new commit index, and then its stale
+    // response arrives.
     cluster.cut(near, leader, Link::Up);
     proposing.await.unwrap().unwrap();
     tokio::time::sleep(SHORT).await;

@@ -1,4 +1,4 @@
-//! Three nodes: they elect, replicate, and lose nothing when some of them die.
+//! Tests election, replication and durability in a three-node cluster with crashes.
 
 use crate::cluster::{Cluster, eventually, propose, propose_until_refused};
 use crate::toy::{self, Toy, command, config};
@@ -119,7 +119,7 @@ async fn a_follower_whose_entries_are_purged_gets_a_snapshot() {
     assert!(cluster.counts(away).snapshots.load(std::sync::atomic::Ordering::Relaxed) >= 1);
     assert!(cluster.node(away).first_kept().unwrap() > 100);
 
-    // The state came from the snapshot, and nothing else remains after a crash.
+    // After a crash, only the state installed from the snapshot remains.
     cluster.crash(away, 7).await;
     cluster.start(away, Begin::Join).await;
     propose(&cluster.node(leader), 250..260).await;
@@ -128,7 +128,7 @@ async fn a_follower_whose_entries_are_purged_gets_a_snapshot() {
 
 /// A restored log begins after the snapshot, so a joining node gets the snapshot.
 #[tokio::test]
-async fn a_realm_that_was_restored_grows() {
+async fn restored_realm_accepts_new_members() {
     let dir = tempfile::tempdir().unwrap();
     let position = Position { index: 700, term: 9, node: 4, membership: toy::alone(1).await };
     let toy = Toy::of(toy::State { position, entries: vec![(700, command(0))] });
@@ -169,7 +169,7 @@ async fn a_node_recovers_when_its_state_is_ahead_of_its_log() {
 #[tokio::test(start_paused = true)]
 async fn entries_that_contradict_a_snapshot_are_truncated_at_startup() {
     const SHARED: u64 = 10;
-    // Whether the state's leader is later than that of the uncommitted entries, and their last index.
+    // Each case: whether the snapshot's leader is newer than that of the uncommitted entries, and their last index.
     for (is_later, end) in [(false, SHARED + 4), (false, 60), (true, SHARED + 4), (true, 60)] {
         let mut cluster = Cluster::of(3).await;
         assert_eq!((cluster.leader().await, cluster.node(1).standing().term), (1, 1));

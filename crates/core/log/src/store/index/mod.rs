@@ -1,7 +1,7 @@
 //! Maps entries to their offsets in the segments.
 //!
-//! The index records stretches of a file rather than single entries. So a gigabyte of log takes about 2 MiB of memory,
-//! however small the entries are.
+//! The index stores byte ranges (stretches) rather than individual entries, so a gigabyte of log takes about 2 MiB of
+//! memory however small the entries are.
 
 mod saved;
 
@@ -13,18 +13,18 @@ use std::collections::VecDeque;
 use std::io;
 use std::ops::Range;
 
-/// A reader of one entry reads at most this many bytes, unless the entry itself is larger.
+/// Maximum bytes read to fetch one entry, unless the entry itself is larger.
 const STRETCH_BYTES_MAX: u64 = 32 << 10;
 
-/// Consecutive entries in one segment. Votes and commits may lie between them.
+/// A run of consecutive entries in one segment, possibly interleaved with votes and commits.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Stretch {
     /// The offset at which the segment begins.
     pub(super) segment: u64,
-    /// Offsets in the log.
+    /// Byte range within the log.
     pub(super) bytes: Range<u64>,
     pub(super) entries: Range<u64>,
-    /// A truncation shortened the stretch. Its bytes hold dead entries, so it must not grow again.
+    /// Whether the stretch was truncated. It then contains dead entries and must not be extended.
     is_cut: bool,
 }
 
@@ -35,7 +35,7 @@ struct Segment {
     last: Option<Id>,
 }
 
-/// The combined effect of all changes in the files.
+/// The log state and entry offsets that result from replaying all segments.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Index {
     pub(super) state: State,

@@ -1,4 +1,4 @@
-//! The file `index`: a copy of the index up to the end of a closed segment, so that a start need not read the whole log.
+//! The `index` file: caches the index of closed segments, so that startup does not have to read the whole log.
 //!
 //! The copy is only a cache, and is never flushed. It is valid as long as its checksum matches and none of its segments
 //! has changed. Layout: the CRC-32 of the rest as u32le, then a `Stored` in protobuf.
@@ -48,7 +48,7 @@ struct SavedSegment {
     stamp: Option<Stamp>,
 }
 
-/// Changes whenever the file is written or replaced. Unlike the mtime, it cannot be set back by a program.
+/// A file fingerprint that changes on every write or replacement. Unlike the mtime, programs cannot reset it.
 #[derive(PartialEq, Message)]
 struct Stamp {
     #[prost(uint64, tag = "1")]
@@ -79,7 +79,7 @@ struct SavedStretch {
 pub(in crate::store) struct Unsaved(Stored);
 
 impl Index {
-    /// The newest segment must be closed.
+    /// Copies the index for saving. The newest segment must be closed.
     pub(in crate::store) fn to_save(&self) -> Unsaved {
         let State { vote, last, committed, purged } = self.state;
         let segment = |it: &Segment| SavedSegment { start: it.start, last: it.last, stamp: None };
@@ -90,12 +90,12 @@ impl Index {
 }
 
 impl SavedIndex {
-    /// Whether the log passes a multiple of the interval within these offsets.
+    /// Returns whether the `added` byte range crosses a multiple of the save interval.
     pub(in crate::store) fn is_due(&self, added: Range<u64>) -> bool {
         added.start / self.interval_bytes < added.end / self.interval_bytes
     }
 
-    /// A failure only makes the next start slower.
+    /// Saves the index. Errors are only logged, since they merely slow down the next start.
     pub(in crate::store) fn save(&self, Unsaved(copy): Unsaved) {
         if let Err(error) = self.write(copy) {
             tracing::warn!(file = %self.file.display(), %error, "saving the index of the log failed");
@@ -110,7 +110,7 @@ impl SavedIndex {
         fs::write(&self.file, [&crc32fast::hash(&bytes).to_le_bytes(), bytes.as_slice()].concat())
     }
 
-    /// The index of the first of the `closed` segments. None if the copy is missing, damaged or out of date.
+    /// Loads the index for a prefix of the `closed` segments. Returns `None` if the file is missing, corrupt or stale.
     pub(in crate::store) fn load(&self, closed: &[u64]) -> Option<Index> {
         let bytes = fs::read(&self.file).ok()?;
         let (sum, bytes) = bytes.split_first_chunk()?;
@@ -130,7 +130,7 @@ impl SavedIndex {
         is_current.then(|| copy.into())
     }
 
-    /// Makes the next start check all segments.
+    /// Deletes the saved index, so that the next start checks all segments.
     pub(in crate::store) fn discard(&self) {
         // If this fails, the next read of the damaged bytes detects the damage again.
         let _ = fs::remove_file(&self.file);
@@ -150,7 +150,7 @@ impl From<Stored> for Index {
             end,
             segments: segments.into_iter().map(segment).collect(),
             stretches: stretches.into_iter().map(Stretch::from).collect(),
-            // Only an index that follows another one needs this.
+            // Only needed for an index that is appended to another.
             spared: None,
         }
     }

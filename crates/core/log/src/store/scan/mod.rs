@@ -18,14 +18,14 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::thread;
 
-/// More threads would only wait for the memory or the disk.
+/// Maximum number of scan threads. More would be limited by memory or disk bandwidth.
 const THREADS_MAX: usize = 4;
-/// Small enough that the bytes are still in the CPU cache when they are checked.
+/// Read buffer size, small enough that the data is still in the CPU cache when verified.
 const WINDOW_BYTES: u64 = 256 << 10;
 
 const GAP: &str = "the segment before it is missing or has the wrong length: the log has a gap";
 
-/// Without `saved`, reads every segment.
+/// Verifies the segments and builds the index, skipping those that `saved` covers.
 pub(super) fn scan(wal: &Path, saved: Option<&SavedIndex>) -> io::Result<Result<Index, Damage>> {
     let starts = files::list(wal)?;
     let Some((&newest, closed)) = starts.split_last() else { return Ok(Ok(Index::default())) };
@@ -36,7 +36,7 @@ pub(super) fn scan(wal: &Path, saved: Option<&SavedIndex>) -> io::Result<Result<
         Ok(index) => index,
         damage => return Ok(damage),
     };
-    // After an upgrade or a move, the next start should be quick although the log has not grown.
+    // Save now, so that the next start after an upgrade or move is fast even if the log does not grow.
     if let (Some(saved), Some(&first)) = (saved, unknown.first())
         && saved.is_due(first..index.end)
     {
@@ -78,7 +78,7 @@ fn follows(index: &Index, start: u64) -> bool {
     index.newest().is_none() || index.end == start
 }
 
-/// As [`scan_on`], on this thread.
+/// Like [`scan_on`], but single-threaded.
 fn scan_run(wal: &Path, run: &[u64], mut index: Index) -> io::Result<Result<Index, Damage>> {
     let mut window = Bytes::new();
     for &start in run {
@@ -131,7 +131,7 @@ fn scan_segment(
     }
 }
 
-/// Reuses the allocation of `window`, because fresh pages are slow.
+/// Reads into `window`, reusing its allocation because faulting in new pages is slow.
 fn read(file: &File, offset: u64, length: usize, window: &mut Bytes) -> io::Result<()> {
     let mut buffer = Vec::from(std::mem::take(window));
     buffer.resize(length, 0);

@@ -3,7 +3,7 @@ use crate::store::{Body, Id, Record};
 use althing_protocol::Hash;
 use std::fs;
 
-/// Writes segments as the log does, and notes each change in one index.
+/// Writes segments like the real log and records every change in a reference index.
 #[derive(Default)]
 struct Written {
     index: Index,
@@ -30,7 +30,7 @@ impl Written {
     }
 }
 
-/// Eight segments, whose truncations and purges reach into the segments before them.
+/// Writes eight random segments, with truncations and purges that affect earlier segments.
 fn random_log(wal: &Path, seed: u8) -> Index {
     let mut written = Written::default();
     let mut ids: Vec<Id> = Vec::new();

@@ -1,4 +1,4 @@
-//! Nodes in one process, over a network in memory whose links can be cut.
+//! An in-process test cluster on an in-memory network that can be partitioned.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{Toy, command, config};
@@ -60,7 +60,7 @@ fn refused() -> io::Error {
 }
 
 impl Net {
-    /// Waits while the link is silent, then for the latency.
+    /// Simulates crossing a link: blocks while it is silent, then sleeps for the latency.
     async fn pass(&self, from: u64, to: u64) -> io::Result<()> {
         let mut links = self.shared.links.subscribe();
         let link = |links: &BTreeMap<_, _>| links.get(&(from, to)).copied().unwrap_or_default();
@@ -162,7 +162,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Node 1 has founded the realm, and the others up to `voters` vote, too.
+    /// Starts a cluster of `voters` voters, founded by node 1.
     pub async fn of(voters: u64) -> Self {
         let mut cluster = Self::default();
         cluster.start(1, Begin::Found).await;
@@ -279,7 +279,7 @@ impl Cluster {
     }
 }
 
-/// Polls `look` until it returns a value, for up to a minute of the paused clock.
+/// Polls `look` until it returns a value, for up to a minute of virtual time.
 pub async fn eventually<V>(what: &str, mut look: impl FnMut() -> Option<V>) -> V {
     for _ in 0..12_000 {
         if let Some(value) = look() {

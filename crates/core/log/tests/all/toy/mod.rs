@@ -8,7 +8,7 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-/// A membership without members: in the suite, unlike in a log, entries come before any membership.
+/// An empty membership. Unlike a real log, the openraft suite applies entries before any membership.
 const NOBODY: &[u8] = &[0x78, 0];
 
 #[derive(Clone, Debug, Default)]
@@ -25,7 +25,7 @@ struct Inner {
     lenient: bool,
     /// The arguments of each call of `appended`.
     shown: Vec<(u64, Bytes)>,
-    /// The snapshot files, which are deleted with the toy.
+    /// Snapshot files, deleted on drop.
     files: Vec<tempfile::TempPath>,
 }
 
@@ -41,7 +41,7 @@ impl Toy {
         Arc::new(Self(Mutex::new(Inner { now: state.clone(), saved: state, ..Inner::default() })))
     }
 
-    /// A toy for the engine's suite. It allows gaps between entries, and saves the state for each snapshot.
+    /// Creates a replica for the openraft suite. It allows gaps between entries and saves its state on each snapshot.
     pub fn lenient() -> Self {
         Self(Mutex::new(Inner { lenient: true, ..Inner::default() }))
     }
@@ -55,7 +55,7 @@ impl Toy {
         inner.saved = inner.now.clone();
     }
 
-    /// A new toy with only the saved state.
+    /// Simulates a crash by returning a new replica with only the saved state.
     pub fn crashed(&self) -> Arc<Self> {
         Self::of(self.0.lock().unwrap().saved.clone())
     }
@@ -121,7 +121,7 @@ impl Replica for Toy {
         self.0.lock().unwrap().shown.push((index, bytes.clone()));
     }
 
-    /// One line for each entry.
+    /// Writes the saved state to a file, one line per entry.
     async fn snapshot_file(&self) -> Result<SnapshotFile, Error> {
         let mut inner = self.0.lock().unwrap();
         let mut file = tempfile::NamedTempFile::new().unwrap();

@@ -1,4 +1,4 @@
-//! Running an entry.
+//! Applies log entries to the state.
 
 use crate::{
     Context, Fault, Halt, Machine,
@@ -20,12 +20,11 @@ use std::{mem, sync::Arc};
 /// An entry with its log index.
 #[derive(Clone, Copy, Debug)]
 pub struct EntryAt<'a> {
-    /// Its index.
+    /// The entry's log index.
     pub index: u64,
     /// The entry.
     pub entry: &'a v1::Entry,
-    /// Whether this node checked its signature before: at its own intake, or when it first applied
-    /// the entry.
+    /// Whether this node already verified the signature, at intake or when it first applied the entry.
     pub is_verified: bool,
 }
 
@@ -42,7 +41,7 @@ pub struct Applied {
     pub logs: Vec<LogLine>,
     /// The grants under which instructions ran, in order. Local to this node, and not part of any digest.
     pub granted: Vec<Granted>,
-    /// The capsules that lost their paths. Local to this node, and not part of any digest.
+    /// Capsules that the entry unlinked. Local to this node, and not part of any digest.
     pub dropped: Option<Dropped>,
 }
 
@@ -70,7 +69,7 @@ pub struct LogLine {
     pub text: String,
 }
 
-/// One entry while it runs. The scope is absent only while a guest holds it.
+/// Execution state for one entry. The scope is `None` only while a guest holds it.
 pub(crate) struct EntryRun<'a> {
     pub(crate) machine: &'a Machine,
     pub(crate) index: u64,
@@ -95,8 +94,8 @@ pub(crate) struct EntryRun<'a> {
 }
 
 impl Machine {
-    /// Runs `at` over `view`. Checks the signature, then each instruction's session, grant and route. This verdict is
-    /// final, even if the intake's was different.
+    /// Applies `at` to `view`. Checks the signature, then each instruction's session, grant and route. These checks are
+    /// authoritative, even if intake decided differently.
     ///
     /// # Errors
     /// When this node cannot continue. A bad instruction produces an outcome instead.
@@ -138,7 +137,7 @@ impl<'a> EntryRun<'a> {
         match &at.entry.kind {
             Some(v1::entry::Kind::Signed(_)) => self.after_entry(&mut scope)?,
             Some(v1::entry::Kind::Tick(_)) => outcomes = self.tick(&mut scope)?,
-            // The crate `realm` compares checkpoints.
+            // Checkpoints are verified by the `realm` crate.
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
         let dropped = Dropped::of(&scope, self.timestamp_us);
@@ -149,7 +148,7 @@ impl<'a> EntryRun<'a> {
         Ok((Applied { writes, result, timestamp_us, logs, granted, dropped }, notes))
     }
 
-    /// The batch of an entry, unless the whole envelope is refused.
+    /// Decodes and validates an entry's batch. An error rejects the whole envelope.
     fn batch(&self, signed: &v1::Signed, is_verified: bool) -> Result<Batch> {
         let empty = v1::Envelope::default();
         let envelope = signed.envelope.as_ref().unwrap_or(&empty);
@@ -225,7 +224,7 @@ impl<'a> EntryRun<'a> {
         Ok(sessions::decide(&mut self.session_writes, &asked, outcome))
     }
 
-    /// The verdict on an instruction. If the instruction may run, each of its grants is noted once.
+    /// Decides whether an instruction may run, and if so records each grant it uses once.
     fn verdict(&mut self, asked: &Asked<'_>, position: u32) -> Result<Verdict, Halt> {
         let scope = self.scope.as_ref().ok_or_else(lost_scope)?;
         let first = self.granted.len();

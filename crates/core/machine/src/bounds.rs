@@ -18,7 +18,7 @@ pub(crate) fn check_filled(what: &str, bytes: usize, max: usize) -> Result<()> {
     Ok(())
 }
 
-/// Checks that a realm with `count` of `what` may get one more.
+/// Checks that adding one more `what` to `count` would not exceed `max`.
 pub(crate) fn check_room<N: Ord + Display>(
     what: &str,
     count: N,

@@ -17,7 +17,7 @@ impl<T> Default for Cached<T> {
 }
 
 impl<T> Cached<T> {
-    /// The table of the version that `state` has at `key`. Calls `load` on a cache miss.
+    /// Returns the table for the version stored at `key` in `state`. Calls `load` on a cache miss.
     pub(crate) fn get<S: Read>(
         &self,
         state: &S,

@@ -10,7 +10,7 @@ pub struct Context {
     pub author: PublicKey,
     /// Index of its entry.
     pub index: u64,
-    /// Its position among the entry's instructions.
+    /// The instruction's position within its entry.
     pub position: u32,
     /// The log's clock, in microseconds since the Unix epoch. Never decreases.
     pub timestamp_us: u64,
@@ -20,7 +20,7 @@ pub struct Context {
     pub semantics: u32,
 }
 
-/// Events of one instruction, within their limits.
+/// A size-limited buffer for one instruction's events.
 #[derive(Debug, Default)]
 pub(crate) struct Events {
     pub(crate) list: Vec<v1::Event>,
@@ -45,7 +45,7 @@ impl Events {
         self.bytes = mark.bytes;
     }
 
-    /// Whether there is room for `events` more events with `bytes` bytes of topics and data.
+    /// Returns whether `events` more events, totalling `bytes` of topics and data, fit within the limits.
     pub(crate) fn has_room(&self, events: usize, bytes: usize) -> bool {
         self.list.len() + events <= limits::EVENTS_MAX
             && self.bytes + bytes <= limits::OUTCOME_BYTES_MAX / 2
@@ -70,12 +70,12 @@ impl Events {
     }
 }
 
-/// Lines that the programs of one instruction logged, bounded for all of them together.
+/// One instruction's log lines, with a size limit shared by all programs that it runs.
 #[derive(Debug, Default)]
 pub(crate) struct Logs {
     lines: Vec<LogLine>,
     bytes: usize,
-    /// Lines that did not fit.
+    /// Number of lines dropped because of the size limit.
     pub(crate) dropped: u32,
 }
 
@@ -96,12 +96,12 @@ impl Logs {
         self.bytes = 0;
     }
 
-    /// Adds a line of the host, which does not count against the limit.
+    /// Adds a log line from the host, which does not count against the limit.
     pub(crate) fn note(&mut self, line: LogLine) {
         self.lines.push(line);
     }
 
-    /// The lines; the last one says how many are missing, if any.
+    /// Returns the lines, followed by a count of the dropped ones if there are any.
     pub(crate) fn into_lines(mut self, index: u64, program: &str) -> Vec<LogLine> {
         if self.dropped > 0 {
             let text = format!("{} lines dropped: the call logged too much", self.dropped);

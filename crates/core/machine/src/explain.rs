@@ -1,6 +1,6 @@
 //! Traces the instructions of an entry, step by step.
 //!
-//! The entry runs again as it first ran, but with tracing. The writes go to the caller and are not stored.
+//! The entry is re-executed with tracing enabled. Its writes are returned to the caller, not stored.
 
 use crate::{
     Applied, EntryAt, Halt, Machine,
@@ -45,7 +45,7 @@ pub struct InstructionExplained {
     pub author: PublicKey,
     /// The author's session.
     pub session: u64,
-    /// Its number in the session.
+    /// The sequence number within the session.
     pub sequence: u64,
     /// The instruction.
     pub instruction: v1::Instruction,
@@ -123,7 +123,7 @@ impl Trace {
     }
 }
 
-/// Notes on the instructions of an entry.
+/// Traces collected for an entry's instructions.
 #[derive(Debug, Default)]
 pub(crate) struct Notes {
     pub(crate) instructions: Vec<InstructionExplained>,

@@ -11,7 +11,7 @@ use prost::Message;
 /// The methods of `sys` that members call with their node keys.
 const NODE_METHODS: &str = "member_join|member_report|member_leave";
 
-/// Decodes a genesis that this binary can run.
+/// Decodes a genesis and checks that this binary can run it.
 ///
 /// # Errors
 /// `invalid`, naming the field; `unavailable` when this binary cannot run the realm.
@@ -63,10 +63,10 @@ pub fn genesis_writes(genesis: &[u8]) -> Result<Writes> {
     Ok(writes)
 }
 
-/// The grants with which a realm begins, and their ids.
+/// Returns a realm's initial grants and their ids.
 ///
 /// # Errors
-/// `invalid` for a malformed key of the founder.
+/// `invalid` if the founder's key is malformed.
 pub fn genesis_grants(genesis: &v1::Genesis) -> Result<Vec<(u64, v1::Grant)>> {
     let founder = PublicKey::try_from(genesis.founder.as_slice())?;
     let everything = v1::Grant {

@@ -1,4 +1,4 @@
-//! The one grant table: subject x program x method x path prefix. Deny by default.
+//! The grant table: subject x program x method x path prefix. Denies by default.
 //!
 //! An exclusive grant reserves its prefix: below it, only grants for this prefix or a longer one count. So a single
 //! grant can restrict writes to `/processed_photos` to the desktop's key, even against keys with full access.
@@ -24,7 +24,7 @@ use std::{
 /// The key of the table's version, which changes with every grant, revocation, role and switch.
 const VERSION: &[u8] = b"grants";
 
-/// An error shows this many bytes of a path, enough for any actor's id.
+/// Maximum path length shown in an error. Long enough for any actor id.
 const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
 
 /// Read access to either a view or a scope.
@@ -119,7 +119,7 @@ pub struct GrantTable {
     to_any: Vec<Held>,
     exclusive: Vec<Held>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
-    /// Stored here because intake and apply already hold the table for every entry, which saves them a read.
+    /// The active semantics version. Cached here to save a read, since intake and apply load the table for every entry.
     semantics: u32,
 }
 
@@ -141,7 +141,7 @@ impl GrantTable {
         Ok(table)
     }
 
-    /// Every stored subject has passed [`check_subject`].
+    /// Returns the grant list for `subject`. Stored subjects have already passed [`check_subject`].
     fn list_for(&mut self, subject: &str) -> Result<&mut Vec<Held>, Halt> {
         let malformed = || Halt::new(format!("state: subject {subject:?} of a grant is malformed"));
         Ok(match subject.split_once(':') {
@@ -155,7 +155,7 @@ impl GrantTable {
         })
     }
 
-    /// A hash chain over all changes of grants and roles up to `view`. While it stays the same, none has changed.
+    /// Returns a hash chain over all grant and role changes up to `view`. An unchanged value means an unchanged table.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -218,7 +218,7 @@ impl GrantTable {
         self.find(subject.into(), need, now_us).is_ok()
     }
 
-    /// If no grant matches, the error says whether an exclusive grant reserves `need`.
+    /// Finds a matching grant. If there is none, the error indicates whether an exclusive grant reserves `need`.
     fn find(
         &self,
         subject: Subject<'_>,
@@ -311,7 +311,7 @@ fn denial(subject: Subject<'_>, need: &RequiredGrant, reserved: bool) -> Error {
     .because(cause)
 }
 
-/// Shortens a path, so that an error has room for two copies and the remedy.
+/// Truncates a path so that an error message can include it twice, plus the suggested fix.
 fn start(path: &[u8]) -> String {
     match path.split_at_checked(PATH_BYTES_SHOWN) {
         Some((start, rest)) if !rest.is_empty() => format!("{}...", start.escape_ascii()),
@@ -350,7 +350,7 @@ fn check_subject(subject: &str) -> Result<()> {
     )))
 }
 
-/// Roles are named like programs.
+/// Validates a role name, using the rules for program ids.
 pub(crate) fn check_role(role: &str) -> Result<()> {
     ProgramId::new(role).map(drop).map_err(|_| {
         Error::invalid(format!("role {role:?}: use 1 to 64 of a-z 0-9 - _, a letter first"))
@@ -372,7 +372,7 @@ pub(crate) fn decode_stored<M: Message + Default>(what: &str, bytes: &[u8]) -> R
     keyspace::stored(what, bytes).map_err(|e| Halt::new(e.message))
 }
 
-/// Whether the table changed among the writes of `scope`.
+/// Returns whether the writes in `scope` changed the grant table.
 pub(crate) fn is_touched(scope: &Scope) -> bool {
     scope.writes().get(&version_key()).is_some()
 }
@@ -401,7 +401,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_denial_ends_with_the_remedy_however_long_its_parts_are() {
+    fn denial_message_always_ends_with_the_suggested_fix() {
         let program = "p".repeat(limits::PROGRAM_ID_BYTES_MAX);
         let method = "m".repeat(limits::METHOD_BYTES_MAX);
         let subject = Subject::Program(&program);

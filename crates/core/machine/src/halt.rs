@@ -3,13 +3,13 @@
 use althing_protocol::Error;
 use althing_state::StateError;
 
-/// Why this node cannot go on. Other nodes may succeed, so a halt is never an outcome.
+/// A fatal local error. Other nodes may succeed, so it is never recorded as an outcome.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct Halt(String);
 
 impl Halt {
-    /// A halt whose text names the failed part, the cause and the remedy.
+    /// Creates a halt. `reason` should state what failed, why, and how to fix it.
     pub fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
     }
@@ -30,7 +30,7 @@ impl From<althing_sandbox::Halt> for Halt {
 /// A failure while running an instruction.
 #[derive(Debug, thiserror::Error)]
 pub enum Fault {
-    /// An outcome: the same on every node.
+    /// A deterministic error, recorded as the outcome on every node.
     #[error(transparent)]
     Outcome(#[from] Error),
     /// A failure of this node.

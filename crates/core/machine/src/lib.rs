@@ -12,19 +12,19 @@
 //!     | members    the intended membership of the realm
 //!     | semantics  which version of the rules is in force, and the switch to a higher one
 //!     | proposal   the checks of the intake, before an entry exists
-//!     | upkeep     work that no instruction asks for: ticks, and the hooks after instructions
+//!     | upkeep     background work: periodic ticks and post-instruction hooks
 //!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods
 //!     |-- actor    a native program: actors, their mail and their history
 //!     |-- jobs     a family: the queue, workers, schedules; `calendar` finds their firings
-//!     |-- leases   a family: names that one key holds for a time
+//!     |-- leases   a family: exclusive, expiring claims on names
 //!     |-- capsules a family: holds, mounts, and calls that open capsules through [`Contents`]
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
 //!     `-- explain  the same run with a trace of each instruction's host calls, grants and changes
 //! ```
 //!
-//! An error of an instruction is an outcome, the same everywhere. A [`Halt`] is this node's own
-//! failure (disk, memory, a missing image): it stops the realm and is never an outcome.
+//! An instruction's error is an outcome, identical on every node. A [`Halt`] is a local failure (disk, memory, a
+//! missing image): it stops the realm on this node and is never an outcome.
 
 mod actor;
 mod apply;

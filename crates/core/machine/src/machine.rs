@@ -16,10 +16,10 @@ use std::{fmt, sync::Arc};
 
 /// The source of images. The realm provides each image before the machine needs it.
 pub trait Images: Send + Sync {
-    /// The compiled image of `hash`. The inner error is a refusal, the same on every node.
+    /// Returns the compiled image for `hash`. The inner error is a deterministic rejection, identical on every node.
     ///
     /// # Errors
-    /// When the image is missing here, or cannot be read.
+    /// If the image is missing on this node or unreadable.
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt>;
 
     /// The compiled image of `hash`, if it is in memory. Never waits, so it must not affect any outcome.
@@ -31,7 +31,7 @@ pub trait Images: Send + Sync {
     /// version's error message.
     ///
     /// # Errors
-    /// When the image is missing here, or cannot be read.
+    /// If the image is missing on this node or unreadable.
     fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
         Err(Halt::new(format!("image {hash}: its bytes are not kept here")))
     }
@@ -55,7 +55,7 @@ pub(crate) struct Asked<'a> {
     pub(crate) sequence: u64,
     pub(crate) instruction: &'a v1::Instruction,
     pub(crate) now_us: u64,
-    /// Whether its entry has the field `semantics`, or can still get the field.
+    /// Whether the entry's `semantics` field is set, or can still be set.
     pub(crate) may_switch: bool,
 }
 
@@ -161,10 +161,10 @@ impl Machine {
     /// The grants that the author of an instruction needs.
     ///
     /// # Errors
-    /// `invalid` or `not-found`, when a native program refuses method or args.
+    /// `invalid` or `not-found` if a native program rejects the method or arguments.
     pub(crate) fn needs(&self, semantics: u32, asked: &Asked<'_>) -> Result<Vec<RequiredGrant>> {
         let instruction = asked.instruction;
-        // A binary from before the switch runs this entry too, and must find the same outcome.
+        // Binaries that predate semantics switching also apply this entry, so the outcome must match theirs.
         if !asked.may_switch && is_switch(instruction) {
             return Err(self.natives.sys.unknown(semantics, &instruction.method));
         }
@@ -174,7 +174,7 @@ impl Machine {
     /// The grants that `instruction` needs under the version `semantics`, for any author.
     ///
     /// # Errors
-    /// `invalid` or `not-found`, when a native program refuses method or args.
+    /// `invalid` or `not-found` if a native program rejects the method or arguments.
     pub fn needs_of(
         &self,
         semantics: u32,

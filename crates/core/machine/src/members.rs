@@ -2,8 +2,8 @@
 //!
 //! The leader changes the log's own membership to match, one step at a time. The state does not track these steps.
 //!
-//! A member's record stays when its membership ends. So an id is never given out twice, and a key
-//! that was removed never comes back: a node that lost its disk might vote twice under its old name.
+//! Records of former members are kept, so ids are never reused and a removed key can never rejoin. Otherwise a node
+//! that lost its disk could vote twice under its old identity.
 
 use crate::{
     Applied, Halt, Machine,
@@ -53,7 +53,7 @@ pub(crate) fn first(node: &PublicKey) -> v1::Member {
     }
 }
 
-/// Ids are sequential.
+/// Returns the next sequential member id.
 pub(crate) fn next_id(all: &[v1::Member]) -> u64 {
     all.last().map_or(FIRST, |last| last.id + 1)
 }

@@ -11,14 +11,13 @@ use althing_protocol::{PublicKey, RequiredGrant, Result, v1};
 use althing_state::{Scope, View};
 use std::sync::Arc;
 
-/// A program that is part of the binary. Like every program it must give the same outcome on every
-/// node: it reads the scope and the context, nothing else.
+/// A program built into the binary. Like any program it must be deterministic, reading only the scope and the context.
 ///
-/// `sys` and `actor` are the only native program ids, because a user's program may have any other id. Every
-/// other implementation is a *family* of methods of `sys`. The family `jobs` answers `sys/jobs.request`, gets
-/// the whole name `jobs.request` as `method`, emits events as `sys`, and keeps keyspaces like `jobs.ready`.
+/// `sys` and `actor` are the only native program ids, because user programs may take any other. Every other
+/// implementation is a *family* of `sys` methods. For example, `jobs` handles `sys/jobs.request`, receives the full
+/// name `jobs.request` as `method`, emits events as `sys`, and owns keyspaces such as `jobs.ready`.
 pub trait Native: Send + Sync {
-    /// The id of the program; for a family, the part of its methods' names before the dot.
+    /// Returns the program id or, for a family, the method name prefix before the dot.
     fn id(&self) -> &'static str;
 
     /// The first semantics version that includes this code. It never runs under an earlier version.
@@ -33,7 +32,7 @@ pub trait Native: Send + Sync {
     /// Runs an admitted call. The machine undoes the writes if the call fails.
     ///
     /// # Errors
-    /// An outcome, or a halt of this node.
+    /// A deterministic error that becomes the outcome, or a local halt.
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault>;
 
     /// How a node treats calls of `method` before they enter the log. Does not affect outcomes.
@@ -59,7 +58,7 @@ pub trait Native: Send + Sync {
     /// [prepared](Handling::is_prepared). Does not affect outcomes.
     ///
     /// # Errors
-    /// A refusal of the call, or a halt of this node.
+    /// A rejection of the call, or a local halt.
     fn prerequisites(
         &self,
         _view: &View,
@@ -70,8 +69,8 @@ pub trait Native: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// When [`tick`](Self::tick) has work. While the answer is [`Due::Now`] the leader proposes ticks, so
-    /// each tick must do some of the work.
+    /// Returns when [`tick`](Self::tick) next has work. The leader keeps proposing ticks while this is [`Due::Now`], so
+    /// every tick must make progress.
     fn due(&self, _view: &View, _now_us: u64) -> Result<Due, Halt> {
         Ok(Due::Never)
     }
@@ -79,7 +78,7 @@ pub trait Native: Send + Sync {
     /// Does due work within the budget of `tick`. Runs only if work was due when the tick began.
     ///
     /// # Errors
-    /// A halt of this node; or an outcome, which undoes this part of the tick and no other part.
+    /// A local halt, or a deterministic error, which rolls back only this program's part of the tick.
     fn tick(&self, _tick: &mut Tick<'_>) -> Result<(), Fault> {
         Ok(())
     }
@@ -88,7 +87,7 @@ pub trait Native: Send + Sync {
     /// its writes. This runs for every put, so return early.
     ///
     /// # Errors
-    /// When this node cannot go on. The hook cannot fail the instruction.
+    /// Only on a fatal local error. The hook cannot fail the instruction.
     fn after_instruction(
         &self,
         _upkeep: &mut Upkeep<'_>,
@@ -101,7 +100,7 @@ pub trait Native: Send + Sync {
     /// Runs after the last instruction of a signed entry.
     ///
     /// # Errors
-    /// When this node cannot go on.
+    /// Only on a fatal local error.
     fn after_entry(&self, _upkeep: &mut Upkeep<'_>) -> Result<(), Halt> {
         Ok(())
     }
@@ -148,7 +147,7 @@ impl Call<'_> {
     /// Emits an event, delivered once the entry is applied.
     ///
     /// # Errors
-    /// `invalid` or `exhausted` at a limit.
+    /// `invalid` or `exhausted` if an event limit is exceeded.
     pub fn emit(&mut self, topic: &str, data: &[u8]) -> Result<()> {
         self.events.emit(self.program, topic, data)
     }

@@ -1,4 +1,4 @@
-//! A machine's native code, by semantics version.
+//! Looks up native programs by semantics version.
 
 use crate::{
     Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, sys::Sys,
@@ -12,7 +12,7 @@ pub(crate) const PROGRAMS: [&str; 2] = [SYS, ACTOR];
 /// `sys`, `actor`, and the families of methods of `sys`.
 pub(crate) struct Natives {
     pub(crate) sys: Sys,
-    /// Sorted by id, because the order of the hooks decides outcomes.
+    /// Sorted by id, because hook order affects outcomes.
     families: Vec<Box<dyn Native>>,
 }
 
@@ -52,8 +52,8 @@ impl Natives {
         }
     }
 
-    /// All code that exists under `semantics`, in the order of the hooks; each with the program that it
-    /// emits events as.
+    /// Returns the native programs available under `semantics`, in hook order, each with the program id used for its
+    /// events.
     pub(crate) fn all(&self, semantics: u32) -> impl Iterator<Item = (&'static str, &dyn Native)> {
         let programs: [(_, &dyn Native); 2] = [(SYS, &self.sys), (ACTOR, &Actor)];
         programs.into_iter().chain(self.families(semantics).map(|family| (SYS, family)))

@@ -78,7 +78,7 @@ struct Route {
     disabled: Option<v1::Disabled>,
 }
 
-/// The image that calls of `program` run.
+/// Returns the active image of `program`.
 pub(crate) fn active(state: &impl Read, program: &str) -> Result<Result<v1::ImageInfo>, Halt> {
     let Some(bytes) = state.read_often(&key(program))? else {
         return Ok(Err(unknown(program)));
@@ -90,10 +90,10 @@ pub(crate) fn active(state: &impl Read, program: &str) -> Result<Result<v1::Imag
     Ok(info.active.ok_or_else(|| not_active(program)))
 }
 
-/// The image that calls of the contract `program` run.
+/// Returns the active image of the contract `program`.
 ///
 /// # Errors
-/// As [`active`]; and `invalid` for a program that is no contract.
+/// Same as [`active`], plus `invalid` if the program is not a contract.
 pub(crate) fn contract(state: &impl Read, program: &str) -> Result<Result<v1::ImageInfo>, Halt> {
     let image = active(state, program)?;
     Ok(image.and_then(|image| match image.kind() {
@@ -147,7 +147,8 @@ pub(crate) fn unknown(program: &str) -> Error {
     Error::not_found(format!("program {program}: not in this realm; `althing deploy` adds one"))
 }
 
-/// The kind is `conflict`. After `unavailable` clients would retry, and every node gives the same answer.
+/// Builds the error for a disabled program. Uses `conflict`, because clients would retry `unavailable` and every node
+/// returns the same result.
 pub(crate) fn not_running(program: &str, disabled: &v1::Disabled) -> Error {
     let remedy = match disabled.removing {
         true => format!("it is being removed; `althing remove {program}` goes on with it"),

@@ -23,10 +23,9 @@ pub enum IntakeDecision {
 pub struct Handling {
     /// A call may have [prerequisites](Native::prerequisites).
     pub is_prepared: bool,
-    /// A node accepts the call even when it is low on disk space, because the call frees space or enables one that
-    /// does.
+    /// Whether to accept the call when disk space is low, because it frees space or enables a call that does.
     pub frees_space: bool,
-    /// A call reads and writes one key, so it takes little time.
+    /// Whether the call touches only one key and is therefore cheap.
     pub has_one_key: bool,
 }
 
@@ -49,8 +48,8 @@ pub enum Prerequisite {
 }
 
 impl Machine {
-    /// Runs the checks of apply on `view`, before the intake proposes a batch with a valid signature. The inner error
-    /// refuses the whole batch.
+    /// Runs apply's checks against `view` before a validly signed batch is proposed. The inner error rejects the whole
+    /// batch.
     pub fn admit(
         &self,
         view: &View,
@@ -140,7 +139,8 @@ impl Machine {
         Ok(Ok(all))
     }
 
-    /// Needs no state: if the version in force lacks the method, [`admit`](Self::admit) rejects the call.
+    /// Finds the handler under the newest semantics, without reading state. If the active version lacks the method,
+    /// [`admit`](Self::admit) rejects the call.
     fn newest_native(&self, instruction: &v1::Instruction) -> Option<&dyn Native> {
         self.natives.find(self.semantics_max, instruction)
     }

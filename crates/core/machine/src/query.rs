@@ -1,4 +1,4 @@
-//! Reads a view, for queries.
+//! Read-only queries on a view.
 
 use crate::{
     Context, Fault, Halt, LogLine, Machine, actor,
@@ -15,12 +15,12 @@ use std::ops::Bound;
 const KEYS_COUNTED_MAX: usize = 100_000;
 const BYTES_COUNTED_MAX: usize = 64 << 20;
 
-/// A query that a contract has run.
+/// The result of a contract query.
 #[derive(Debug)]
 pub struct Queried {
-    /// The contract's answer, or its error.
+    /// The contract's output or error.
     pub output: Result<Vec<u8>, Error>,
-    /// The fuel that it used.
+    /// The fuel used.
     pub fuel: u64,
     /// Its log output. After an error, this includes the traceback.
     pub lines: Vec<LogLine>,
@@ -124,7 +124,7 @@ impl Machine {
         }
     }
 
-    /// The images that programs of `view` run, or are upgraded to: the next entry may call them.
+    /// Returns the active images and upgrade targets in `view`, which the next entry may call.
     pub fn images_to_run(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {
@@ -134,8 +134,7 @@ impl Machine {
         Ok(images)
     }
 
-    /// The images that programs of `view` run, have staged, are upgraded to, or keep to be rolled back
-    /// to.
+    /// Returns all images referenced in `view`: active, staged, upgrade targets and rollback versions.
     pub fn images_in_use(&self, view: &View) -> Result<Vec<Vec<u8>>, Halt> {
         let mut images = Vec::new();
         for info in programs::list(view)? {

@@ -16,22 +16,22 @@ const RESERVED: &[u8] = b"/.althing";
 /// The last recovery in the history of a state.
 #[derive(Clone, PartialEq, Message)]
 pub struct Recovery {
-    /// The entry from which `member` was the only member.
+    /// The log index at which `member` became the only member.
     #[prost(uint64, tag = "1")]
     pub index: u64,
-    /// A random name for the history from that entry on. Two recoveries of one state get different names.
+    /// A random id for the history after this recovery. Two recoveries from the same state get different ids.
     #[prost(string, tag = "2")]
     pub line: String,
     /// The surviving member.
     #[prost(uint64, tag = "3")]
     pub member: u64,
-    /// The time by that member's clock, in microseconds since the Unix epoch.
+    /// The recovery time on the surviving member's clock, in microseconds since the Unix epoch.
     #[prost(uint64, tag = "4")]
     pub at_us: u64,
     /// Id, key and address of each node that lost its membership.
     #[prost(message, repeated, tag = "5")]
     pub former: Vec<v1::Member>,
-    /// The entries of earlier recoveries, oldest first.
+    /// Log indexes of earlier recoveries, oldest first.
     #[prost(uint64, repeated, tag = "6")]
     pub earlier: Vec<u64>,
 }
@@ -39,11 +39,11 @@ pub struct Recovery {
 /// The machine that takes a realm over.
 #[derive(Clone, Copy)]
 pub struct SoleMember<'a> {
-    /// The member that the machine takes the place of.
+    /// The id of the member that this machine replaces.
     pub member: u64,
-    /// The key of its node.
+    /// The node's key.
     pub node: &'a PublicKey,
-    /// The key of its operator.
+    /// The operator's key.
     pub operator: &'a PublicKey,
     /// Whether the machine has an image.
     pub has_image: &'a dyn Fn(&[u8]) -> bool,
@@ -172,8 +172,8 @@ fn give(scope: &mut Scope, slot: u8, grant: &v1::Grant) -> Result<(), Fault> {
     Ok(())
 }
 
-/// `*/*` does not cover a path with exclusive grants. If the realm has none there, adding the first would lock out all
-/// other keys.
+/// Grants `operator` access to the reserved path if it has exclusive grants, which `*/*` does not cover. Otherwise does
+/// nothing, since adding the first exclusive grant would lock out all other keys.
 fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> {
     if !grants::list(scope)?.iter().any(|(_, grant)| grant.exclusive && grant.prefix == RESERVED) {
         return Ok(());

@@ -16,19 +16,19 @@ use std::sync::Arc;
 pub(crate) const SWITCH: &str = "semantics";
 
 impl Machine {
-    /// Limits the machine to versions up to `semantics`, to stand in for an older binary.
+    /// Limits the machine to versions up to `semantics`, to simulate an older binary.
     #[must_use]
     pub fn up_to(self, semantics: u32) -> Self {
         Self { semantics_max: self.semantics_max.min(semantics), ..self }
     }
 
-    /// The field `semantics` for the entry of an admitted batch; 0 unless the batch is a switch.
+    /// Returns the `semantics` field for an admitted batch's entry: the target version for a switch, otherwise 0.
     pub fn semantics_field(&self, batch: &Batch) -> u32 {
         target(batch).unwrap_or(0)
     }
 
-    /// For a node that receives results instead of running entries: if `entry` switched the realm, adds the switch to
-    /// the writes of `told`.
+    /// Adds the version change to the writes in `told` if `entry` switched semantics. Used by nodes that receive
+    /// results instead of running entries.
     ///
     /// # Errors
     /// When this binary does not support the entry's version, or this node's disk fails.
@@ -69,7 +69,7 @@ impl Machine {
         )))
     }
 
-    /// At the intake: refuses a switch that would fail, or would stop this node.
+    /// Rejects, at intake, a switch that would fail or halt this node.
     pub(crate) fn admit_switch(&self, in_force: u32, batch: &Batch) -> Result<()> {
         if !batch.instructions.iter().any(is_switch) {
             return Ok(());
@@ -112,7 +112,7 @@ fn target(batch: &Batch) -> Option<u32> {
     }
 }
 
-/// At apply: an entry with the field `semantics` must contain only the switch to that version.
+/// Checks, during apply, that an entry with the `semantics` field contains only the switch to that version.
 pub(crate) fn check_field(field: u32, batch: &Batch) -> Result<()> {
     if field == 0 || target(batch) == Some(field) {
         return Ok(());

@@ -1,8 +1,8 @@
 //! Sessions let each instruction take effect exactly once, with bounded state.
 //!
-//! A session keeps the outcomes of its last [`limits::SESSION_WINDOW`] sequence numbers in a ring
-//! of slots. Below the window everything is decided, so a captured envelope is useless; inside it
-//! a retry gets the recorded outcome. Session 0 belongs to every author and only opens sessions.
+//! A session keeps the outcomes of its last [`limits::SESSION_WINDOW`] sequence numbers in a ring buffer. Numbers below
+//! the window count as decided, so a captured envelope cannot be replayed. Within it, a retry gets the recorded
+//! outcome. Every author has a session 0, which is only used to open sessions.
 
 use crate::{
     Halt,
@@ -15,16 +15,16 @@ use althing_protocol::{Cause, Error, PublicKey, Result, limits, v1};
 use althing_state::{Key, Writes};
 use prost::Message;
 
-/// A session as queries show it.
+/// A session, as returned by queries.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Session {
-    /// Its number, unique for the author.
+    /// The session number, unique per author.
     pub session: u64,
     /// The stored record of the session.
     pub state: v1::SessionState,
 }
 
-/// The session's verdict on an instruction. None if its sequence number is free.
+/// Checks an instruction's sequence number against its session. Returns `None` if the number is unused.
 ///
 /// A refusal is `conflict` if the number is below the window or was used for another instruction, and `invalid` if the
 /// number is 0 or too far ahead.
@@ -49,7 +49,7 @@ pub(crate) fn verdict(state: &impl Read, asked: &Asked<'_>) -> Result<Option<Ver
     if sequence + limits::SESSION_WINDOW <= highest {
         return refused(decided());
     }
-    // Every record raises `highest` to its number, so the usual case needs no read.
+    // No recorded number exceeds `highest`, so the common case needs no read.
     if sequence > highest {
         return Ok(None);
     }
@@ -66,7 +66,7 @@ pub(crate) fn verdict(state: &impl Read, asked: &Asked<'_>) -> Result<Option<Ver
     Ok(Some(Verdict::Decided(record.outcome.unwrap_or_default())))
 }
 
-/// The author's session.
+/// Looks up one of `author`'s sessions.
 pub(crate) fn find(
     state: &impl Read,
     author: &PublicKey,
@@ -97,7 +97,7 @@ pub(crate) fn decide(writes: &mut Writes, asked: &Asked<'_>, outcome: v1::Outcom
     record.outcome.unwrap_or_default()
 }
 
-/// All sessions of `author` but session 0, by number.
+/// Lists the sessions of `author` by number, excluding session 0.
 pub(crate) fn list(state: &impl Read, author: &PublicKey) -> Result<Vec<Session>, Halt> {
     let limit = limits::SESSIONS_PER_AUTHOR_MAX + 2;
     let mut sessions = Vec::new();
@@ -114,7 +114,7 @@ pub(crate) fn session_key(author: &PublicKey, session: u64) -> Key {
     Key::new(keyspace::SESSION, &session_bytes(author, session))
 }
 
-/// Prefix of the decided instructions of a session.
+/// Returns the key prefix for a session's recorded outcomes.
 pub(crate) fn session_bytes(author: &PublicKey, session: u64) -> [u8; 40] {
     let mut bytes = [0; 40];
     bytes[..32].copy_from_slice(author.as_bytes());

@@ -1,4 +1,4 @@
-//! Work that no instruction asks for: ticks, and the hooks after instructions.
+//! Background work of the state machine: periodic ticks and post-instruction hooks.
 
 use crate::{
     Fault, Halt, Machine, Native,
@@ -30,19 +30,19 @@ impl Due {
     }
 }
 
-/// One native program's share of a tick. Once a limit is reached, the program begins no further step.
+/// One native program's share of a tick. It stops starting new steps once any limit is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// Pieces of work, like a message that is delivered.
+    /// Maximum units of work, such as message deliveries.
     pub steps: usize,
-    /// Fuel of guests.
+    /// Fuel available to guests.
     pub fuel: u64,
-    /// Bytes that a family writes. The writes of actors have limits of their own.
+    /// Maximum bytes written by a method family. Actors have separate write limits.
     pub bytes: usize,
 }
 
 impl Budget {
-    /// The programs with due work get equal shares, so no backlog starves another program.
+    /// Splits a tick's budget equally among the programs with due work, so that one backlog cannot starve the others.
     fn share(programs: usize) -> Self {
         Self {
             steps: limits::TICK_DELIVERIES_MAX.div_ceil(programs),
@@ -64,7 +64,7 @@ pub struct Upkeep<'a> {
     pub semantics: u32,
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) logs: &'a mut Logs,
-    /// Lasts from one hook to the next, until the entry ends.
+    /// Notification state shared by all hooks in the entry.
     pub(crate) told: &'a mut Notifications,
     pub(crate) notes: Option<&'a mut Notes>,
 }
@@ -87,14 +87,14 @@ impl Tick<'_> {
     /// Emits an event, delivered once the tick is applied.
     ///
     /// # Errors
-    /// `invalid` or `exhausted` at the limits that an instruction has.
+    /// `invalid` or `exhausted` if the per-instruction event limits are exceeded.
     pub fn emit(&mut self, topic: &str, data: &[u8]) -> Result<()> {
         self.events.emit(self.program, topic, data)
     }
 }
 
 impl Machine {
-    /// When a tick has work, at the time `now_us` after the entry of `view`.
+    /// Returns when a tick is next needed, given the state `view` and the current time `now_us`.
     ///
     /// # Errors
     /// When this node's disk fails, or this binary cannot run the state.
@@ -128,7 +128,7 @@ impl EntryRun<'_> {
         Ok(())
     }
 
-    /// Does the due work. A part has an outcome only if the part emits events or fails.
+    /// Runs each native program's due work. A program produces an outcome only if it emits events or fails.
     pub(crate) fn tick(&mut self, scope: &mut Scope) -> Result<Vec<v1::Outcome>, Halt> {
         let mut due = Vec::new();
         for (program, native) in self.machine.natives.all(self.semantics) {

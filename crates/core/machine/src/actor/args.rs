@@ -1,4 +1,4 @@
-//! Decodes and checks calls of the program `actor`, and names the grants that they need.
+//! Decodes and validates calls to the `actor` program, and determines the grants they require.
 
 use super::{timers, topics};
 use crate::bounds::check_bytes;

@@ -1,7 +1,7 @@
 //! Delivers waiting messages to actors, after the instructions of an entry and in ticks.
 //!
-//! A refused message fails no instruction, because the sender has its outcome already. The message becomes a failed
-//! step of the actor, and a dead letter.
+//! A rejected message does not fail any instruction, because the sender already has its outcome. It is recorded as a
+//! failed actor step and a dead letter.
 
 use super::{
     Actors,
@@ -39,8 +39,8 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Whether one more delivery may start. Earlier writes do not count against the budget of deliveries, but the scope
-    /// must still have room for the writes of one message.
+    /// Returns whether another delivery may start. Earlier writes do not count against the delivery budget, but the
+    /// scope must have capacity for one more message's writes.
     fn has_room(&self, bytes_before: usize) -> bool {
         let most = limits::DELIVERIES_WRITES_BYTES_MAX;
         let bytes = self.scope.writes().bytes();

@@ -19,7 +19,7 @@ pub(crate) struct NewStep {
 }
 
 impl NewStep {
-    /// A step that led to `state`, and sent nothing.
+    /// Creates a step that produced `state` and sent no messages.
     pub(super) fn new(kind: Kind, state: Value, fuel: u64) -> Self {
         Self { kind, state: Some(state), fuel, failure: None, sends: Vec::new() }
     }
@@ -117,7 +117,7 @@ impl Actors<'_> {
     }
 }
 
-/// The state after `step`: the one that a caller has `given`, or else the kept one.
+/// Returns the state after `step`: `given` if the caller supplied one, otherwise the stored state.
 pub(super) fn state_after(
     scope: &Scope,
     actor: &str,
@@ -141,8 +141,8 @@ pub(super) fn state_after(
     Ok(state?)
 }
 
-/// The state after `step`, if it is kept. Otherwise the step at which a replay must start: the step after the nearest
-/// earlier kept state, or step 1.
+/// Returns the stored state after `step`. If it was evicted, returns the step to replay from: the one after the nearest
+/// earlier stored state, or step 1.
 pub(super) fn kept(
     scope: &Scope,
     actor: &str,

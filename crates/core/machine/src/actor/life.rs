@@ -12,7 +12,7 @@ use althing_state::Key;
 use std::ops::Bound;
 use v1::{actor_info::Status, actor_step::Kind};
 
-/// One `actor/remove` ends at most this many timers, and as many subscriptions.
+/// Maximum number of timers, and of subscriptions, deleted by one `actor/remove`.
 const FORGET_MAX: usize = 256;
 /// Retry delay while a stopped actor's messages are turned into dead letters, in milliseconds.
 const RETRY_MS: u64 = 200;
@@ -105,7 +105,7 @@ impl Actors<'_> {
         Ok(removed)
     }
 
-    /// Deletes states and steps, up to the limits of one instruction. The inbox is empty and takes no mail.
+    /// Deletes states and steps, up to the per-instruction limits. The inbox is already empty and closed.
     fn clear(&mut self, info: &v1::ActorInfo, removed: &mut v1::ActorRemoved) -> Result<(), Fault> {
         let prefix = records::of_actor(&info.actor);
         let mut keys = limits::REMOVE_KEYS_MAX;

@@ -1,9 +1,9 @@
 //! Inboxes, the delivery queue, and dead letters.
 //!
-//! Each inbox is first in, first out. An actor with mail has one place in the realm's queue, and gets one message at
-//! that place. Places are numbered by turns, and a program gets one place a turn: the first unserved turn after the
-//! program's last place. Fuel that its actors use delays the program's next place. So a program with many actors, or
-//! with slow ones, gets the same share of the queue as a program with a single actor.
+//! Inboxes are FIFO. An actor with mail has one slot in the realm's queue and receives one message per slot. Slots are
+//! numbered by turn, and a program gets one per turn: the first unserved turn after its previous slot. Fuel used by its
+//! actors delays its next slot. So a program with many or slow actors gets the same share of the queue as a program
+//! with a single actor.
 //!
 //! ```text
 //!   turn      5      6      7      8
@@ -23,7 +23,7 @@ use v1::actor_sender::Sender;
 pub(super) struct Room<'a> {
     pub(super) what: &'static str,
     pub(super) program: &'a str,
-    /// The use by this program. `all` is the use by all programs, including this one.
+    /// This program's usage. `all` is the total for all programs, including this one.
     pub(super) own: u64,
     pub(super) all: u64,
     /// The limit for all programs together.
@@ -31,7 +31,7 @@ pub(super) struct Room<'a> {
 }
 
 impl Room<'_> {
-    /// Checks that the program may take `more`. `thing` and `remedy` go into the error.
+    /// Checks that the program may use `more` of the quota. `thing` and `remedy` are included in the error.
     pub(super) fn check(&self, more: u64, thing: fmt::Arguments<'_>, remedy: &str) -> Result<()> {
         let Self { what, program, own, all, most } = self;
         let left = most.saturating_sub(*all);
@@ -45,8 +45,7 @@ impl Room<'_> {
     }
 }
 
-/// The records that change when mail comes or goes: an actor's, its program's and the realm's. They are
-/// read together, and written together.
+/// The actor, program and realm records that change when mail is queued or dequeued. Read and written together.
 pub(super) struct Mailbox {
     pub(super) info: v1::ActorInfo,
     pub(super) share: v1::ActorShare,
@@ -54,7 +53,7 @@ pub(super) struct Mailbox {
 }
 
 impl Mailbox {
-    /// Checks that there is room to queue one more message of this size.
+    /// Checks that another message of this size fits within the queue limits.
     fn check_room(&self, bytes: u64) -> Result<()> {
         let Self { info, share, queue } = self;
         let actor = &info.actor;
@@ -86,7 +85,7 @@ impl Mailbox {
         room.check(bytes, thing, remedy)
     }
 
-    /// Delays the program's next place in the queue, in proportion to the fuel of a delivery.
+    /// Delays the program's next turn in proportion to the fuel that a delivery used.
     pub(super) fn charge(&mut self, fuel: u64) {
         self.share.turn = self.share.turn.saturating_add(fuel / limits::ACTOR_TURN_FUEL);
     }
@@ -118,7 +117,7 @@ impl Actors<'_> {
         v1::ActorMail { from, message, index: self.at.index, ..Default::default() }
     }
 
-    /// Puts a message into an actor's inbox, for an author.
+    /// Queues a message from `author` in an actor's inbox.
     pub(super) fn send(
         &mut self,
         author: &PublicKey,
@@ -132,7 +131,7 @@ impl Actors<'_> {
     /// on failure.
     ///
     /// # Errors
-    /// `not-found` for an unknown actor; `conflict` for a stopped actor; `exhausted` when too much mail waits.
+    /// `not-found` for an unknown actor; `conflict` for a stopped actor; `exhausted` if too many messages are pending.
     pub(crate) fn post(&mut self, to: &str, mail: &v1::ActorMail) -> Result<u64, Fault> {
         // A guest can pass any string as `to`.
         ActorId::new(to)?;
@@ -177,8 +176,7 @@ impl Actors<'_> {
         Ok(mailbox.info)
     }
 
-    /// Gives the actor a place in the queue, if mail waits for it and it has none. The caller writes the
-    /// records.
+    /// Adds the actor to the delivery queue if it has mail and is not already queued. The caller writes the records.
     pub(super) fn enqueue(&mut self, mailbox: &mut Mailbox) -> Result<(), Fault> {
         let Mailbox { info, share, queue } = mailbox;
         if info.turn != 0 || info.waiting == 0 {
@@ -246,7 +244,8 @@ impl Actors<'_> {
         self.put_share(&record.program, &share)
     }
 
-    /// The program that a dead letter counts against. A sending actor pays, so it cannot use up the receiver's quota.
+    /// Returns the program whose quota a dead letter counts against. A sending actor is charged, so that it cannot
+    /// exhaust the receiver's quota.
     fn program_of(&self, actor: &str, mail: &v1::ActorMail) -> Result<String, Halt> {
         if let Some(v1::ActorSender { sender: Some(Sender::Actor(of)) }) = &mail.from {
             return Ok(of.program.clone());
@@ -317,7 +316,7 @@ impl Actors<'_> {
             ))
         })?;
         self.drop_letter(&letter)?;
-        // An author asked for the retry, so the message starts a new chain.
+        // An explicit retry starts a new message chain.
         let mail = v1::ActorMail { hops: 0, spent: 0, ..letter.mail.unwrap_or_default() };
         Ok(v1::ActorSent { waiting: self.post(&args.actor, &mail)? })
     }

@@ -1,4 +1,4 @@
-//! The native program `actor`: JSON state behind contracts, messages, history.
+//! The native `actor` program: contract-checked JSON state, messages and history.
 //!
 //! ```text
 //!   Actor          the program: decodes, names the needed grants, dispatches (args)
@@ -56,9 +56,9 @@ use std::sync::Arc;
 /// The index and the time of an entry.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct At {
-    /// Index of the entry.
+    /// The entry's log index.
     pub(crate) index: u64,
-    /// The log's clock.
+    /// The entry's timestamp.
     pub(crate) timestamp_us: u64,
 }
 
@@ -72,7 +72,7 @@ pub(crate) struct Actors<'a> {
     pub(crate) fuel: u64,
 }
 
-/// The program's code; its state is in the scope.
+/// The `actor` program. All its state is stored in the scope.
 pub(crate) struct Actor;
 
 impl Native for Actor {
@@ -133,7 +133,8 @@ impl Native for Actor {
     }
 }
 
-/// Splits `upkeep` into the actors' context, the entry's notification state, and the notes of an explained run.
+/// Splits `upkeep` into the actor context, the entry's notification state, and the delivery trace if the run is being
+/// explained.
 fn split<'a>(
     upkeep: &'a mut Upkeep<'_>,
 ) -> (Actors<'a>, &'a mut Notifications, Option<&'a mut Vec<DeliveryExplained>>) {
@@ -180,8 +181,8 @@ fn has_mail(scope: &Scope) -> Result<bool, Halt> {
     Ok(records::queue(scope)?.placed > records::queue(scope.view())?.placed)
 }
 
-/// Turns an error into a halt, because no instruction could report it. Such an error is a defect: a failed message
-/// becomes a dead letter, and nothing else can fail within the limits of delivery.
+/// Converts an error to a halt, since there is no instruction to report it. Any such error is a bug: failed messages
+/// become dead letters, and nothing else can fail within the delivery limits.
 fn settled<T>(done: Result<T, Fault>) -> Result<T, Halt> {
     Fault::outcome(done)?.map_err(|error| {
         Halt::new(format!("mail of actors: {}: a defect of the machine", error.message))

@@ -72,7 +72,7 @@ impl<'a> News<'a> {
     }
 }
 
-/// A truncated message that names only the entry, the program and the topic.
+/// Builds a truncated message with only the entry index, program and topic.
 pub(super) fn bare(index: u64, topic: &v1::ActorTopic) -> Vec<u8> {
     truncated((index, &topic.program, &topic.topic), Map::new())
 }
@@ -95,7 +95,7 @@ fn of_event(
     message.ok().filter(|message| message.len() <= limits::ACTOR_MESSAGE_BYTES_MAX)
 }
 
-/// Bytes as text under `name`, or as base64 under `name_base64`.
+/// Inserts `bytes` as text under `name`, or as base64 under `name_base64` if they are not UTF-8.
 fn put_bytes(object: &mut Map<String, serde_json::Value>, name: &str, bytes: &[u8]) {
     match std::str::from_utf8(bytes) {
         Ok(text) => object.insert(name.to_owned(), text.into()),

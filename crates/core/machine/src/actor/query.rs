@@ -1,4 +1,4 @@
-//! Reads the actors of a view, for queries.
+//! Read-only queries on actors.
 
 use super::{history, records, running, upgrade};
 use crate::{Fault, Halt, Machine, grants::decode_stored, programs};
@@ -21,22 +21,22 @@ pub struct ActorPage<T> {
 /// The state of an actor after one of its steps.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ActorState {
-    /// The actor as it is now.
+    /// The actor's current record.
     pub info: v1::ActorInfo,
-    /// The step.
+    /// The step number.
     pub step: u64,
     /// BLAKE3 of the state after the step.
     pub hash: Vec<u8>,
-    /// The state as canonical JSON. If the state is not kept, the step from which a replay computes it.
+    /// The state as canonical JSON or, if it was evicted, the step to replay from.
     pub state: Result<Value, u64>,
 }
 
 /// One page of dead letters.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ActorLetters {
-    /// Oldest first.
+    /// The dead letters, oldest first.
     pub letters: Vec<v1::ActorLetter>,
-    /// The `after` of the next page, if more letters may follow.
+    /// The `after` cursor for the next page, if there may be more.
     pub next: Option<u64>,
 }
 
@@ -61,7 +61,7 @@ pub(super) fn whole(view: &View, actor: &str) -> Result<(v1::ActorInfo, Scope), 
 }
 
 impl Machine {
-    /// An actor.
+    /// Returns an actor's record.
     ///
     /// # Errors
     /// `not-found`, or a halt.
@@ -72,7 +72,7 @@ impl Machine {
     /// The current state of an actor, or its state after `step`.
     ///
     /// # Errors
-    /// `not-found`, when there is no such actor or step; `conflict`, while the actor is being removed; or a halt.
+    /// `not-found` for an unknown actor or step; `conflict` while the actor is being removed; or a halt.
     pub fn actor_state(
         &self,
         view: &View,
@@ -86,10 +86,10 @@ impl Machine {
         Ok(ActorState { info, step, hash: record.after, state })
     }
 
-    /// Actors whose ids begin with `prefix`, of one program or of all, by id.
+    /// Lists actors whose ids start with `prefix`, sorted by id and optionally filtered by `program`.
     ///
     /// # Errors
-    /// A halt.
+    /// Fails only with a halt.
     pub fn actor_list(
         &self,
         view: &View,
@@ -136,7 +136,7 @@ impl Machine {
         Ok(decoded("step", page)?)
     }
 
-    /// Dead letters with numbers above `after`: of one actor, or of all.
+    /// Lists dead letters numbered above `after`, optionally filtered by `actor`.
     pub fn actor_letters(
         &self,
         view: &View,
@@ -169,7 +169,7 @@ impl Machine {
         Ok(decoded::<v1::ActorLetter>("dead letter", page)?.items.pop())
     }
 
-    /// The timers of an actor, by name.
+    /// Lists an actor's timers, sorted by name.
     pub fn actor_timers(
         &self,
         view: &View,
@@ -194,7 +194,7 @@ impl Machine {
         Ok(ActorPage { items, more })
     }
 
-    /// The subscriptions of an actor, by program, topic and prefix.
+    /// Lists an actor's subscriptions, sorted by program, topic and prefix.
     pub fn actor_subscriptions(
         &self,
         view: &View,

@@ -86,7 +86,7 @@ pub(crate) fn number_of(key: &[u8]) -> Result<u64, Halt> {
     number.ok_or_else(|| Halt::new("state: a key of an actor has no number"))
 }
 
-/// The prefix of an actor's rows, in the keyspaces whose keys begin with the actor.
+/// Returns the key prefix for an actor's rows in keyspaces keyed by actor.
 pub(crate) fn of_actor(actor: &str) -> Vec<u8> {
     let mut key = Vec::with_capacity(actor.len() + 9);
     key.extend_from_slice(actor.as_bytes());
@@ -174,7 +174,7 @@ pub(crate) fn info(state: &impl Read, actor: &str) -> Result<Option<v1::ActorInf
     record(state, "actor", &info_key(actor))
 }
 
-/// The counters of all actors of the realm.
+/// Reads the realm-wide actor counters.
 pub(crate) fn queue(state: &impl Read) -> Result<v1::ActorQueue, Halt> {
     decode_stored("queue of actors", state.read_often(&queue_key())?.as_deref().unwrap_or_default())
 }
@@ -188,7 +188,7 @@ pub(crate) fn program(state: &impl Read, program: &str) -> Result<v1::ActorProgr
     }))
 }
 
-/// The state that was stored with `step`, if it is kept.
+/// Reads the state stored with `step`, unless it was evicted.
 pub(crate) fn state(state: &impl Read, actor: &str, step: u64) -> Result<Option<Value>, Halt> {
     Ok(state.read(&numbered_key(STATE, actor, step))?)
 }
@@ -244,12 +244,12 @@ pub(crate) fn delete_present(scope: &mut Scope, key: Key) -> Result<(), Fault> {
     Ok(())
 }
 
-/// The halt for a record that must exist and is missing.
+/// Builds the halt error for a missing required record.
 pub(crate) fn missing(what: &str, actor: &str) -> Halt {
     Halt::new(format!("state: {what} of actor {actor} is missing"))
 }
 
-/// The last part of a key: an actor's id.
+/// Extracts the actor id from the last part of `key`.
 pub(crate) fn actor_of(key: &[u8]) -> Result<&str, Halt> {
     let id = key.rsplit(|b| *b == 0).next().unwrap_or_default();
     std::str::from_utf8(id).map_err(|_| Halt::new("state: an actor's id is malformed"))
@@ -284,7 +284,7 @@ impl Actors<'_> {
         share(self.scope, program)
     }
 
-    /// A share that equals the default is not stored.
+    /// Stores a program's usage record, or deletes it if it equals the default.
     pub(crate) fn put_share(&mut self, program: &str, share: &v1::ActorShare) -> Result<(), Fault> {
         let key = share_key(program);
         if *share == v1::ActorShare::default() {

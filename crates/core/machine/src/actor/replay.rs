@@ -24,7 +24,7 @@ use data_encoding::HEXLOWER;
 use std::{ops::Bound, sync::Arc};
 use v1::actor_step::Kind;
 
-/// A part of a history that was replayed.
+/// The result of replaying part of an actor's history.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ActorReplay {
     /// The number of verified steps.
@@ -42,7 +42,7 @@ pub struct ActorReplay {
 /// A mismatch between a recorded step and its replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActorDifference {
-    /// The step.
+    /// The step number.
     pub step: u64,
     /// The part of the step that differs.
     pub what: String,
@@ -95,8 +95,8 @@ impl Machine {
     /// realm no longer keeps it.
     ///
     /// # Errors
-    /// `not-found`, when actor, step, state or component are not kept; `conflict`, while the actor is being
-    /// removed; `invalid`, when `state` is not the right one; `exhausted` at the deadline; or a halt.
+    /// `not-found` if the actor, step, state or component is not stored; `conflict` while the actor is being removed;
+    /// `invalid` if `state` does not match the history; `exhausted` at the deadline; or a halt.
     pub fn actor_replay(
         &self,
         view: &View,
@@ -129,7 +129,7 @@ impl Machine {
 }
 
 impl Replayer<'_> {
-    /// Chain and state before step `from`.
+    /// Returns the chain hash and state before step `from`.
     fn start(&self, from: u64, state: Option<Vec<u8>>) -> Result<(Hash, Value), Fault> {
         let actor = &self.info.actor;
         if from == 1 {
@@ -256,8 +256,8 @@ impl Replayer<'_> {
         })
     }
 
-    /// A kept state, and the steps from there to the state after `record`, last step first. The path has no rollback,
-    /// because the search jumps to the target of each rollback.
+    /// Returns a stored state and the steps that lead from it to the state after `record`, in reverse order. The path
+    /// contains no rollbacks, because the search jumps to each rollback's target.
     fn path_to(&self, record: &v1::ActorStep) -> Result<(Value, Vec<u64>), Fault> {
         let actor = &self.info.actor;
         let mut record = record.clone();
@@ -356,7 +356,7 @@ impl Replayer<'_> {
         )))
     }
 
-    /// The advice in the error for a step that cannot be replayed.
+    /// Returns the hint to show when a step cannot be replayed.
     fn remedy(&self) -> Result<String, Fault> {
         Ok(match self.start_after(self.step)? {
             Some(from) => format!("what is behind can be, with --from {from}"),
@@ -364,7 +364,8 @@ impl Replayer<'_> {
         })
     }
 
-    /// The first step after `step` at which a replay can start: its component and its starting state are kept.
+    /// Finds the first step after `step` whose component and starting state are both stored, so that a replay can start
+    /// there.
     fn start_after(&self, step: u64) -> Result<Option<u64>, Fault> {
         let prefix = records::of_actor(&self.info.actor);
         let mut at = step;

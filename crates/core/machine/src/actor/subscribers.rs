@@ -1,4 +1,4 @@
-//! An in-memory index of all subscriptions of one state.
+//! An in-memory index of the subscriptions in a state.
 //!
 //! A prefix matches a key by whole segments. So a look-up tries only the prefixes that end at a segment boundary of the
 //! key. Prefixes are sorted so that the descendants of a prefix follow it directly.
@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 pub(crate) struct Subscriber {
     pub(super) topic: v1::ActorTopic,
     pub(super) author: PublicKey,
-    /// The grants that subscribing needed. The subscription lasts only while its author holds them.
+    /// The grants required to subscribe. The subscription is valid only while its author holds them.
     pub(super) needs: [RequiredGrant; 2],
 }
 
@@ -51,7 +51,8 @@ impl Topics {
         self.0.get(program)?.get(topic)
     }
 
-    /// Whether an actor subscribed to the events of any contract. A contract may call every other one.
+    /// Returns whether any actor subscribes to contract events. Which contract is irrelevant, since each may call any
+    /// other.
     pub(crate) fn watch_contracts(&self) -> bool {
         self.0.keys().any(|program| !natives::PROGRAMS.contains(&program.as_str()))
     }
@@ -120,7 +121,8 @@ impl Subscribers {
         (reached, looks)
     }
 
-    /// The most subscriptions that any one key under `prefix` matches. Takes one pass over the prefixes there.
+    /// Returns the maximum number of subscriptions matched by any one key under `prefix`. Makes a single pass over the
+    /// prefixes below it.
     pub(super) fn most_reached(&self, prefix: &[u8]) -> usize {
         let prefix = by_segments(prefix);
         let at = |end: usize| self.0.get(&prefix[..end]).map(BTreeMap::len);
@@ -154,7 +156,7 @@ fn by_segments(key: &[u8]) -> Vec<u8> {
     key.iter().map(place).collect()
 }
 
-/// As [`is_prefix`](althing_protocol::is_prefix), for keys that [`by_segments`] has recoded.
+/// Like [`is_prefix`](althing_protocol::is_prefix), but for keys recoded by [`by_segments`].
 fn reaches(prefix: &[u8], key: &[u8]) -> bool {
     let Some(rest) = key.strip_prefix(prefix) else { return false };
     prefix.is_empty() || prefix.ends_with(&[0]) || rest.is_empty() || rest.starts_with(&[0])

@@ -1,9 +1,9 @@
 //! Turns events and changed keys into messages for the actors that subscribed.
 //!
-//! Subscribers are notified after an instruction has succeeded, within its savepoint. Notifying never fails the
-//! instruction. If a subscription misses a notification, a dead letter reports that, without the data. The subscription
-//! gets no second report while that letter is kept. Entries have room for these letters beyond the write limit of
-//! instructions. A key that the subscription's author may not read is skipped, and does not count as missed.
+//! Subscribers are notified after an instruction succeeds, within its savepoint. Notifying never fails the instruction.
+//! A missed notification is reported in a dead letter without the data, and not reported again while that letter
+//! exists. Entries reserve space for these letters on top of the instructions' write limit. Keys that the
+//! subscription's author may not read are skipped and do not count as missed.
 //!
 //! A subscription ends with one dead letter when its actor has stopped, or its author has lost a needed grant.
 
@@ -27,11 +27,11 @@ use std::{
 };
 use v1::actor_sender::Sender;
 
-/// The most bytes that `Actors::note` writes. The prefix counts twice: in the dead letter, and in the key that stores
-/// the letter's number. The rest is overhead.
+/// Upper bound on the bytes written by `Actors::note`. The prefix is stored twice: in the dead letter, and in the key
+/// that holds the letter's number. The rest is overhead.
 const NOTE_BYTES_MAX: usize = 2 * limits::ACTOR_PREFIX_BYTES_MAX + 1_536;
 
-// An entry notes each subscription at most once, including subscriptions that the entry adds.
+// An entry reports at most one miss per subscription, including subscriptions that it adds.
 const _: () = assert!(
     (limits::ACTOR_SUBSCRIPTIONS_MAX as usize + limits::BATCH_PAYLOADS_MAX) * NOTE_BYTES_MAX
         <= limits::ENTRY_NOTES_BYTES_MAX
@@ -44,7 +44,7 @@ pub(crate) struct Notifications {
     bytes: usize,
     /// The number of prefixes and subscriptions examined.
     looks: usize,
-    /// Whether the entry has reached a limit, and sends no further notification.
+    /// Whether the entry has reached a limit and stopped sending notifications.
     full: bool,
     /// Subscriptions whose missed notification has already been reported.
     noted: BTreeSet<Key>,
@@ -67,8 +67,8 @@ impl Notifications {
         Some(reached)
     }
 
-    /// Counts one more message of `bytes`, if the entry's limits allow it. `written` is the size of the entry's writes.
-    /// If true, there is room for the message, or for a dead letter and the end of the subscription.
+    /// Reserves one message of size `bytes` if the entry's limits allow it. `written` is the size of the entry's writes
+    /// so far. On success there is capacity for either the message, or a dead letter plus removing the subscription.
     fn take(&mut self, bytes: usize, written: usize) -> bool {
         self.full |= self.messages == limits::ENTRY_TOPIC_MESSAGES_MAX
             || self.bytes + bytes > limits::ENTRY_TOPIC_BYTES_MAX
@@ -85,12 +85,12 @@ impl Notifications {
         self.ended.entry(program.to_owned()).or_default().entry(topic.to_owned()).or_default();
     }
 
-    /// The subscriptions added since the topic ended, or `None` if the topic has not ended.
+    /// Returns the subscriptions added since the whole topic was reported as missed, or `None` if it has not been.
     fn since_end(&mut self, program: &str, topic: &str) -> Option<&mut Vec<Subscriber>> {
         self.ended.get_mut(program)?.get_mut(topic)
     }
 
-    /// Remembers the subscriptions that `changes` add to ended topics.
+    /// Records subscriptions that `changes` add to topics already reported as missed.
     fn came(&mut self, changes: &[Change]) -> Result<(), Halt> {
         let topics = changes.iter().filter(|change| change.key.keyspace() == records::TOPIC);
         for bytes in topics.filter_map(|change| change.new.as_deref()) {
@@ -108,7 +108,7 @@ impl Notifications {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SubscriptionState {
     Lasts,
-    /// The author has lost a grant that subscribing needed.
+    /// The author has lost a grant that the subscription requires.
     Lapsed,
     Ended,
 }
@@ -211,7 +211,7 @@ impl Actors<'_> {
             } else if let Some(reached) = told.look(subscribers, news.key) {
                 self.tell_one(&reached, &news, &table, &mut asked, told)?;
             } else {
-                // No look-ups are left, so any subscriber of the topic may miss a notification.
+                // The lookup budget is exhausted, so any subscriber to this topic may miss a notification.
                 told.end(news.program, news.topic);
                 for subscriber in subscribers.all() {
                     self.note(subscriber, told)?;
@@ -277,8 +277,8 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Reports a missed notification in a dead letter without data: at most once an entry, and only if no earlier such
-    /// letter is kept. The subscription may have ended earlier in the same instruction.
+    /// Reports a missed notification as a dead letter without data, at most once per entry and only if no earlier
+    /// report still exists. The subscription may have been removed earlier in the same instruction.
     fn note(&mut self, to: &Subscriber, told: &mut Notifications) -> Result<(), Fault> {
         let key = records::subscribed_key(&to.topic);
         if told.noted.contains(&key) {

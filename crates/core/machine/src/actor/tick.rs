@@ -1,4 +1,4 @@
-//! The actors' part of a tick: timers, deliveries and upgrades.
+//! Periodic actor work: timers, deliveries and upgrades.
 //!
 //! A tick has no work list. It finds due work in the state, and does that work in key order, up to its limits. Leftover
 //! work stays due, and a tick without work changes nothing. Timers, deliveries and upgrades each have their own write
@@ -8,8 +8,8 @@ use super::{Actors, records, timers};
 use crate::{Budget, DeliveryExplained, Due, Fault, Halt, context::Events};
 use althing_state::View;
 
-/// When a tick has work for actors. After [`Due::Now`] a tick always makes progress, because paused actors leave the
-/// queue.
+/// Returns when actors next need a tick. After [`Due::Now`] a tick always makes progress, because paused actors leave
+/// the queue.
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     let queue = records::queue(view)?;
     if queue.ready > 0 || queue.upgrading > 0 {
@@ -22,7 +22,7 @@ pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
 }
 
 impl Actors<'_> {
-    /// Does the due work. Adds the result of each delivery to `seen`.
+    /// Runs due timers, deliveries and upgrades. Adds each delivery result to `seen`.
     pub(crate) fn tick(
         &mut self,
         budget: Budget,
@@ -36,8 +36,8 @@ impl Actors<'_> {
         if queue.upgrading == 0 {
             return self.deliver(deliveries, fuel, seen);
         }
-        // The first phase starts no run once half of the fuel is used, the second once all is used. One run can use all
-        // the fuel, so upgrades and deliveries take turns at going first.
+        // The first phase stops starting guests at half the fuel budget, the second at the full budget. A single guest
+        // can use all the fuel, so upgrades and deliveries alternate in going first.
         let upgrades_first = queue.upgrades_first;
         queue.upgrades_first = !upgrades_first;
         self.put_queue(&queue)?;

@@ -1,9 +1,9 @@
 //! Timers: messages scheduled by the log's clock.
 //!
-//! A timer is due once an entry's time reaches `due_us`. Missed firings merge into one, whether the realm had no leader
-//! or the previous message still waited. A periodic timer has at most one message in the inbox, and is not scheduled
-//! while that message waits. Delivery schedules the timer for its first future time. So the timers of paused actors
-//! cause no ticks.
+//! A timer is due once an entry's timestamp reaches `due_us`. Missed firings are coalesced, whether the realm had no
+//! leader or the previous message was still pending. A periodic timer has at most one message in the inbox and is
+//! unscheduled until it is delivered, which schedules the next future firing. So the timers of paused actors do not
+//! cause ticks.
 //!
 //! A timer ends after its only firing, when its actor has stopped, or when its author may no longer send. In the last
 //! two cases its message becomes a dead letter with the reason.
@@ -87,7 +87,7 @@ impl Actors<'_> {
         }
         timer.message_bytes = message.len() as u64;
         (timer.author, timer.index) = (author.0.to_vec(), self.at.index);
-        // A replacement needs no further room unless its message is larger.
+        // Replacing a timer only needs a quota check if the new message is larger.
         if before.is_none_or(|before| before.message_bytes < timer.message_bytes) {
             self.check_timer_room(&info.program, &timer)?;
         }
@@ -134,7 +134,7 @@ impl Actors<'_> {
         self.put_share(program, &share)
     }
 
-    /// Stores a timer, and schedules it unless its message still waits.
+    /// Stores a timer and schedules it, unless its last message is still pending.
     fn put_timer(&mut self, timer: &v1::ActorTimer) -> Result<(), Fault> {
         if timer.sent.is_none() {
             self.scope.put(records::due_key(timer), Vec::new())?;
@@ -210,7 +210,7 @@ impl Actors<'_> {
         let mail = self.mail_of(&timer)?;
         let may = self.check_sender(&info, &mail)?;
         let runs = running::check_running(&info).is_ok();
-        // If there is no room for the message, the timer fires again at its first scheduled time after this delay.
+        // If the mail quota is exhausted, retry at the first scheduled time after this delay.
         let retry_us = self.at.timestamp_us.saturating_add(limits::ACTOR_TIMER_RETRY_US);
         let retry_us = next_us(&timer, retry_us).filter(|_| runs && may.is_ok());
         let Some(retry_us) = retry_us else {

@@ -1,6 +1,6 @@
 //! Subscriptions of actors to a program's events, or to changed keys.
 //!
-//! The grants that subscribing needs are checked again at each notification.
+//! The grants required to subscribe are rechecked on every notification.
 
 use super::{
     Actors, records,
@@ -18,7 +18,7 @@ use prost::Message;
 use std::sync::Arc;
 use v1::image_info::Kind;
 
-/// The topic of `sys` that stands for changed keys.
+/// The `sys` topic for key changes.
 pub(super) const KV: &str = "kv";
 
 /// Caches the subscriptions of the most recently used state.
@@ -163,7 +163,7 @@ impl Actors<'_> {
         self.amend_topics(&gone, |topics| topics.remove(topic))
     }
 
-    /// Gives the subscriptions a new version, and updates the cache. For a removal, `change` has no author.
+    /// Bumps the subscription table's version and updates the cache. For a removal, `change` has no author.
     fn amend_topics(
         &mut self,
         change: &v1::ActorSubscription,

@@ -25,7 +25,7 @@ pub(super) struct Handled {
 }
 
 impl Actors<'_> {
-    /// The guest's result for a message, and the fuel used. Writes nothing.
+    /// Runs the guest on a message without writing anything. Returns its result and the fuel used.
     pub(super) fn ask(
         &mut self,
         info: &v1::ActorInfo,
@@ -106,7 +106,7 @@ impl Actors<'_> {
         self.commit(info, &running, mail, next?, fuel).map(reply)
     }
 
-    /// A request may overtake a limited number of waiting messages, but none of its own author.
+    /// Checks that a request overtakes only a limited number of pending messages, and none from the same author.
     fn check_overtakes(&self, info: &v1::ActorInfo, author: &PublicKey) -> Result<(), Fault> {
         let first = info.next_mail.saturating_sub(info.waiting);
         let own = |mail: &v1::ActorMail| match &mail.from {
@@ -133,7 +133,7 @@ impl Actors<'_> {
     }
 }
 
-/// The sender's history has only the hash of a sent message. The receiver's history has the bytes.
+/// Builds the sender's history record for a message. It stores only the hash; the receiver's history has the bytes.
 pub(super) fn out(sent: &Sent) -> v1::ActorOut {
     let hash = Hash::of(&sent.message).0.to_vec();
     v1::ActorOut { to: sent.to.clone(), message: Vec::new(), hash }
@@ -206,7 +206,7 @@ mod tests {
             assert_eq!(last, hops, "{count} at once");
             assert!(messages <= u64::from(limits::ACTOR_CAUSED_MAX), "{count} at once: {messages}");
         }
-        // A turn that sends nothing spends nothing.
+        // A turn that sends no messages does not use up the allowance.
         assert_eq!(caused((3, 7), 0), Ok((4, 7)));
         let reason = caused((2, limits::ACTOR_CAUSED_MAX - 5), 6).unwrap_err();
         assert!(reason.contains("one of 6 that were sent at once, and 5 are left"), "{reason}");

@@ -1,4 +1,4 @@
-//! Upgrades all actors of a program to another version, or none of them.
+//! Atomically upgrades all actors of a program to another version.
 //!
 //! ```text
 //!   begin     sys/activate, sys/rollback: the program's actors pause, their mail waits
@@ -29,7 +29,7 @@ use prost::Message;
 use std::ops::Bound;
 use v1::{actor_info::Status, actor_step::Kind};
 
-/// The topic of the event of a failed upgrade.
+/// Event topic for a failed upgrade.
 const FAILED: &str = "program.upgrade_failed";
 /// Retry delay while actors are being migrated or swept, in milliseconds.
 const RETRY_MS: u64 = 500;
@@ -104,7 +104,7 @@ impl Actors<'_> {
         self.put_program(&of)
     }
 
-    /// Forgets a program that is removed.
+    /// Deletes the actor bookkeeping for a removed program.
     pub(crate) fn forget_program(&mut self, program: &str) -> Result<(), Fault> {
         let of = self.program(program)?;
         if of.actors > 0 {
@@ -128,8 +128,8 @@ impl Actors<'_> {
         self.put_queue(&queue)
     }
 
-    /// Advances the upgrades, program by program, up to the limits of a tick. Starts after the program at which the
-    /// last tick ended, so no upgrade waits for another to finish. Starts no further run once `fuel_max` is used.
+    /// Advances upgrades round-robin within the tick's limits, starting after the program where the last tick stopped
+    /// so that none starves. Stops starting guests once `fuel_max` is used.
     pub(super) fn advance_upgrades(
         &mut self,
         fuel_max: u64,

@@ -1,4 +1,4 @@
-//! A cron expression: a set of times on a wall clock.
+//! Parses cron expressions and matches them against wall-clock times.
 
 use super::Parsed;
 use super::date::{self, DAY, HOUR, MINUTE};
@@ -12,7 +12,7 @@ pub(super) struct Cron {
     days: Set,
     months: Set,
     weekdays: Set,
-    /// As in crontab(5): if neither day nor weekday begins with `*`, one of the two is enough.
+    /// Whether matching either day or weekday suffices. As in crontab(5), true if neither starts with `*`.
     is_either_day: bool,
     pub(super) follows_real_time: bool,
 }
@@ -49,7 +49,7 @@ impl Cron {
         Ok(cron)
     }
 
-    /// The first match from `wall` on. The search ends with the year of `horizon`.
+    /// Returns the first match at or after `wall`, searching to the end of the year containing `horizon`.
     pub(super) fn first_from(&self, wall: i64, horizon: i64) -> Option<i64> {
         let today = wall.div_euclid(DAY);
         (date::year_of(today)..=date::year_of(horizon / DAY))
@@ -70,7 +70,7 @@ impl Cron {
         })
     }
 
-    /// The first matching second of a day from `least` on. `least` may be negative.
+    /// Returns the first matching second of the day at or after `least`, which may be negative.
     fn time_from(&self, least: i64) -> Option<i64> {
         let parts = |set: Set, start: i64, unit: i64| {
             set.at_least((least - start) / unit).map(move |value| start + value * unit)

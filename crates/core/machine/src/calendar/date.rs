@@ -1,4 +1,4 @@
-//! The Gregorian calendar. A day is a number that counts from 1 January 1970.
+//! Gregorian calendar arithmetic. Days are counted from 1 January 1970.
 
 pub(super) const MINUTE: i64 = 60;
 pub(super) const HOUR: i64 = 60 * MINUTE;
@@ -8,7 +8,7 @@ pub(super) fn is_leap(year: i64) -> bool {
     year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
 }
 
-/// January is month 1.
+/// Returns the number of days in `month` (January is 1).
 pub(super) fn days_in(year: i64, month: i64) -> i64 {
     match month {
         2 => 28 + i64::from(is_leap(year)),
@@ -30,7 +30,7 @@ pub(super) fn year_of(day: i64) -> i64 {
     guess - i64::from(day < first_of(guess, 1)) + i64::from(day >= first_of(guess + 1, 1))
 }
 
-/// Sunday is 0. Day 0 was a Thursday.
+/// Returns the day of the week (Sunday is 0). Day 0 was a Thursday.
 pub(super) fn weekday(day: i64) -> i64 {
     (day + 4).rem_euclid(7)
 }

@@ -2,7 +2,7 @@
 
 use super::Parsed;
 
-/// Numbers from 0 to 63.
+/// A bit set of the numbers 0 to 63.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Set(u64);
 
@@ -43,7 +43,7 @@ pub(super) const WEEKDAYS: Field = Field {
     names: "sunday monday tuesday wednesday thursday friday saturday",
 };
 
-/// Stands for `L` among the days.
+/// Sentinel for `L`, the last day of the month.
 pub(super) const LAST_DAY: i64 = 0;
 /// Sunday can be written as 7 as well as 0.
 const LATE_SUNDAY: i64 = 7;
@@ -82,7 +82,7 @@ impl Field {
         Ok(values.fold(0, |bits, value| bits | (1 << (value % (self.max + 1)))))
     }
 
-    /// A longer step is refused, because `*/90` would not mean every 90 minutes.
+    /// Parses a step. Rejects steps larger than the field's range, because `*/90` would not mean every 90 minutes.
     fn step(&self, text: &str) -> Parsed<i64> {
         let count = self.max - self.min + 1;
         let step = number(text).filter(|step| (1..=count).contains(step));
@@ -102,7 +102,7 @@ impl Field {
     }
 }
 
-/// Digits only: `str::parse` would take a sign too.
+/// Parses digits only. `str::parse` alone would also accept a sign.
 fn number(text: &str) -> Option<i64> {
     text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
 }

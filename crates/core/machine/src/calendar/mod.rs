@@ -1,4 +1,4 @@
-//! When a schedule fires: a cron expression in a time zone.
+//! Computes when a schedule fires, from a cron expression and a time zone.
 //!
 //! Firings affect outcomes, so the zone is a POSIX rule from the state, never this machine's time zone database. Times
 //! in this module are seconds since 1970, either real (`at`) or on the zone's wall clock (`wall`). A `u64` of
@@ -21,9 +21,9 @@ const HORIZON_SECONDS: i64 = 41 * 366 * date::DAY;
 
 /// The times at which a schedule fires.
 ///
-/// If a field of the time begins with `*`, or if every hour matches, the schedule follows real time:
-/// it fires whenever the wall clock matches. Any other schedule has fixed times. A fixed time that
-/// the clock skips fires right after the gap. A fixed time that the clock repeats fires only once.
+/// If a time field starts with `*`, or every hour matches, the schedule fires whenever the wall clock matches. All
+/// other schedules have fixed times: one that DST skips fires right after the gap, and one that DST repeats fires only
+/// once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Calendar {
     cron: Cron,
@@ -31,10 +31,10 @@ pub struct Calendar {
 }
 
 impl Calendar {
-    /// Reads an expression like `30 2 * * mon-fri` and a rule like `CET-1CEST,M3.5.0,M10.5.0/3`.
+    /// Parses a cron expression such as `30 2 * * mon-fri` and a POSIX time zone such as `CET-1CEST,M3.5.0,M10.5.0/3`.
     ///
     /// # Errors
-    /// `invalid` if either text is malformed, or if the expression names no day that exists.
+    /// `invalid` if either is malformed, or if the expression never matches a real date.
     pub fn parse(cron: &str, zone: &str) -> Result<Self> {
         Ok(Self {
             cron: read("cron expression", cron, CRON_BYTES_MAX, Cron::parse)?,
@@ -55,7 +55,7 @@ impl Calendar {
         u64::try_from(at).ok()?.checked_mul(SECOND_US)
     }
 
-    /// The first time from `at` on at which the wall clock matches.
+    /// Returns the first instant at or after `at` when the wall clock matches.
     fn next_match(&self, mut at: i64, horizon: i64) -> Option<i64> {
         loop {
             let span = self.zone.span(at);
@@ -78,7 +78,7 @@ fn read<T>(thing: &str, text: &str, bytes_max: usize, parse: fn(&str) -> Parsed<
     if text.len() > bytes_max {
         return Err(Error::invalid(format!("{thing}: longer than {bytes_max} bytes; shorten it")));
     }
-    // Errors quote the text, and are printed to terminals.
+    // Allow only printable ASCII, because errors quote the text and are printed to terminals.
     let text = text.trim_ascii().replace('\t', " ");
     if let Some(odd) = text.chars().find(|c| !matches!(c, ' '..='~')) {
         return Err(Error::invalid(format!(

@@ -10,12 +10,12 @@ pub(super) const OFFSET_SECONDS_MAX: i64 = 26 * HOUR;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Zone {
-    /// Seconds east of UTC. The text of a rule counts westwards.
+    /// Seconds east of UTC. POSIX TZ strings use the opposite sign.
     offset: i64,
     summer: Option<Summer>,
 }
 
-/// The zone's other offset. In Ireland, that offset is the lower one and holds in winter.
+/// The zone's DST rule. In Ireland, this offset is the lower one and applies in winter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Summer {
     offset: i64,
@@ -26,21 +26,21 @@ struct Summer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Change {
     day: Day,
-    /// On the wall clock before the change. Up to a week before or after the day's midnight.
+    /// Local time of the transition, in the offset before it. May be up to a week either side of the day's midnight.
     time: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Day {
-    /// `J60` is always 1 March.
+    /// Day of the year ignoring 29 February, so `J60` is always 1 March.
     Julian(i64),
-    /// Counts from 0, and counts 29 February.
+    /// Zero-based day of the year, including 29 February.
     Ordinal(i64),
-    /// Week 5 is the last week.
+    /// The nth weekday of a month. Week 5 means the last.
     InMonth { month: i64, week: i64, weekday: i64 },
 }
 
-/// An offset, and the time of the next change.
+/// A UTC offset and the time of the next transition.
 pub(super) struct Span {
     pub(super) offset: i64,
     pub(super) end: i64,
@@ -63,7 +63,7 @@ impl Zone {
         let Some(summer) = &self.summer else { return span };
         let year = date::year_of(at.div_euclid(DAY));
         let mut latest = i64::MIN;
-        // Both changes of a year may fall into the year before or after.
+        // A year's transitions may fall in the previous or next year.
         for year in year - 2..=year + 2 {
             let start = (summer.start.wall(year) - self.offset, summer.offset);
             let end = (summer.end.wall(year) - summer.offset, self.offset);
@@ -91,7 +91,7 @@ impl Zone {
         highest
     }
 
-    /// The first time at which the wall clock shows `wall` or more.
+    /// Returns the first instant at which the wall clock reaches or passes `wall`.
     pub(super) fn first_reaching(&self, wall: i64) -> i64 {
         let mut at = wall - OFFSET_SECONDS_MAX;
         loop {
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
         Some(Change { day, time: if self.eat('/') { self.time(167)? } else { 2 * HOUR } })
     }
 
-    /// `[+-]h[:m[:s]]`, in seconds.
+    /// Parses `[+-]h[:m[:s]]` into seconds.
     fn time(&mut self, hours_max: i64) -> Option<i64> {
         let is_negative = !self.eat('+') && self.eat('-');
         let mut seconds = self.number(0..=hours_max)? * HOUR;

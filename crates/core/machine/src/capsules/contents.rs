@@ -1,7 +1,7 @@
-//! The node's side of capsules: access to the content that a record describes.
+//! Traits through which the node provides capsule content to the state machine.
 //!
-//! If a method fails in an entry, the machine halts, because other nodes may succeed. So a node that expects to
-//! get the bytes later waits inside the method. If a method fails in a query, the contract gets the error.
+//! A failure while applying an entry halts the machine, because other nodes may succeed. So an implementation should
+//! block if it expects the bytes to arrive later. A failure in a query is returned to the contract.
 
 use super::Capsule;
 use althing_protocol::Result;
@@ -9,13 +9,13 @@ use prost::bytes::Bytes;
 
 /// Reads and writes the content of capsules for contracts.
 pub trait Contents: Send + Sync {
-    /// A reader of the original of `capsule`. In an entry, the leader has checked the seal.
+    /// Opens the untransformed content of `capsule`. In an entry, the leader has already verified the seal.
     ///
     /// # Errors
     /// When the record has no valid seal for its path, or this node lacks the key.
     fn open(&self, capsule: &Capsule, occasion: Occasion) -> Result<Box<dyn Reader>>;
 
-    /// A writer whose chunks and record depend only on `new` and on the bytes.
+    /// Creates a writer. Its chunks and record must depend only on `new` and the bytes written.
     ///
     /// # Errors
     /// When this node lacks the key.

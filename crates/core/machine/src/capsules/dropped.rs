@@ -1,4 +1,4 @@
-//! The records that lost their paths in an entry. Nodes fill the trash from them.
+//! Reports the capsule records that an entry unlinked, so that nodes can move them to the trash.
 //!
 //! The machine only reports them, so no outcome depends on the trash, and it works under every semantics version.
 
@@ -18,7 +18,7 @@ pub struct Dropped {
     /// The time of the entry, in microseconds since the Unix epoch.
     #[prost(uint64, tag = "1")]
     pub time_us: u64,
-    /// The records that lost a path or their last hold, and the values that were attached to these paths.
+    /// Records that were unlinked or lost their last hold, and the values attached to their paths.
     #[prost(message, repeated, tag = "2")]
     pub old: Vec<AtPath>,
     /// The records that the entry wrote. They distinguish a move from a deletion.
@@ -35,7 +35,7 @@ pub struct AtPath {
     /// The bytes.
     #[prost(bytes, tag = "2")]
     pub value: Vec<u8>,
-    /// Index of the entry that made the key. 0 for a held record.
+    /// Index of the entry that created the key, or 0 for a held record.
     #[prost(uint64, tag = "3")]
     pub create: u64,
     /// Index of the entry that wrote the value. 0 for a held record.
@@ -66,7 +66,7 @@ impl AtPath {
     }
 }
 
-/// Each writer calls this before it replaces or deletes the row `old` of a key of `sys`, or of a held capsule.
+/// Remembers `old` for the trash. Must be called before replacing or deleting a `sys` key or a held capsule.
 pub(crate) fn note(scope: &mut Scope, key: &Key, old: Option<Value>) {
     if let Some(old) = old.filter(|old| AtPath::of(key, old).is_some()) {
         scope.set_aside(key, old);
@@ -74,7 +74,7 @@ pub(crate) fn note(scope: &mut Scope, key: &Key, old: Option<Value>) {
 }
 
 impl Dropped {
-    /// None if no record was dropped in `scope`.
+    /// Collects the records unlinked in `scope`, or returns `None` if there are none.
     pub(crate) fn of(scope: &Scope, time_us: u64) -> Option<Self> {
         let mut old: Vec<_> = scope.aside().filter_map(|(key, row)| AtPath::of(key, row)).collect();
         let paths =

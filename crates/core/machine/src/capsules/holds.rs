@@ -1,4 +1,4 @@
-//! The capsules that programs hold.
+//! Reference counting for capsules held by programs.
 //!
 //! A hold copies the record, so the capsule outlives its path. A short journal lists the capsules that were added and
 //! removed, so a node can track a million holds without a scan.
@@ -43,7 +43,7 @@ pub fn held_by(view: &View, program: &str, id: &Hash) -> Result<Option<Capsule>,
     if count(view, program, id)? == 0 { Ok(None) } else { capsule(view, id) }
 }
 
-/// A page of the held capsules whose numbers are above `after`, with these numbers. An empty page is the end.
+/// Returns a page of held capsules numbered above `after`, with their numbers. An empty page marks the end.
 pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
     let after = after.to_be_bytes();
     let pairs = limits::SCAN_PAIRS_MAX;
@@ -58,8 +58,8 @@ pub fn list(view: &View, after: u64) -> Result<Vec<(u64, Capsule)>, Halt> {
     numbered.collect()
 }
 
-/// Counts how often a capsule got its first hold or lost its last one. A capsule gets the new count as its
-/// number.
+/// Returns the change counter, which increments when a capsule gains its first hold or loses its last. A newly held
+/// capsule is numbered with the new value.
 pub fn changes(view: &View) -> Result<u64, Halt> {
     Ok(rows::get(view, META, CHANGES)?.unwrap_or(0))
 }
@@ -83,7 +83,7 @@ pub fn held_in_row(keyspace: &str, value: &[u8]) -> Option<v1::HeldCapsule> {
     (keyspace == HELD).then(|| v1::HeldCapsule::decode(value).ok())?
 }
 
-/// The capsules that `program` holds, and their bytes.
+/// Returns the count and total size of the capsules that `program` holds.
 pub fn holdings(view: &View, program: &str) -> Result<v1::Holdings, Halt> {
     Ok(rows::get(view, PROGRAM, program.as_bytes())?.unwrap_or_default())
 }
@@ -136,7 +136,7 @@ pub(crate) fn release_some(scope: &mut Scope, program: &str) -> Result<bool, Fau
     Ok(page.more)
 }
 
-/// The first hold of `program` on `capsule`.
+/// Registers `program` as a new holder of `capsule`.
 fn join(scope: &mut Scope, program: &str, capsule: &Capsule) -> Result<(), Fault> {
     let Capsule { id, path, record, size } = capsule;
     let mut place = match rows::get(scope, PLACE, &id.0)? {
@@ -157,7 +157,7 @@ fn join(scope: &mut Scope, program: &str, capsule: &Capsule) -> Result<(), Fault
     put(scope, PROGRAM, program.as_bytes(), &holdings)
 }
 
-/// Ends all holds of `program` on the capsule `id`.
+/// Releases all holds that `program` has on capsule `id`.
 fn leave(scope: &mut Scope, program: &str, id: &[u8]) -> Result<(), Fault> {
     let missing = || rows::missing("a row of a held capsule");
     let place: v1::HeldPlace = rows::get(scope, PLACE, id)?.ok_or_else(missing)?;
@@ -191,7 +191,7 @@ fn journal_key(number: u64) -> Key {
     Key::new(JOURNAL, &(number % JOURNAL_CHANGES_MAX).to_be_bytes())
 }
 
-/// A contract may continue after a write is refused, so a change to several rows must be atomic.
+/// Runs a multi-row `change` atomically, because a contract may continue after a rejected write.
 fn whole<T>(
     scope: &mut Scope,
     change: impl FnOnce(&mut Scope) -> Result<T, Fault>,

@@ -1,4 +1,4 @@
-//! Capsules as the replicated core sees them, and the methods `sys/capsules.*`.
+//! Capsule support in the state machine, and the `sys/capsules.*` methods.
 //!
 //! The core has no realm keys and no chunks. So it treats any value that looks like a record as a capsule, and asks
 //! [`Contents`] for bytes only if the leader vouches for the record in the entry.
@@ -47,7 +47,7 @@ pub struct Capsule {
 }
 
 impl Capsule {
-    /// None if `value` does not look like a record.
+    /// Parses a capsule, or returns `None` if `value` does not look like a record.
     pub fn new(path: &str, value: &[u8]) -> Option<Self> {
         let size = size_of_record(value)?;
         Some(Self { id: capsules::id(path, value), path: path.into(), record: value.into(), size })
@@ -58,7 +58,7 @@ fn size_of_record(value: &[u8]) -> Option<u64> {
     capsules::claimed_size(value).filter(|size| *size <= CAPSULE_BYTES_MAX)
 }
 
-/// The way in which an instruction or a contract names a capsule.
+/// A reference to a capsule, by path or by id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Name<'a> {
     Path(&'a str),
@@ -87,16 +87,16 @@ impl<'a> Name<'a> {
 /// The capsules that an instruction passes to its contract.
 #[derive(Debug)]
 pub(crate) enum CallCapsules {
-    /// By `sys/capsules.call`: the capsules that may be opened.
+    /// From `sys/capsules.call`: the capsules that may be opened.
     Named { names: Vec<String>, prepared: v1::Prepared },
     /// From `sys/capsules.write`: records, keyed by their destination paths in the mount.
     Records(BTreeMap<String, Vec<u8>>),
 }
 
-/// The capsule at a path, or the held capsule with an id.
+/// Looks up a capsule by path, or a held capsule by id.
 ///
 /// # Errors
-/// `invalid` for a name that is neither; or this node's disk fails.
+/// `invalid` if `name` is neither a path nor an id, or a local disk error.
 pub fn named(view: &View, name: &str) -> Result<Option<Capsule>, Fault> {
     Ok(match Name::parse(name)? {
         Name::Id(id) => find(view, &id)?,
@@ -114,7 +114,7 @@ pub(crate) fn with_value<T>(
     Ok(Some(look(decode_pair(&stored)?.value)))
 }
 
-/// At the intake: the leader reads each named record, and writes each id into the entry.
+/// Limits the capsules per envelope at intake, because the leader reads each record and writes its id into the entry.
 pub(crate) fn check_envelope(batch: &Batch) -> Result<()> {
     let calls = batch.instructions.iter().filter_map(capsules::called);
     let count = calls.map(|call| call.capsules.len()).sum();
@@ -190,7 +190,7 @@ impl Native for Capsules {
         Handling { is_prepared: method == CALL, ..Handling::default() }
     }
 
-    /// If a name has no capsule, the name has no prerequisite: the contract gets `not-found`.
+    /// Returns the call's prerequisites. Missing capsules add none; the contract gets `not-found` for them.
     fn prerequisites(
         &self,
         view: &View,

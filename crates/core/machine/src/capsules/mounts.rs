@@ -1,7 +1,7 @@
 //! Mounts: folders whose names are managed by a contract.
 //!
-//! No record is stored under a key in a mount. `sys/capsules.write` passes the records to the mount's contract for one
-//! call, and the contract holds them. So watchers and actors never see such a key.
+//! Records in a mount are never stored under keys. `sys/capsules.write` passes them to the mount's contract for one
+//! call, and the contract holds them. So watchers and actors never see such keys.
 
 use super::{CallCapsules, size_of_record, with_value};
 use crate::{
@@ -22,7 +22,7 @@ use v1::{
     op::Op,
 };
 
-/// The method of the mount's contract that gets the writes.
+/// The contract method that receives writes to its mount.
 const METHOD: &str = "write";
 
 /// A top-level folder whose tree is managed by a contract.
@@ -63,7 +63,7 @@ pub fn mounts(view: &View) -> Result<Vec<Mount>, Halt> {
     Ok(mounts)
 }
 
-/// The mount above `key`, and the key as a path.
+/// Returns the mount that contains `key`, and the key as a path.
 pub(crate) fn above<'a>(rows: &dyn Read, key: &'a [u8]) -> Result<Option<(Mount, &'a str)>, Halt> {
     let path = str::from_utf8(key).ok().filter(|path| attached(path).is_none());
     let parts = path.and_then(|path| Some((path, path.strip_prefix('/')?.split_once('/')?.0)));
@@ -72,7 +72,7 @@ pub(crate) fn above<'a>(rows: &dyn Read, key: &'a [u8]) -> Result<Option<(Mount,
     Ok(with_value(rows, &format!("{MOUNTS}{name}"), read)?.flatten().map(|mount| (mount, path)))
 }
 
-/// Refuses a record at a key in a mount, where no reader would find the capsule. Other values cost no look-up.
+/// Rejects a plain put of a record inside a mount, where readers would never find it. Other values skip the lookup.
 pub(crate) fn check_plain_put(call: &Call<'_>, put: &v1::Put) -> Result<(), Fault> {
     if call.context.semantics < 2 || size_of_record(&put.value).is_none() {
         return Ok(());
@@ -143,7 +143,7 @@ impl Inside {
         Ok(())
     }
 
-    /// Hands the part to the mount's contract. If the contract finds a condition false, its work is undone.
+    /// Passes these conditions and writes to the mount's contract. Its changes are rolled back if a condition fails.
     fn hand_over(self, call: &mut Call<'_>) -> Result<bool, Fault> {
         let Some(Mount { path, program }) = self.mount else { return Ok(true) };
         // Anyone who can write the mount's key could name any contract. The grant shows that this one is authorised.

@@ -1,4 +1,4 @@
-//! The only part of a policy that the core reads: whether readers get something other than the original.
+//! Determines whether a policy transforms files on read. This is the only part of a policy that the core uses.
 
 use super::with_value;
 use crate::{Halt, grants::Read};
@@ -10,9 +10,9 @@ use serde_json::Value;
 pub(crate) struct Found {
     /// Whether the rule has `on-read` transforms, or cannot be read.
     pub(crate) hides_original: bool,
-    /// Keys that were looked up.
+    /// Number of keys looked up.
     pub(crate) looks: u64,
-    /// Bytes of the rule.
+    /// Size of the rule, in bytes.
     pub(crate) bytes: u64,
 }
 
@@ -35,7 +35,7 @@ pub(crate) fn find(rows: &dyn Read, path: &str) -> Result<Found, Halt> {
     Ok(Found { looks, ..Found::default() })
 }
 
-/// A transform without a trigger runs on read.
+/// Returns whether `rule` has no `on-read` transforms. A transform without a trigger runs on read.
 fn shows_original(rule: &[u8]) -> bool {
     let Ok(rule) = serde_json::from_slice::<Value>(rule) else { return false };
     let Some(policy) = rule["policy"].as_object() else { return false };

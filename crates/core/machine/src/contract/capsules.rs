@@ -46,7 +46,7 @@ impl Holds for ContractHost {
 }
 
 impl ContractHost {
-    /// Adds one hold of `capsule`.
+    /// Adds a hold on `capsule`.
     pub(super) fn keep(
         &mut self,
         capsule: &Capsule,
@@ -106,7 +106,7 @@ impl ContractHost {
         }
     }
 
-    /// Refuses the original to a program that may see only the output of `on-read` transforms.
+    /// Denies access to the original if the program may only see the output of `on-read` transforms.
     pub(super) fn check_original(&self, path: &str, effort: &mut Effort) -> Result<(), Fault> {
         let rule = rules::find(&self.work.scope, path)?;
         effort.rows += rule.looks;

@@ -70,7 +70,7 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    /// The `apply` of `program`, for the author of `context`.
+    /// Prepares a call to the `apply` export of `program` on behalf of the author in `context`.
     fn new(
         program: &'a str,
         method: &'a str,
@@ -102,7 +102,7 @@ impl Contracts {
         Self { images, contents, grants, topics }
     }
 
-    /// Runs a contract's `apply`. The caller undoes the writes when it failed.
+    /// Runs a contract's `apply`. On failure, the caller must roll back the writes.
     pub(crate) fn apply(
         self: &Arc<Self>,
         work: Work,
@@ -204,7 +204,7 @@ pub(crate) fn call(
     run_within(call, Run { brought: Some(Arc::new(brought)), ..run })
 }
 
-/// Lends the work of a native program to a contract.
+/// Runs a contract within a native program's scope.
 fn run_within(call: &mut native::Call<'_>, run: Run<'_>) -> Result<Vec<u8>, Fault> {
     let empty = Scope::new(call.scope.view().clone());
     let work = Work {

@@ -1,4 +1,4 @@
-//! A program that calls another one, inside the same scope.
+//! Calls from one program to another within the same scope.
 //!
 //! The calling program needs the grant; the author's grants do not count. If the callee fails, its writes and events
 //! are undone, but its log lines stay and its fuel is spent. Reentry is refused, so no program sees the half-done state

@@ -1,4 +1,4 @@
-//! The readers and writers of one running program. They end with its call.
+//! Capsule readers and writers of a running program. They are closed when its call returns.
 //!
 //! A reader buffers one chunk, and pays for each chunk that it loads. So memory and fuel depend neither on the
 //! capsule's size nor on the node's cache.
@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 
 /// Maximum number of readers and writers that a program can have open.
 const OPEN_MAX: usize = 16;
-/// To open a capsule, a node checks the seal and notes that the entry needs the chunks. That costs as much as
-/// finding this many chunks.
+/// Cost of opening a capsule, in chunk lookups. Covers verifying the seal and recording that the entry needs the
+/// chunks.
 const OPEN_CHUNKS: u64 = 2;
 const WRITER_DOMAIN: &[u8] = b"althing capsule writer v1";
 
@@ -57,7 +57,7 @@ impl Handles {
 }
 
 impl Reading {
-    /// An error is a failure of this node, and leaves the offset unchanged.
+    /// Reads up to `length` bytes. An error is a local node failure and leaves the offset unchanged.
     fn read(&mut self, length: usize, effort: &mut Effort) -> Result<Vec<u8>> {
         let length = self.size.saturating_sub(self.offset).min(length as u64) as usize;
         let mut bytes = Vec::with_capacity(length);
@@ -79,7 +79,7 @@ impl Reading {
     }
 }
 
-/// If `piece` has the byte at `offset`, the bytes from there on.
+/// Returns the rest of `piece` from `offset`, or `None` if it does not contain that offset.
 fn rest(piece: &Piece, offset: u64) -> Option<&[u8]> {
     let at = usize::try_from(offset.checked_sub(piece.start)?).ok()?;
     piece.bytes.get(at..).filter(|rest| !rest.is_empty())
@@ -202,7 +202,7 @@ impl ContractHost {
     }
 }
 
-/// A node's failure must not become an outcome, so an entry halts. A query has no outcome, and gets the error.
+/// Halts if applying an entry, because a local failure must not become a replicated outcome. Queries get the error.
 fn failed(occasion: Occasion, error: Error) -> HostError {
     match occasion {
         Occasion::Entry(_) => halt(error).into(),

@@ -41,7 +41,8 @@ impl Deadlines {
         editor.delete(self.space, &key(at_us, name))
     }
 
-    /// Reads only the floor. If that deadline was cleared, one tick does nothing but raise the floor.
+    /// Returns when the next deadline is due, using only the stored lower bound. If that deadline was cleared, the next
+    /// tick merely raises the bound.
     pub(crate) fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
         Ok(match rows::get::<Vec<u8>>(view, self.meta, FLOOR)? {
             Some(floor) => Due::at(rows::number(&floor, 0)?, now_us),

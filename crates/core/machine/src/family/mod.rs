@@ -1,4 +1,4 @@
-//! The parts that `jobs` and `leases` share: rows, deadlines, and one way to change the state.
+//! Code shared by `jobs` and `leases`: row access, deadlines and state editing.
 
 mod deadlines;
 pub(crate) mod rows;
@@ -11,7 +11,7 @@ use althing_state::{Key, Scope};
 use prost::Message;
 use std::sync::Arc;
 
-/// The state at one moment. A job or a lease ends in the same way in an instruction and in a tick.
+/// Write access to the state at a fixed time. Lets instructions and ticks share the code that ends jobs and leases.
 pub(crate) struct Editor<'a> {
     pub(crate) scope: &'a mut Scope,
     pub(crate) index: u64,
@@ -68,7 +68,7 @@ impl Editor<'_> {
         rows::get(self.scope, space, key)
     }
 
-    /// The message `()` makes an empty row.
+    /// Stores a row. Pass `()` for an empty value.
     pub(crate) fn put(&mut self, space: &str, key: &[u8], row: &impl Message) -> Result<(), Fault> {
         Ok(self.scope.put(Key::new(space, key), row.encode_to_vec())?)
     }
@@ -98,7 +98,8 @@ impl Editor<'_> {
         Ok(self.events.emit(SYS, topic, data)?)
     }
 
-    /// A tick must check this before each step, because a tick that fails stays due.
+    /// Returns whether these events fit the limits. Ticks must check this before each step, because a failed tick stays
+    /// due.
     pub(crate) fn can_emit(&self, events: usize, bytes: usize) -> bool {
         self.events.has_room(events, bytes)
     }
@@ -110,7 +111,7 @@ pub(crate) fn event_bytes(name_bytes: usize) -> usize {
     96 + 2 * name_bytes
 }
 
-/// Checks a name that may be empty. Keys of rows rely on names without a zero byte.
+/// Validates a name that may be empty. Row keys rely on names not containing a zero byte.
 pub(crate) fn check_note(what: &str, text: &str) -> Result<()> {
     check_size(what, text.len(), "bytes", limits::NAME_BYTES_MAX)?;
     if text.contains(char::is_control) {

@@ -1,4 +1,4 @@
-//! Rows of the state whose values are messages.
+//! Reads state rows that hold protobuf messages.
 
 use crate::{
     Halt,
@@ -16,7 +16,7 @@ pub(crate) fn get<M: Message + Default>(
     rows.read(&Key::new(space, key))?.map(|row| decode_stored(space, &row)).transpose()
 }
 
-/// Rows with their keys.
+/// Lists the decoded rows in `range` with their keys.
 pub(crate) fn list<M: Message + Default>(
     rows: &dyn Read,
     space: &str,
@@ -27,10 +27,10 @@ pub(crate) fn list<M: Message + Default>(
     pairs.map(|(key, row)| Ok((key, decode_stored(space, &row)?))).collect()
 }
 
-/// The lowest key with `prefix`, from `start` on.
+/// Returns the first key with `prefix`, scanning from `start`.
 ///
-/// Until the next flush, a scan steps over each deleted row. A queue deletes at its front, so each queue here
-/// keeps a *floor* below which it has no row, and starts there.
+/// Scans must skip over deleted rows until the next flush. Queues delete from the front, so each stores a *floor*, a
+/// lower bound on its keys, and starts scanning there.
 pub(crate) fn first(
     rows: &dyn Read,
     space: &str,
@@ -47,7 +47,7 @@ pub(crate) fn number(key: &[u8], at: usize) -> Result<u64, Halt> {
     bytes.map(|bytes| u64::from_be_bytes(*bytes)).ok_or_else(|| missing("the number in a key"))
 }
 
-/// The halt for a row that references a missing row.
+/// Builds the halt error for a dangling row reference.
 pub(crate) fn missing(what: &str) -> Halt {
     Halt::new(format!("state: {what} is missing; stop the node and run `althing repair`"))
 }

@@ -1,4 +1,4 @@
-//! Queries about read access. Only nodes use them, so no outcome depends on the results.
+//! Read access queries. They run outside apply, so they never affect outcomes.
 
 use super::{GrantTable, Held, Subject};
 use althing_protocol::{
@@ -16,8 +16,8 @@ impl Held {
 }
 
 impl GrantTable {
-    /// The index of the entry since which `subject` has had the permission `need`, or `None` if it lacks it now.
-    /// `joined` returns the index of the entry that gave the subject a role.
+    /// Returns the log index since which `subject` has had permission `need`, or `None` if it lacks it now. `joined`
+    /// returns the index at which the subject got a role.
     pub fn held_since(
         &self,
         subject: Subject<'_>,
@@ -62,7 +62,7 @@ impl GrantTable {
         marks.filter(move |held| held.grant.method == OPENED && held.grant.is_for(program, OPENED))
     }
 
-    /// The live grants that name `subject`, its roles or everybody, with their ids.
+    /// Returns the unexpired grants to `subject`, its roles or everybody, with their ids.
     pub fn live_grants(
         &self,
         subject: Subject<'_>,

@@ -1,4 +1,4 @@
-//! Token lifetimes. Only nodes query them, so no outcome depends on them.
+//! Token lifetimes. They are only queried outside apply, so they never affect outcomes.
 
 use super::GrantTable;
 use althing_protocol::{PublicKey, TokenRole};

@@ -1,4 +1,4 @@
-//! A decoded call, and the required grants that follow from its args alone.
+//! Decodes job calls and derives the required grants from their arguments.
 
 use super::check;
 use crate::{
@@ -94,7 +94,7 @@ impl Args {
     }
 }
 
-/// The author needs these grants when the schedule is set, and again at each firing.
+/// Returns the grants that a schedule's author needs, both when setting it and at each firing.
 pub(super) fn schedule_needs(schedule: &v1::JobSchedule) -> Vec<RequiredGrant> {
     let own = RequiredGrant::new(SYS, jobs::SCHEDULE).at(schedule.name.as_str());
     [own].into_iter().chain(schedule.spec.iter().flat_map(v1::JobSpec::needs)).collect()

@@ -17,7 +17,7 @@ use althing_protocol::{
 use std::collections::BTreeSet;
 use v1::{JobState, job_fail::Cause, op::Op};
 
-/// How many of the keys written by its result a job lists. The result's entry has all of them.
+/// Maximum number of written keys recorded on a job. The result's log entry has the full list.
 const WRITTEN_KEYS_MAX: usize = 8;
 
 pub(super) fn claim(
@@ -31,7 +31,7 @@ pub(super) fn claim(
     let mut jobs = editor.tables().choose(&*editor.grants()?, &worker, args, editor.now_us)?;
     for job in &mut jobs {
         filing::out(editor, job)?;
-        // The attempt counts now, because a job that kills its worker never reports.
+        // Count the attempt at claim time, because a job that kills its worker never reports back.
         job.attempt += 1;
         job.lease = Some(v1::Lease::new(author, editor.index, editor.now_us, args.ttl_us));
         (job.worker, job.claimed_us, job.advance) = (args.worker.clone(), editor.now_us, None);
@@ -44,7 +44,7 @@ pub(super) fn claim(
     Ok(v1::JobsClaimed { jobs })
 }
 
-/// 0 if the type has no package.
+/// Returns the revision of the job type's package, or 0 if it has none.
 fn package_revision(editor: &Editor<'_>, job: &v1::Job) -> Result<u64, Halt> {
     let key = keyspace::kv(package_path(&spec_of(job)?.job_type).as_bytes());
     editor.scope.get(&key)?.map_or(Ok(0), |stored| Ok(decode_pair(&stored)?.modify))
@@ -71,7 +71,7 @@ pub(super) fn progress(
     })
 }
 
-/// The worker's grants for each key have already been checked, as for any transaction.
+/// Completes a job and applies its result. The worker's grants have already been checked, as for any transaction.
 pub(super) fn complete(call: &mut Call<'_>, args: v1::JobComplete) -> Result<v1::TxnResult, Fault> {
     let author = call.context.author;
     let mut job = held(&call.editor(), &author, args.held)?;
@@ -94,8 +94,8 @@ pub(super) fn complete(call: &mut Call<'_>, args: v1::JobComplete) -> Result<v1:
     Ok(result)
 }
 
-/// An author that supplies its own package effectively writes through the worker, so its grants are checked for each
-/// key. There may be an exclusive grant below a place.
+/// Checks the author's grants for each written key if the author supplied the package, since it then effectively writes
+/// through the worker. An exclusive grant may exist below an output path.
 fn check_author(editor: &Editor<'_>, job: &v1::Job, written: &[Vec<u8>]) -> Result<(), Fault> {
     if !spec_of(job)?.job_type.starts_with('/') {
         return Ok(());
@@ -150,7 +150,8 @@ pub(super) fn lose(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<v1::JobS
     editor.update(META, TOTALS, |totals: &mut v1::JobTotals| totals.lost += 1)?;
     job.lost += 1;
     job.error = format!("the lease of worker {} ran out", job.worker);
-    // The first loss is most likely the fault of the machine, and the job has waited a whole lease.
+    // Skip the backoff on the first loss: the machine is probably at fault, and the job has already waited a full
+    // lease.
     if job.is_suspect() {
         job.start_us = after_backoff(editor, &job)?;
     }
@@ -172,7 +173,7 @@ fn after_backoff(editor: &Editor<'_>, job: &v1::Job) -> Result<u64, Halt> {
     Ok(editor.now_us.saturating_add(longest_us - lot % (longest_us / 2 + 1)))
 }
 
-/// The job of an attempt that `author` still holds.
+/// Returns the job if `author` still holds the lease for this attempt.
 fn held(
     editor: &Editor<'_>,
     author: &PublicKey,
@@ -205,7 +206,7 @@ fn append_log(editor: &mut Editor<'_>, id: u64, text: &str) -> Result<(), Fault>
     editor.update(LOG, &id.to_be_bytes(), append).map(drop)
 }
 
-/// Truncates human-readable text, because excess length is no reason to reject a report.
+/// Truncates human-readable text, so that an overlong report need not be rejected.
 fn clipped(text: &str, bytes_max: usize) -> String {
     text[..text.floor_char_boundary(bytes_max)].to_owned()
 }

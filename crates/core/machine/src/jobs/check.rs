@@ -1,4 +1,4 @@
-//! The checks of args that need no state.
+//! Stateless validation of job arguments.
 
 use crate::{
     Calendar,
@@ -9,7 +9,8 @@ use prost::Message;
 use std::ops::RangeInclusive;
 use v1::{job_moment::Moment, job_requirement::Test};
 
-/// The realm's rules are stored here. A worker with an owner's key must not lend that power to every author.
+/// The path of the realm's rules. Jobs may not write here, or a worker with an owner's key would give every author that
+/// access.
 pub(super) const RESERVED: &str = "/.althing";
 
 pub(super) fn request(args: &v1::JobRequest) -> Result<()> {
@@ -54,7 +55,7 @@ fn type_name(name: &str) -> Result<()> {
     )))
 }
 
-/// An empty text stands for `{}`.
+/// Checks that `text` is a JSON object. An empty string means `{}`.
 fn object(what: &str, text: &str) -> Result<()> {
     if text.is_empty() || json::parse(what, text.as_bytes())?.is_object() {
         return Ok(());

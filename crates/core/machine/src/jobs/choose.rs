@@ -18,11 +18,11 @@ use std::{
     ops::Bound,
 };
 
-/// How many jobs in a lane a claim skips because its worker cannot take them, before it gives up on the lane.
+/// Maximum number of unsuitable jobs that a claim skips before abandoning a lane.
 pub const PASSED_JOBS_MAX: usize = 256;
-/// The same limit across all lanes, in bytes. Beyond it, a claim gives up on a lane at the first unsuitable job.
+/// Maximum bytes of skipped jobs across all lanes. Beyond this, a claim abandons a lane at its first unsuitable job.
 const PASSED_BYTES_MAX: usize = 1 << 20;
-/// Size limit for the jobs of one claim and their events. The largest job fits, and so does the outcome.
+/// Size limit for one claim's jobs and events. Large enough for the largest job, and small enough to fit in an outcome.
 const CLAIMED_BYTES_MAX: usize = 48 << 10;
 /// Upper bound on the bytes that a claim adds to a job, besides the worker's name.
 const LEASE_BYTES: usize = 128;
@@ -32,18 +32,18 @@ const LEASE_BYTES: usize = 128;
 pub enum Misfit {
     /// The worker has no such command, and cannot run the type as a task.
     Type,
-    /// The labels of the worker do not meet this requirement.
+    /// The worker's labels do not meet this requirement.
     Label(v1::JobRequirement),
-    /// The key of the worker lacks this grant.
+    /// The worker's key lacks this grant.
     Grant(RequiredGrant),
 }
 
 /// Why no worker can claim a job right now.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Brake {
-    /// The jobs of this selector are paused.
+    /// Jobs matching this selector are paused.
     Paused(String),
-    /// This limit is reached.
+    /// This concurrency limit has been reached.
     Limit(v1::JobLimit),
     /// Another job of this schedule is running.
     Serial(String),
@@ -125,7 +125,7 @@ impl Fronts {
         Ok(())
     }
 
-    /// The highest priority wins, then the author who has waited longest, then the oldest job.
+    /// Removes and returns the best candidate: by priority, then longest-waiting author, then oldest job.
     fn take_best(&mut self) -> Option<Front> {
         let (at, _) = self.fronts.iter().enumerate().min_by_key(|(_, front)| {
             let (rank, id) = front.next[front.key.len()..].split_at(size_of::<u32>());
@@ -143,7 +143,7 @@ impl Fronts {
 }
 
 impl JobTables<'_> {
-    /// Why `worker` cannot take a job with `spec`. None if the worker fits.
+    /// Returns why `worker` cannot run a job with `spec`, or `None` if it can.
     pub fn misfit(
         self,
         grants: &GrantTable,

@@ -1,4 +1,4 @@
-//! Keeps the indexes, counts and deadlines in step with the jobs.
+//! Keeps indexes, counts and deadlines consistent with the job rows.
 //!
 //! A transition takes a job [`out`] of its state, changes the job, and puts it [`into`] the next state.
 
@@ -79,7 +79,7 @@ pub(super) fn into(
     Ok(v1::JobStatus { id: job.id, state: job.state, existed: false })
 }
 
-/// Puts a job into the state that its times and its `after` demand.
+/// Moves a job to the state implied by its start time, deadline and dependencies.
 pub(super) fn into_line(
     editor: &mut Editor<'_>,
     job: &mut v1::Job,
@@ -97,7 +97,7 @@ pub(super) fn into_line(
     into(editor, job, state)
 }
 
-/// Changes a job within its state.
+/// Updates a job without changing its state.
 pub(super) fn amend(
     editor: &mut Editor<'_>,
     mut job: v1::Job,
@@ -147,13 +147,13 @@ fn clear_alarm(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     alarm_us(job).map_or(Ok(()), |at_us| DEADLINES.clear(editor, at_us, &alarm_name(job)))
 }
 
-/// The time at which a tick must look at the job.
+/// Returns when a tick next needs to process the job.
 fn alarm_us(job: &v1::Job) -> Option<u64> {
     let own_us = match job.state() {
         JobState::Queued | JobState::Blocked => None,
         JobState::Delayed => Some(job.start_us),
         JobState::Running => job.lease.as_ref().map(|lease| lease.ends_us),
-        // A job may have more dependent jobs than one instruction can update.
+        // Leave dependent jobs to ticks, since there may be more than one instruction can update.
         _ => return job.has_followers.then_some(job.changed_us),
     };
     own_us.into_iter().chain((job.deadline_us > 0).then_some(job.deadline_us)).min()

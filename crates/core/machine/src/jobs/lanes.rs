@@ -1,7 +1,7 @@
-//! Lanes: the open jobs of one author that fit the same workers.
+//! A lane groups one author's open jobs that have the same worker requirements.
 //!
-//! A claim looks at the front of each lane, so its cost does not depend on the number of jobs. A job keeps its
-//! lane until the job ends. So no limit can refuse a job that goes back to the queue.
+//! A claim only inspects the front of each lane, so its cost is independent of the number of jobs. A job keeps its lane
+//! until it finishes, so requeueing it can never exceed a limit.
 
 use super::tables::{AUTHOR, LANE, META, READY, TOTALS, spec_of};
 use crate::{
@@ -13,11 +13,11 @@ use prost::Message;
 use std::ops::Bound;
 use v1::JobState;
 
-/// Up to this many lanes, an author gets one lane per set of places, so jobs whose place no worker may write do not
-/// block others. Beyond it, places share a lane, because every job might have its own place.
+/// Up to this many lanes, an author gets one per set of output paths, so that jobs whose paths no worker may write do
+/// not block others. Beyond it they share a lane, because every job might have a different path.
 const LANES_BY_PLACE_MAX: u64 = 16;
 
-/// Makes room for a job that becomes open. A refusal writes nothing.
+/// Assigns a newly opened job to a lane and reserves queue capacity. Writes nothing on rejection.
 pub(super) fn join(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
     let mut totals = editor.tables().totals()?;
     // A new author is last in line. Otherwise authors with one job at a time would starve the others.
@@ -78,7 +78,7 @@ fn check_room(own: &v1::JobLoad, all: &v1::JobLoad, queue_jobs: u64) -> Result<(
     }
 }
 
-/// The lane's part of [`filing::out`](super::filing::out).
+/// Updates the lane when a job leaves its state. See [`filing::out`](super::filing::out).
 pub(super) fn out(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     match job.state() {
         JobState::Queued => {
@@ -90,7 +90,7 @@ pub(super) fn out(editor: &mut Editor<'_>, job: &v1::Job) -> Result<(), Fault> {
     }
 }
 
-/// The lane's part of [`filing::into`](super::filing::into).
+/// Updates the lane when a job enters a state. See [`filing::into`](super::filing::into).
 pub(super) fn into(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
     match job.state() {
         JobState::Queued => {
@@ -109,13 +109,13 @@ pub(super) fn into(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fau
             update(editor, job, |lane| lane.running += 1)
         }
         JobState::Delayed | JobState::Blocked => Ok(()),
-        // A dead letter that is dismissed has left its lane before.
+        // A dismissed dead letter has already left its lane.
         JobState::Cancelled if job.lane.is_empty() => Ok(()),
         JobState::Done | JobState::Dead | JobState::Cancelled => leave(editor, job),
     }
 }
 
-/// Moves the floor of a lane up to its first queued job.
+/// Advances a lane's scan start (`floor`) to its first queued job.
 pub(super) fn raise_floor(editor: &mut Editor<'_>, key: &[u8]) -> Result<(), Fault> {
     if let Some(lane) = editor.get::<v1::JobLane>(LANE, key)?
         && lane.queued > 0

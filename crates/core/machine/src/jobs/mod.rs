@@ -1,4 +1,4 @@
-//! The methods `sys/jobs.*`: a job queue whose every change is in the log.
+//! The `sys/jobs.*` methods: a job queue replicated through the log.
 //!
 //! ```text
 //!   args, check    decode a call, and name its grants
@@ -70,7 +70,7 @@ impl Native for Jobs {
         }
     }
 
-    /// Freeing space may depend on work that holds a lease.
+    /// Allows renewals and cleanup when disk space is low, since freeing space may depend on work that holds a lease.
     fn handling(&self, method: &str) -> Handling {
         let frees_space = matches!(
             method,

@@ -1,4 +1,4 @@
-//! The calls of an author: request, cancel, retry.
+//! Requesting, cancelling and retrying jobs.
 
 use super::{
     filing, lanes,
@@ -57,7 +57,7 @@ fn repeated(earlier: &v1::Job, asked: &v1::Job) -> Result<v1::JobStatus, Fault> 
     .into())
 }
 
-/// Leaves only open jobs in `after`, and marks them.
+/// Removes finished dependencies from `job.after`, and marks the rest as having dependent jobs.
 fn follow(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
     for id in BTreeSet::from_iter(mem::take(&mut job.after)) {
         let earlier = editor.tables().find(id)?;
@@ -120,7 +120,7 @@ pub(super) fn retry(
     filing::into_line(editor, &mut job)
 }
 
-/// A job or a schedule of another key needs one more grant.
+/// Requires an additional grant if the job or schedule belongs to another key.
 pub(super) fn check_owner(
     editor: &Editor<'_>,
     author: &PublicKey,
@@ -145,7 +145,7 @@ fn wrong_state(job: &v1::Job, remedy: &str) -> Fault {
     Error::conflict(format!("job {}: is {}; {remedy}", job.id, job.state().word())).into()
 }
 
-/// Returns 0 if no time is set.
+/// Resolves `moment` to an absolute time, or 0 if it is unset.
 fn time_of(moment: Option<v1::JobMoment>, now_us: u64) -> u64 {
     match moment.and_then(|moment| moment.moment) {
         Some(Moment::AtUs(at_us)) => at_us.max(1),

@@ -28,7 +28,7 @@ pub(super) fn set(
     }
     let former = former.unwrap_or_default();
     let next_us = match former.schedule {
-        // A script that sets its schedule at each start must not lose the firings that are due.
+        // Keep the next firing, so that a script that sets its schedule on every start does not lose due firings.
         Some(old) if old.cron == schedule.cron && old.zone == schedule.zone => former.next_us,
         _ => Calendar::parse(&schedule.cron, &schedule.zone)?.next_after(editor.now_us),
     };
@@ -75,7 +75,7 @@ fn save(editor: &mut Editor<'_>, name: &[u8], row: &v1::JobScheduled) -> Result<
     editor.put(SCHEDULE, name, row)
 }
 
-/// Deals with the earliest firing that is due. A refusal is noted in the schedule, and never fails the tick.
+/// Processes the earliest due firing. A rejection is recorded on the schedule and never fails the tick.
 pub(super) fn fire(editor: &mut Editor<'_>, name: &[u8]) -> Result<(), Fault> {
     let mut row: v1::JobScheduled = editor.get(SCHEDULE, name)?.unwrap_or_default();
     let schedule = row.schedule.clone().ok_or_else(|| rows::missing("the schedule of an alarm"))?;

@@ -1,4 +1,4 @@
-//! The keyspaces of jobs, and how to read them. Numbers in keys are big-endian.
+//! Job keyspaces and read access to them. Numbers in keys are big-endian.
 
 use crate::{
     Fault, Halt,
@@ -40,14 +40,14 @@ pub(super) const SCHEDULE: &str = "jobs.schedule";
 pub(super) const META: &str = "jobs.meta";
 pub(super) const TOTALS: &[u8] = b"totals";
 pub(super) const RULES: &[u8] = b"rules";
-/// The deadline of a job is named 0 ‖ id. The deadline of a schedule has the name of the schedule.
+/// The deadline index. Jobs are keyed by 0 ‖ id, and schedules by name.
 pub(super) const DEADLINES: Deadlines = Deadlines { space: "jobs.alarm", meta: META };
 
 const KEEP_US_DEFAULT: u64 = 7 * 24 * 3_600_000_000;
 const KEEP_JOBS_DEFAULT: u64 = 100_000;
 const QUEUE_JOBS_DEFAULT: u64 = 250_000;
 
-/// Reads the jobs of one state. Each method fails only when this node's disk fails.
+/// Read access to the job tables. Methods fail only on a local disk error.
 #[derive(Clone, Copy)]
 pub struct JobTables<'a>(pub(super) &'a dyn Read);
 
@@ -62,7 +62,7 @@ pub enum Listed<'a> {
     Group(&'a str),
 }
 
-/// Part of a list of jobs.
+/// One page of a job listing.
 #[derive(Clone, Debug, Default)]
 pub struct JobPage {
     /// Each job with the cursor that continues the list after it.
@@ -83,12 +83,12 @@ impl<'a> JobTables<'a> {
         Self(view)
     }
 
-    /// A job, while the realm keeps it.
+    /// Returns job `id`, or `None` if it is unknown or no longer retained.
     pub fn job(self, id: u64) -> Result<Option<v1::Job>, Halt> {
         rows::get(self.0, JOB, &id.to_be_bytes())
     }
 
-    /// The job that a caller names. Fails with `not-found` if there is none.
+    /// Returns job `id`, or fails with `not-found`.
     pub fn find(self, id: u64) -> Result<v1::Job, Fault> {
         Ok(self.job(id)?.ok_or_else(|| {
             Error::not_found(format!(
@@ -124,7 +124,7 @@ impl<'a> JobTables<'a> {
         Ok(JobPage { jobs: jobs.collect::<Result<_, _>>()?, more: page.more })
     }
 
-    /// The text that a job printed.
+    /// Returns a job's log output.
     pub fn log(self, id: u64) -> Result<v1::JobLog, Halt> {
         Ok(rows::get(self.0, LOG, &id.to_be_bytes())?.unwrap_or_default())
     }
@@ -134,12 +134,12 @@ impl<'a> JobTables<'a> {
         rows::get(self.0, CHECKPOINT, &id.to_be_bytes())
     }
 
-    /// The counts of the whole queue.
+    /// Returns the queue-wide counters.
     pub fn totals(self) -> Result<v1::JobTotals, Halt> {
         Ok(rows::get(self.0, META, TOTALS)?.unwrap_or_default())
     }
 
-    /// The rules in force.
+    /// Returns the current queue settings.
     pub fn rules(self) -> Result<v1::JobRules, Halt> {
         Ok(rows::get(self.0, META, RULES)?.unwrap_or(v1::JobRules {
             keep_us: KEEP_US_DEFAULT,
@@ -149,7 +149,7 @@ impl<'a> JobTables<'a> {
         }))
     }
 
-    /// The counts of a group.
+    /// Returns a group's counters.
     pub fn group(self, name: &str) -> Result<Option<v1::JobGroup>, Halt> {
         rows::get(self.0, GROUP, name.as_bytes())
     }
@@ -160,7 +160,7 @@ impl<'a> JobTables<'a> {
         Ok(groups.map(|(name, group)| (String::from_utf8_lossy(&name).into(), group)).collect())
     }
 
-    /// The worker that `key` offered under `name`.
+    /// Returns the worker that `key` registered as `name`.
     pub fn worker(self, key: &PublicKey, name: &str) -> Result<Option<v1::JobWorker>, Halt> {
         rows::get(self.0, WORKER, &[&key.0, name.as_bytes()].concat())
     }
@@ -186,7 +186,7 @@ impl<'a> JobTables<'a> {
         self.0.page(READY, range, limit)?.pairs.iter().map(|(key, _)| self.indexed(key)).collect()
     }
 
-    /// Only for keyspaces that are limited to a few rows.
+    /// Reads every row in `space`. Only use this for small, bounded keyspaces.
     pub(super) fn all<M: Message + Default>(self, space: &str) -> Result<Vec<(Vec<u8>, M)>, Halt> {
         rows::list(self.0, space, Range::of_prefix(b""), usize::MAX)
     }

@@ -13,9 +13,9 @@ use althing_state::View;
 use std::ops::Bound;
 use v1::JobState;
 
-/// Old jobs wait this long for their tick, so that one tick deletes many. In microseconds.
+/// Delay before deleting expired jobs, so that one tick deletes many. In microseconds.
 const SWEEP_WAIT_US: u64 = 1_000_000;
-/// If at least this many jobs exceed `keep_jobs`, the tick does not wait.
+/// Number of jobs over `keep_jobs` that triggers an immediate cleanup.
 const SWEEP_JOBS: u64 = 128;
 
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
@@ -31,7 +31,7 @@ pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     Ok(sweeps.fold(DEADLINES.due(view, now_us)?, Due::min))
 }
 
-/// Does one piece of due work, which emits at most one event. False if the tick is over.
+/// Performs one unit of due work, emitting at most one event. Returns false when the tick should stop.
 pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     if !editor.can_emit(1, event_bytes(limits::NAME_BYTES_MAX)) {
         return Ok(false);
@@ -56,7 +56,7 @@ fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
     filing::into_line(editor, &mut job).map(drop)
 }
 
-/// Moves one job that waits for `ended`. The deadline of `ended` stays due until no such job is left.
+/// Advances one job that depends on the finished job `ended`. Its deadline stays due until none are left.
 fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     let floor = filing::follower_key(ended.id, ended.told);
     let Some(key) =
@@ -81,7 +81,7 @@ fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     filing::into_line(editor, &mut follower).map(drop)
 }
 
-/// The kept jobs of one final state. `keep_jobs` applies to each state, so successes never evict a dead letter.
+/// The retained jobs in one final state. `keep_jobs` applies per state, so successes never evict dead letters.
 struct FinishedJobs {
     state: JobState,
     /// The [floor](rows::first) of these jobs in [`BY_STATE`].
@@ -99,7 +99,7 @@ fn by_end(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = 
     })
 }
 
-/// Deletes one old job, or raises the floor of a final state.
+/// Deletes one old job, or advances the scan start for a final state.
 fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     let mut totals = editor.tables().totals()?;
     let rules = editor.tables().rules()?;

@@ -1,4 +1,4 @@
-//! The workers that a realm knows.
+//! Worker registration.
 
 use super::tables::WORKER;
 use crate::{Fault, family::Editor};

@@ -1,17 +1,18 @@
-//! Keys of `sys` that disappear with a lease.
+//! `sys` keys that are deleted when their lease ends.
 //!
-//! The lease notes a digest of each key. So an ordinary put need not look for leases: the put changes the
-//! revision, and the digest no longer matches.
+//! The lease stores a digest of each key, so ordinary puts need not check for leases: a put changes the revision, which
+//! invalidates the digest.
 
 use super::{save, terms};
 use crate::{Call, Fault, Halt, capsules::dropped, family::Editor, keyspace, sys::txn};
 use althing_protocol::{Error, Hash, RequiredGrant, Result, SYS, leases::KEY_DELETED, limits, v1};
 use data_encoding::HEXLOWER;
 
-/// The holder in hex, and a space.
+/// Length of the hex-encoded holder plus a space.
 const HOLDER_BYTES: usize = 65;
 
-/// When the lease ends, the keys are deleted on the holder's behalf, so the holder needs that grant too.
+/// Returns the grants needed to bind keys. This includes `delete`, because the keys are deleted on the holder's behalf
+/// when the lease ends.
 pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<RequiredGrant>> {
     let mut needs = txn::needs(txn)?;
     let keys = [&txn.success, &txn.failure].into_iter().flat_map(|ops| txn::put_keys(ops));
@@ -19,7 +20,7 @@ pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<RequiredGrant>> {
     Ok(needs)
 }
 
-/// Runs a transaction, and notes the keys that the transaction puts.
+/// Runs a transaction and binds the keys it writes to the lease.
 pub(super) fn bind(
     call: &mut Call<'_>,
     mut named: v1::NamedLease,
@@ -49,7 +50,7 @@ pub(super) fn bind(
     Ok(result)
 }
 
-/// No instruction names these keys, so watchers learn of them from the events.
+/// Deletes the keys still bound to a lease. Emits events for watchers, since the keys appear in no instruction.
 pub(super) fn delete(editor: &mut Editor<'_>, named: &v1::NamedLease) -> Result<(), Fault> {
     let holder = HEXLOWER.encode(&terms(named)?.holder);
     for v1::LeasedKey { key, .. } in still_bound(editor, named)? {

@@ -117,7 +117,7 @@ impl Native for Leases {
         })
     }
 
-    /// Freeing space may depend on work that holds a lease.
+    /// Allows renewal and release when disk space is low, since freeing space may depend on work that holds a lease.
     fn handling(&self, method: &str) -> Handling {
         let frees_space = matches!(method, "leases.renew" | "leases.release");
         Handling { frees_space, ..Handling::default() }

@@ -17,9 +17,9 @@ const HEADER: usize = 16;
 /// A value and its revisions, decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pair<'a> {
-    /// Index of the entry that made the key.
+    /// Index of the entry that created the key.
     pub create: u64,
-    /// Index of the entry that last changed it.
+    /// Index of the entry that last modified the key.
     pub modify: u64,
     /// The value.
     pub value: &'a [u8],
@@ -38,7 +38,7 @@ pub fn decode_pair(stored: &[u8]) -> Result<Pair<'_>, Halt> {
     Ok(Pair { create: u64::from_be_bytes(*create), modify: u64::from_be_bytes(*modify), value })
 }
 
-/// A value as it is stored.
+/// Encodes a value and its revisions for storage.
 pub fn encode_pair(pair: &Pair<'_>) -> Vec<u8> {
     let mut stored = Vec::with_capacity(HEADER + pair.value.len());
     stored.extend(pair.create.to_be_bytes());

@@ -1,6 +1,6 @@
 //! Setting the managers of a program, and disabling, enabling and removing the program.
 //!
-//! A disabled program answers `conflict`. Clients would soon try again after `unavailable`.
+//! Calls to a disabled program fail with `conflict`, because clients would retry `unavailable`.
 
 use super::programs::{existing, save};
 use crate::{
@@ -85,8 +85,8 @@ pub(super) fn enable(call: &mut Call<'_>, program: &str) -> Result<v1::ProgramIn
     Ok(info)
 }
 
-/// Deletes a bounded part of a disabled program's keys and holds. After the first part the program cannot be enabled
-/// again, so it never runs with half of its keys.
+/// Deletes a bounded batch of a disabled program's keys and holds. After the first batch it cannot be re-enabled, so it
+/// never runs on partial state.
 pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, Fault> {
     let mut info =
         programs::find(call.scope, program)?.ok_or_else(|| programs::unknown(program))?;

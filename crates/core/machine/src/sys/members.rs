@@ -1,4 +1,4 @@
-//! Inviting, joining, changing and leaving.
+//! Membership methods: invite, join, update and leave.
 
 use super::grants;
 use crate::{
@@ -20,7 +20,7 @@ pub(super) fn check_invite(args: &v1::MemberInvite) -> Result<()> {
     v1::MemberRole::check(args.role).map(drop)
 }
 
-/// The signature proves possession of the invitation's secret.
+/// Validates a join request. Its signature proves possession of the invitation's secret.
 pub(super) fn check_join(realm: &RealmId, args: &v1::MemberJoin) -> Result<()> {
     PublicKey::try_from(args.key.as_slice())?;
     check_report(&args.address, &args.labels)?;
@@ -97,8 +97,7 @@ pub(super) fn uninvite(call: &mut Call<'_>, invite: &[u8]) -> Result<Vec<u8>, Fa
     Ok(Vec::new())
 }
 
-/// Makes a machine a member. An invitation admits one machine. That machine may repeat the call with the same
-/// invitation, in case the answer was lost.
+/// Adds a member. Each invitation admits one machine, which may repeat the call in case the response was lost.
 pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
     let role = match ask(call.scope, &all, &args, call.context.timestamp_us)? {
@@ -128,8 +127,8 @@ pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Memb
 }
 
 impl Machine {
-    /// Checks a join with a valid signature before a node proposes it, so an uninvited machine causes no entry. The
-    /// inner error refuses the join. An invitation that expired after the last entry still passes.
+    /// Checks a validly signed join before it is proposed, so that uninvited machines cannot create log entries. The
+    /// inner error rejects the join. An invitation that expired after the last entry is still accepted.
     pub fn check_join(&self, view: &View, join: &v1::MemberJoin) -> Result<Result<()>, Halt> {
         let all = members::list(view)?;
         Fault::outcome(ask(view, &all, join, view.applied().timestamp_us).map(drop))
@@ -144,7 +143,7 @@ enum Applicant<'a> {
     Invited(v1::MemberRole),
 }
 
-/// Whether the machine of `args` may join the members in `all`, at the time `now_us`.
+/// Checks whether the applicant in `args` may join at `now_us`. `all` lists the existing members.
 fn ask<'a>(
     state: &impl Read,
     all: &'a [v1::Member],
@@ -167,7 +166,7 @@ fn ask<'a>(
     accept(state, &args.invite, now_us).map(Applicant::Invited)
 }
 
-/// The role that an open invitation gives.
+/// Validates an invitation and returns the role it offers.
 fn accept(state: &impl Read, invite: &[u8], now_us: u64) -> Result<v1::MemberRole, Fault> {
     let Some(bytes) = state.read(&invite_key(invite))? else {
         return Err(not_invited(invite).into());
@@ -257,7 +256,7 @@ fn save(call: &mut Call<'_>, member: &v1::Member, topic: &str) -> Result<(), Fau
     Ok(call.emit(topic, member.id.to_string().as_bytes())?)
 }
 
-/// The grants that members need are given to this role.
+/// Builds the member's assignment to the node role, which holds the grants that members need.
 fn node_role(member: &v1::Member) -> v1::RoleMember {
     v1::RoleMember { role: NODE_ROLE.into(), key: member.key.clone() }
 }

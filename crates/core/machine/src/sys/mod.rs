@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 pub use kv::{Pair, decode_pair, encode_pair};
 
-/// The program's code; its state is in the scope.
+/// The `sys` program. All its state is stored in the scope.
 pub(crate) struct Sys {
     realm: RealmId,
     images: Arc<dyn Images>,
@@ -99,7 +99,7 @@ const METHODS: [(u32, &str); 2] = [
 ];
 
 impl Args {
-    /// None if `sys` has no such method.
+    /// Decodes the arguments for `method`, or returns `None` if `sys` has no such method.
     fn decode(method: &str, args: &[u8]) -> Result<Option<Self>> {
         let what = "args of sys";
         Ok(Some(match method {
@@ -160,7 +160,7 @@ impl Args {
         }
     }
 
-    /// Most methods need a grant with the same name.
+    /// Returns the required grants. Most methods need the grant of the same name.
     fn needs(&self, method: &str) -> Result<Vec<RequiredGrant>> {
         let at = |method: &str, path: &[u8]| RequiredGrant::new(SYS, method).at(path);
         Ok(match self {
@@ -182,7 +182,7 @@ impl Args {
     }
 }
 
-/// The grant required by a management method has the program's id as its path.
+/// Returns the grant for a program management method. Its path is the program id.
 fn program_need(method: &str, program: &str) -> Result<Vec<RequiredGrant>> {
     ProgramId::new(program)?;
     Ok(vec![RequiredGrant::new(SYS, method).at(program)])

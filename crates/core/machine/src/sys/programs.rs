@@ -16,7 +16,7 @@ use prost::Message;
 use std::sync::Arc;
 use v1::image_info::Kind;
 
-/// If a signature is present, it must be valid, even if the program requires none.
+/// Validates a stage request. Any signature must be valid, even if the program does not require one.
 pub(super) fn check(stage: &v1::Stage) -> Result<()> {
     ProgramId::new(stage.program.as_str())?;
     if [SYS, ACTOR].contains(&stage.program.as_str()) {
@@ -43,8 +43,8 @@ pub(super) fn check_rollback(args: &v1::Rollback) -> Result<()> {
     args.image.as_deref().map(Hash::try_from).transpose().map(drop)
 }
 
-/// Stages an image if the sandbox accepts it. A refusal has the same text on every node, because the check reads only
-/// the bytes that the hash names.
+/// Stages an image if the sandbox accepts it. Rejection messages are deterministic, because the check depends only on
+/// the image's bytes.
 pub(super) fn stage(
     call: &mut Call<'_>,
     images: &dyn Images,
@@ -101,7 +101,7 @@ fn accepted(
     Ok(sandbox::inspect_under(semantics, &images.component(hash)?).and(newest))
 }
 
-/// A program keeps its kind, because one kind cannot use the state of another.
+/// Rejects a change of program kind, because one kind cannot use another's state.
 fn check_kind(info: &v1::ProgramInfo, kind: Kind) -> Result<()> {
     match info.active.as_ref().map(v1::ImageInfo::kind) {
         Some(active) if active != kind => Err(Error::invalid(format!(
@@ -203,7 +203,7 @@ fn check_publisher(info: &v1::ProgramInfo, signature: Option<&v1::ImageSignature
     }
 }
 
-/// The program, unless it is being removed.
+/// Returns a program's record. Fails if it is unknown or being removed.
 pub(super) fn existing(call: &Call<'_>, program: &str) -> Result<v1::ProgramInfo, Fault> {
     let found = programs::find(call.scope, program)?;
     Ok(standing(found.ok_or_else(|| programs::unknown(program))?)?)

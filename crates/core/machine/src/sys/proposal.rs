@@ -1,4 +1,4 @@
-//! The intake's checks for the methods of `sys`.
+//! Intake checks for `sys` methods.
 
 use super::Args;
 use crate::{Fault, Handling, Prerequisite, members, programs, semantics::SWITCH};
@@ -48,8 +48,8 @@ pub(super) fn check(method: &str, args: &[u8]) -> Result<()> {
     }
 }
 
-/// If the state lacks the program, the version or the member, the call has no prerequisite: apply refuses
-/// the call and says why.
+/// Returns a call's prerequisites. There are none if the program, version or member is missing, since apply then
+/// rejects the call with the reason.
 pub(super) fn prerequisites(
     view: &View,
     author: &PublicKey,

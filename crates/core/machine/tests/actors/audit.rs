@@ -1,4 +1,4 @@
-//! Checks every count, queue place and index of the actors against the stored rows.
+//! Checks actor counters, queue slots and indexes against the stored rows.
 
 use crate::common::World;
 use althing_protocol::{Hash, v1};
@@ -9,7 +9,7 @@ use std::{
     ops::Bound,
 };
 
-/// Panics if a count, a queue place or an index disagrees with the rows.
+/// Panics if a counter, queue slot or index is inconsistent with the rows.
 pub fn audit(world: &World) {
     let records = Records::read(world);
     records.actors();
@@ -124,8 +124,8 @@ impl<'a> Records<'a> {
         assert_eq!(found, (inbox.len() as u64, bytes));
     }
 
-    /// An actor with mail has one place in the queue. A paused actor may have none until a sweep queues it. A stopped
-    /// actor never counts as paused.
+    /// Checks that every actor with mail has one queue slot. A paused actor may have none until a sweep requeues it.
+    /// Stopped actors never count as paused.
     fn places(&self, world: &World) {
         let ready = self.keys("actor.ready");
         assert_eq!(self.queue.ready, ready.len() as u64);
@@ -226,7 +226,7 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// A removed actor leaves no rows.
+    /// Checks that removed actors leave no rows.
     fn orphans(&self) {
         for keyspace in ["state", "step", "inbox", "timer", "timer_message", "subscribed"] {
             for key in self.keys(&format!("actor.{keyspace}")) {

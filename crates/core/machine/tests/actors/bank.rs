@@ -1,4 +1,4 @@
-//! A realm with accounts.
+//! A test realm with bank account actors.
 
 use crate::{
     account::account,
@@ -10,14 +10,14 @@ use althing_sandbox::Deadline;
 use althing_state::Order;
 use prost::Message;
 
-/// The program of the accounts.
+/// The program id of the account actors.
 pub const PROGRAM: &str = "account";
 
 pub struct Bank {
     pub world: World,
     /// The log lines of the last signed entry.
     pub logs: Vec<LogLine>,
-    /// The digests of the results of all entries.
+    /// The result digest of each entry.
     pub digests: Vec<Vec<u8>>,
     pub image: Hash,
 }
@@ -135,7 +135,7 @@ impl Bank {
         }
     }
 
-    /// The messages that an actor got, in order.
+    /// Returns the messages that an actor received, in order.
     pub fn got(&self, id: &str) -> Vec<String> {
         self.steps(id).into_iter().filter_map(|step| mail(&step)).map(|mail| text(&mail)).collect()
     }
@@ -202,7 +202,7 @@ pub fn stage(program: &str, image: Hash, version: &str) -> v1::Instruction {
     })
 }
 
-/// A message: a JSON string.
+/// Encodes `text` as a JSON string message.
 pub fn quoted(text: &str) -> Vec<u8> {
     format!("\"{text}\"").into_bytes()
 }

@@ -1,4 +1,4 @@
-//! The time, order and receivers of deliveries.
+//! Tests the timing, order and recipients of message deliveries.
 
 use crate::{
     account::account,
@@ -67,7 +67,7 @@ fn an_entry_without_mail_delivers_nothing() {
     output(&bank.one(sys::put("/k", "v")));
     output(&bank.one(actor::spawn("c", PROGRAM)));
     assert_eq!(bank.queue().waiting, waiting);
-    // An entry that brings mail also delivers older mail.
+    // An entry that sends mail also delivers older mail.
     bank.send(&[("b", "+1")]);
     assert!(bank.queue().waiting < waiting);
 }
@@ -91,7 +91,7 @@ fn a_handler_that_fails_sends_nothing() {
 }
 
 #[test]
-fn fuel_of_an_entry_is_bounded() {
+fn delivery_fuel_per_entry_is_bounded() {
     let mut bank = Bank::new(&["a", "b"]);
     // Each message uses its whole fuel limit.
     let each = limits::FUEL_DEFAULT / 10;

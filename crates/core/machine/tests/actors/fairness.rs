@@ -1,4 +1,4 @@
-//! No program starves another of queue turns, room for mail, dead letters, or the fuel of a tick.
+//! Tests that programs cannot starve each other of queue turns, mail quota, dead letter quota or tick fuel.
 
 use crate::{
     account::{account, migrating},
@@ -11,7 +11,7 @@ use prost::Message;
 
 const OTHER: &str = "other";
 
-/// A realm with these actors of one program, and one of another program.
+/// Creates a realm with the actors `many` in one program and the actor `few` in another.
 fn beside(many: &[&str], few: &str) -> Bank {
     let mut bank = Bank::new(many);
     bank.deploy(OTHER, &account(), "1");
@@ -19,7 +19,7 @@ fn beside(many: &[&str], few: &str) -> Bank {
     bank
 }
 
-/// Messages that were delivered to an actor.
+/// Returns the number of messages delivered to an actor.
 fn got(bank: &Bank, id: &str) -> usize {
     bank.info(id).step as usize - 1
 }
@@ -58,7 +58,7 @@ fn a_program_gets_one_slot_per_turn_however_many_actors_it_has() {
     let half = limits::ENTRY_DELIVERIES_MAX / 2;
     assert_eq!(got(&bank, "few"), half);
     assert_eq!(many.iter().map(|id| got(&bank, id)).sum::<usize>(), half);
-    // Among the actors of one program, each gets one before any gets its second.
+    // Within a program, every actor gets one message before any gets a second.
     assert!(many.iter().all(|id| got(&bank, id) <= 1));
     bank.settle();
     assert_eq!(got(&bank, "few"), 100);
@@ -103,7 +103,7 @@ fn a_program_that_uses_more_fuel_waits_longer() {
 }
 
 #[test]
-fn a_program_that_does_not_run_leaves_room_for_others() {
+fn paused_program_cannot_exhaust_the_mail_quota() {
     let mut bank = beside(&["a"], "o");
     output(&bank.one(sys::disable(PROGRAM)));
     bank.send(&[("a", "."), ("a", ".")]);
@@ -115,7 +115,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
     assert!(error.message.contains("actors of program account: 16384 wait, which"), "{error}");
     bank.send(&[("o", ".")]);
 
-    // A program may hold only as many messages as the realm still has room for.
+    // A program's pending mail may not exceed the realm's remaining capacity.
     set_waiting(&mut bank, |share, queue| {
         share.waiting = 9;
         queue.waiting = limits::ACTORS_WAITING_MAX - 10;
@@ -127,7 +127,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
     assert!(error.message.contains(words), "{error}");
     bank.send(&[("o", ".")]);
 
-    // The realm is full, and the program has no mail. The error names the free room and a command.
+    // The realm is full and this program has no mail. The error reports the free capacity and suggests a command.
     set_waiting(&mut bank, |share, queue| {
         share.waiting = 0;
         queue.waiting = limits::ACTORS_WAITING_MAX;
@@ -209,7 +209,7 @@ fn deliveries_and_upgrades_of_a_tick_share_its_fuel() {
 }
 
 #[test]
-fn dead_letters_of_one_program_do_not_push_out_those_of_others() {
+fn dead_letters_do_not_evict_those_of_other_programs() {
     let mut bank = beside(&["a"], "o");
     bank.send(&[("o", "?")]);
     // Letters to an unknown actor count against the sender's program.
@@ -232,7 +232,7 @@ fn dead_letters_of_one_program_do_not_push_out_those_of_others() {
 }
 
 #[test]
-fn removing_a_program_deletes_its_share() {
+fn removing_a_program_deletes_its_quota_record() {
     let mut bank = beside(&["a"], "o");
     bank.send(&[("o", ".")]);
     assert!(share(&bank, OTHER).turn > 0);

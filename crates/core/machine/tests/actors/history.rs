@@ -180,7 +180,7 @@ fn replay_recomputes_old_rollbacks() {
     assert_eq!((rest.difference, rest.step), (None, bank.info("a").step));
 }
 
-/// The states of repeated rollbacks share the bounded ring with the states of messages.
+/// States from rollbacks and from messages share the same bounded ring buffer.
 #[test]
 fn rollbacks_store_no_more_states_than_messages() {
     let mut bank = Bank::new(&["a"]);
@@ -246,7 +246,7 @@ fn check_forged(step: u64, what: &str, forge: impl Fn(&mut v1::ActorStep)) {
 }
 
 #[test]
-fn a_forged_step_is_found() {
+fn replay_detects_a_forged_step() {
     let forged = vec![7; 32];
     check_forged(2, "state after", |step| step.after = forged.clone());
     check_forged(2, "state before", |step| step.before = forged.clone());

@@ -10,10 +10,10 @@ use althing_state::Key;
 use prost::Message;
 use std::ops::Bound;
 
-/// The program of all these actors.
+/// The program id of the test actors.
 pub const PROGRAM: &str = "keeper";
 
-/// Its state is the list of all messages.
+/// A guest whose state is the list of all messages it has received.
 pub const KEEPER: Guest<'_> = Guest {
     items: "",
     init: "(call $text '[]')",

@@ -8,7 +8,7 @@ use crate::{
 use althing_protocol::{Kind, actor, limits, v1};
 use prost::Message;
 
-/// The message becomes a dead letter of `to`, for this reason.
+/// Sends a message and asserts that it results in a dead letter for `to` with the given error.
 fn check(sent: (&str, &str), to: &str, text: &str, kind: Kind, words: &str) -> Bank {
     let mut bank = Bank::new(&["a", "b"]);
     bank.send(&[sent]);

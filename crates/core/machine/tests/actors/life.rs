@@ -61,7 +61,7 @@ fn spawning_fails_for_a_missing_program() {
 }
 
 #[test]
-fn spawning_needs_two_grants_at_the_id() {
+fn spawning_requires_two_grants_for_the_actor_id() {
     let mut bank = Bank::new(&[]);
     let author = key(2);
     bank.world.grant(grant(&author, "actor", "spawn", "bank"));
@@ -80,7 +80,7 @@ fn spawning_needs_two_grants_at_the_id() {
 #[test]
 fn a_stopped_actor_accepts_no_messages() {
     let mut bank = Bank::new(&["a", "b"]);
-    // Mail that waits when the actor stops becomes dead letters.
+    // Mail still pending when the actor stops becomes dead letters.
     let batch = vec![actor::send("a", quoted("+1")), actor::stop("a")];
     bank.run(&founder(), batch).iter().for_each(|outcome| drop(output(outcome)));
     let letters = bank.letters();
@@ -150,7 +150,7 @@ fn pending_mail_becomes_dead_letters_before_removal() {
 #[test]
 fn a_large_actor_is_removed_in_parts() {
     let mut bank = Bank::new(&["a", "b"]);
-    // More history than one instruction deletes, in steps of refused messages.
+    // Use rejected messages to build more history than one instruction can delete.
     let long = quoted(&"?".repeat(limits::ACTOR_MESSAGE_BYTES_MAX - 2));
     let count = limits::REMOVE_BYTES_MAX / long.len() + 20;
     for at in (0..count).step_by(50) {

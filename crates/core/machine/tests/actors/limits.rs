@@ -1,4 +1,4 @@
-//! Limits that take long to reach: byte limits, and limits of the realm, whose counters the tests overwrite.
+//! Tests limits that are expensive to reach: byte limits, and realm-wide limits (by overwriting their counters).
 
 use crate::{
     audit::records,

@@ -1,4 +1,4 @@
-//! Actors in the machine: instances of one account, with the messages between them.
+//! Tests actors in the state machine, using account actors that message each other.
 #![allow(unreachable_pub, clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 #[path = "../common/account.rs"]

@@ -77,7 +77,7 @@ fn a_program_with_actors_cannot_be_removed() {
 }
 
 #[test]
-fn images_of_an_upgrade_are_in_use() {
+fn images_count_as_in_use_during_an_upgrade() {
     let mut bank = Bank::new(&["a"]);
     let mut next = account();
     next.extend([0, 3, 1, b'v', 2]);

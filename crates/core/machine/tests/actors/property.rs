@@ -1,5 +1,5 @@
-//! For any log: money is conserved, counts and indexes match the rows after every entry, every history replays, and the
-//! caches of a machine change no result.
+//! Property test over random logs: money is conserved, counters and indexes match the rows after every entry, every
+//! history replays, and caching never affects results.
 
 use crate::{
     account::{account, migrating, refusing},
@@ -36,7 +36,7 @@ const TOPICS: [(&str, &str, &str); 5] = [
 ];
 /// The number of versions of each program. One version refuses the state 101, so an upgrade may fail.
 const VERSIONS: usize = 3;
-/// More upgrades would evict the images that a replay of the first steps needs.
+/// Upgrade limit. More would evict the images needed to replay the first steps.
 const UPGRADES_MAX: usize = 6;
 
 #[derive(Clone, Debug)]
@@ -62,7 +62,7 @@ enum Op {
 enum Entry {
     /// A batch signed by one of two authors.
     Signed(usize, Vec<Op>),
-    /// A rollback may change the total of money.
+    /// Rolls an account back, which may change the total balance.
     Rollback(usize, u64),
     /// Removes an account with its money. If the flag is set, the same entry stops the account first.
     Remove(usize, bool),
@@ -115,7 +115,7 @@ fn entries() -> impl Strategy<Value = Vec<Entry>> {
     prop::collection::vec(entry, 10..50)
 }
 
-/// Compiled once.
+/// The program versions under test, compiled once.
 struct Versions {
     images: Arc<TestImages>,
     hashes: [Hash; VERSIONS],
@@ -129,19 +129,19 @@ impl Versions {
     }
 }
 
-/// A world in which a log runs.
+/// The state of one test run.
 struct Run<'a> {
     world: World,
     versions: &'a Versions,
     /// Whether each entry gets a fresh machine. Otherwise one machine runs all entries, and explains a variant of each
     /// signed entry first.
     forgets: bool,
-    /// Key, session, and next number of the authors.
+    /// Each author's key, session and next sequence number.
     authors: Vec<(SecretKey, u64, u64)>,
     /// The id of the second author's grant for `actor`.
     grant: Option<u64>,
     upgrades: usize,
-    /// The expected total of money.
+    /// The expected total balance.
     money: i64,
     results: Vec<v1::Result>,
 }
@@ -332,7 +332,7 @@ impl<'a> Run<'a> {
         Some(std::str::from_utf8(&found.state.ok()?).unwrap().parse().unwrap())
     }
 
-    /// The total of money in accounts, inboxes and dead letters.
+    /// Sums the money in accounts, inboxes and dead letters.
     fn there(&self) -> i64 {
         let actors = records::<v1::ActorInfo>(&self.world, "actor.info").into_iter();
         let held: i64 = actors.map(|(_, info)| self.held(&info.actor, None).unwrap()).sum();

@@ -1,4 +1,4 @@
-//! A request: a message that is handled within its instruction.
+//! Tests requests: messages handled synchronously within their instruction.
 
 use crate::{
     bank::{Bank, mail, quoted},
@@ -44,7 +44,7 @@ fn a_reply_omits_data_too_large_for_an_outcome() {
     assert_eq!(reply.state.unwrap().len(), 1_002);
 }
 
-/// A message that fails in this way leaves nothing behind.
+/// Asserts that the request fails with the given error and has no side effects.
 fn check(text: &str, kind: Kind, words: &str) {
     let mut bank = Bank::new(&["a", "b"]);
     let info = bank.info("a");

@@ -133,7 +133,7 @@ fn a_realm_has_a_bounded_number_of_timers() {
     set_queue(&mut world, |queue| queue.timers = timers - 1);
     let error = failure(&world.run(&founder(), at("u", 1, "1")));
     assert_eq!(error.kind, Kind::Exhausted, "no more than is left: {error}");
-    // Replacing a timer needs no room.
+    // Replacing a timer needs no extra quota.
     set_queue(&mut world, |queue| queue.timers = timers);
     done(&mut world, at("t", 1, "2"));
     settle(&mut world);
@@ -179,7 +179,7 @@ fn an_invalid_timer_is_rejected() {
 }
 
 #[test]
-fn a_timer_ends_with_its_actor_and_leaves_one_dead_letter() {
+fn stopping_an_actor_cancels_its_timer_with_one_dead_letter() {
     let mut world = with_actor();
     done(&mut world, every("t", 0, SECOND, "1"));
     done(&mut world, actor::stop("a"));
@@ -220,7 +220,7 @@ fn the_author_must_still_hold_the_grant_when_a_timer_fires() {
 }
 
 #[test]
-fn a_message_of_the_longest_size_is_set_and_sent() {
+fn timer_delivers_a_maximum_size_message() {
     let mut world = with_actor();
     let message = format!("\"{}\"", "x".repeat(limits::ACTOR_MESSAGE_BYTES_MAX - 2));
     let set = v1::ActorTimer::decode(&done(&mut world, at("t", 1, &message))[..]).unwrap();
@@ -232,7 +232,7 @@ fn a_message_of_the_longest_size_is_set_and_sent() {
 }
 
 #[test]
-fn messages_of_timers_are_bounded_in_bytes() {
+fn total_size_of_timer_messages_is_bounded() {
     let mut world = with_actor();
     let bytes = limits::ACTOR_TIMERS_BYTES_MAX;
     done(&mut world, at("t", u64::MAX, "100"));
@@ -240,7 +240,7 @@ fn messages_of_timers_are_bounded_in_bytes() {
     let error = failure(&world.run(&founder(), at("u", 1, "1")));
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
     assert!(error.message.contains("`althing actor cancel` makes room"), "{error}");
-    // A replacement with a shorter message frees bytes. The program may hold as many bytes as are then free.
+    // Replacing a message with a shorter one frees bytes. A program may use up to as many bytes as remain free.
     set_queue(&mut world, |queue| queue.timer_bytes = bytes - 1);
     done(&mut world, at("t", u64::MAX, "1"));
     assert_eq!(queue(&world).timer_bytes, bytes - 3);
@@ -270,7 +270,7 @@ fn an_actor_has_a_bounded_number_of_timers() {
 }
 
 #[test]
-fn a_timer_without_room_for_its_message_waits_longer() {
+fn timer_backs_off_when_the_mail_quota_is_full() {
     let mut world = with_actor();
     let period = limits::ACTOR_PERIOD_US_MIN;
     done(&mut world, sys::disable(PROGRAM));
@@ -329,7 +329,7 @@ fn long_timers(world: &mut World, count: usize) {
 }
 
 #[test]
-fn timers_leave_room_for_mail() {
+fn timers_do_not_starve_mail_delivery() {
     let mut world = with_actor();
     spawn(&mut world, "quiet");
     // Twice as much as a tick may fire.
@@ -348,7 +348,7 @@ fn timers_leave_room_for_mail() {
 }
 
 #[test]
-fn timers_whose_messages_wait_cause_no_ticks() {
+fn timers_with_pending_messages_do_not_cause_ticks() {
     let mut world = world();
     long_timers(&mut world, 32);
     done(&mut world, sys::disable(PROGRAM));

@@ -31,7 +31,7 @@ fn entry(world: &mut World, author: &SecretKey, instructions: &[v1::Instruction]
     world.apply_all(&envelope)
 }
 
-/// Runs the instructions in entries of the largest size.
+/// Runs the instructions in maximum-size batches.
 fn run_all(
     world: &mut World,
     author: &SecretKey,
@@ -94,7 +94,7 @@ fn use_all_looks() -> v1::Instruction {
 }
 
 #[test]
-fn an_entry_looks_at_a_bounded_number_of_subscriptions() {
+fn subscription_lookups_per_entry_are_bounded() {
     let mut world = with_actor();
     for prefix in ["/near", "/far", "/late"] {
         let id = prefix.trim_start_matches('/');
@@ -221,7 +221,7 @@ fn an_entry_at_its_write_limit_reports_missed_notifications() {
     do_all(&mut world, &founder(), &subscribe);
     let applied = entry(&mut world, &founder(), &[fill()]);
     output(&applied.result.outcomes[0]);
-    // The dead letters needed the extra room beyond the write limit.
+    // The dead letters used the reserve beyond the write limit.
     let room = limits::SCOPE_WRITES_BYTES_MAX;
     assert!(applied.writes.bytes() > room, "{}", applied.writes.bytes());
     assert_eq!((letters(&world).len(), queue(&world).waiting), (ACTORS, 0));
@@ -235,7 +235,7 @@ fn ending_all_subscriptions_stays_within_the_write_limit() {
     let id = |n| format!("{n:a>width$}", width = limits::ACTOR_ID_BYTES_MAX);
     let ids: Vec<_> = (0..limits::ACTOR_SUBSCRIBERS_MAX).map(id).collect();
     let prefix = |n| format!("/{n:x>width$}", width = limits::ACTOR_PREFIX_BYTES_MAX - 1);
-    // The filler leaves room for few letters. With three programs, no letter is evicted.
+    // The filler leaves space for only a few dead letters. Using three programs avoids evicting any.
     let mut world = with_filler(1_000, &ids, &["p", "q", "r"]);
     world.grant(grant(&author, "actor", "subscribe", ""));
     let read = world.grant(grant(&author, "sys", "get", ""));
@@ -252,7 +252,7 @@ fn ending_all_subscriptions_stays_within_the_write_limit() {
     assert!(bytes > room && bytes <= room + limits::ENTRY_NOTES_BYTES_MAX, "{bytes}");
     let left = queue(&world).subscriptions;
     assert!(left > 0 && left < limits::ACTOR_SUBSCRIPTIONS_MAX, "{left}");
-    // Each subscription has a letter, for its end or for a missed notification.
+    // Each subscription has a dead letter, reporting either its removal or a missed notification.
     let of_all = queue(&world).letters;
     assert_eq!(of_all, limits::ACTOR_SUBSCRIPTIONS_MAX);
     // The remaining subscriptions end at their next notification.

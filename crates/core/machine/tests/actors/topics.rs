@@ -27,7 +27,7 @@ pub fn with_actor() -> World {
     world
 }
 
-/// The notifications that an actor got, without their field `index`.
+/// Returns the notifications that an actor received, without the `index` field.
 pub fn told(world: &World, actor: &str) -> Vec<serde_json::Value> {
     let messages: serde_json::Value = serde_json::from_str(&state(world, actor)).unwrap();
     let mut messages = messages.as_array().unwrap().clone();
@@ -223,7 +223,7 @@ fn the_subscriber_must_still_hold_the_grant_at_delivery() {
 }
 
 #[test]
-fn a_subscription_ends_when_it_is_cancelled_and_with_its_actor() {
+fn subscription_is_removed_on_cancel_or_with_its_actor() {
     let mut world = with_actor();
     let of = topic("a", "sys", "kv", "");
     subscribe(&mut world, &of);
@@ -250,7 +250,7 @@ fn a_subscription_ends_when_it_is_cancelled_and_with_its_actor() {
 }
 
 #[test]
-fn a_subscription_of_a_stopped_actor_ends_once() {
+fn stopped_actors_subscription_is_removed_only_once() {
     let mut world = with_actor();
     spawn(&mut world, "b");
     output(&activate(&mut world, "p", "1", &relay::relay()));

@@ -35,7 +35,7 @@ fn version(world: &World) -> String {
     info.active.unwrap().manifest.unwrap().version
 }
 
-/// Topics of the events that ticks emitted until nothing was due.
+/// Ticks until nothing is due and returns the emitted event topics.
 fn events(world: &mut World) -> Vec<String> {
     let mut topics = Vec::new();
     while due(world) == Due::Now {
@@ -190,7 +190,7 @@ fn actors_migrate_in_bounded_batches_and_switch_in_one_tick() {
 
 /// An upgrade of many actors does not hold up those of other programs.
 #[test]
-fn programs_take_turns() {
+fn concurrent_upgrades_advance_round_robin() {
     let mut world = with_actors(&[]);
     let actors = 3 * limits::TICK_MIGRATIONS_MAX;
     for chunk in (0..actors).collect::<Vec<_>>().chunks(limits::BATCH_PAYLOADS_MAX) {
@@ -279,7 +279,7 @@ fn an_upgrade_pauses_mail_and_blocks_other_changes() {
     assert_eq!((state(&world, "a"), info(&world, "a").waiting), (r#"["moved",2,3,4]"#.into(), 0));
     assert!(letters(&world).is_empty(), "{:?}", letters(&world));
     assert_eq!(state(&world, "b"), "[1]", "it had stopped");
-    // A second change waits for the end of the first one, sweep and all.
+    // A second upgrade is rejected until the first has finished, including its sweep.
     begin(&mut world, &KEEPER);
     let refused = |world: &mut World| {
         let outcome = activate(world, PROGRAM, "4", &another(&KEEPER, 4));
@@ -347,7 +347,7 @@ fn a_program_can_be_removed_after_its_actors() {
 }
 
 #[test]
-fn the_images_of_an_upgrade_are_in_use() {
+fn upgrade_target_counts_as_in_use_after_staging_another_image() {
     let mut world = with_actors(&["a"]);
     let old = world.upload(&KEEPER.component());
     begin(&mut world, &KEEPER);

@@ -1,4 +1,4 @@
-//! The firings of schedules, by examples and against croner with the real time zones.
+//! Tests schedule firing times, with examples and by comparing against croner in real time zones.
 
 use althing_machine::Calendar;
 use chrono::{DateTime, Offset as _, TimeZone as _};
@@ -26,10 +26,10 @@ const ZONES: &[(Tz, &str)] = &[
     (Tz::Europe__Dublin, "IST-1GMT0,M10.5.0,M3.5.0/1"),
     (Tz::Pacific__Chatham, "<+1245>-12:45<+1345>,M9.5.0/2:45,M4.1.0/3:45"),
 ];
-/// From 2025 to 2084, the rules above describe their zones.
+/// The period, 2025 to 2084, in which the rules in `ZONES` match the real time zones.
 const YEARS: std::ops::Range<i64> = 1_740_000_000..3_600_000_000;
 
-/// Each of the `times` is the next firing after the time before it.
+/// Asserts that `times` are consecutive firings, starting from the first.
 #[track_caller]
 fn fires(cron: &str, zone: &str, times: &str) {
     let calendar = Calendar::parse(cron, zone).unwrap();
@@ -42,22 +42,22 @@ fn fires(cron: &str, zone: &str, times: &str) {
 }
 
 #[test]
-fn fixed_times_in_the_skipped_hour_fire_once_after_the_gap() {
+fn fixed_time_skipped_by_dst_fires_once_after_the_gap() {
     let times = "2026-03-28 12:00+01, 2026-03-29 03:00+02, 2026-03-30 02:15+02";
     fires("15,45 2 * * *", BERLIN, times);
     fires("0 2,3 * * *", BERLIN, "2026-03-28 03:00+01, 2026-03-29 03:00+02, 2026-03-30 02:00+02");
-    // This gap ends on Sunday.
+    // This DST gap ends on Sunday.
     fires("30 23 * * sat", NUUK, "2026-03-21 23:30-02, 2026-03-29 00:00-01, 2026-04-04 23:30-01");
 }
 
 #[test]
-fn a_fixed_time_in_the_doubled_hour_fires_once() {
+fn fixed_time_fires_once_when_dst_repeats_the_hour() {
     fires("30 2 * * *", BERLIN, "2026-10-24 02:30+02, 2026-10-25 02:30+02, 2026-10-26 02:30+01");
     fires("30 2 * * *", BERLIN, "2026-10-25 02:10+01, 2026-10-26 02:30+01");
 }
 
 #[test]
-fn wildcards_follow_real_time() {
+fn wildcard_schedules_follow_elapsed_time_across_dst() {
     for cron in ["30 * * * *", "30 0-23 * * *"] {
         fires(cron, BERLIN, "2026-03-29 01:30+01, 2026-03-29 03:30+02");
         fires(cron, BERLIN, "2026-10-25 02:30+02, 2026-10-25 02:30+01, 2026-10-25 03:30+01");
@@ -68,7 +68,7 @@ fn wildcards_follow_real_time() {
 }
 
 #[test]
-fn rare_days_are_found() {
+fn next_firing_is_found_for_rare_dates() {
     fires("0 0 29 2 *", "UTC", "2096-02-29 00:00Z, 2104-02-29 00:00Z");
     fires("0 0 29 2 */7", "UTC", "2088-02-29 00:00Z, 2128-02-29 00:00Z");
     fires("0 0 L * *", "UTC", "2400-01-31 00:00Z, 2400-02-29 00:00Z, 2400-03-31 00:00Z");
@@ -76,7 +76,7 @@ fn rare_days_are_found() {
 }
 
 #[test]
-fn a_rule_may_count_the_days_of_the_year() {
+fn time_zone_rules_support_day_of_year_dates() {
     let noon = |zone, times| fires("0 12 * * *", zone, times);
     noon("AAA0BBB,J60,J300", "2028-02-28 12:00Z, 2028-02-29 12:00Z, 2028-03-01 12:00+01");
     noon("AAA0BBB,59,300", "2028-02-28 12:00Z, 2028-02-29 12:00+01");
@@ -128,7 +128,7 @@ fn parse_errors_name_the_problem() {
     }
 }
 
-/// Values, ranges and steps, without `*`.
+/// Generates a cron list of values, ranges and steps, without `*`.
 fn list(min: u32, max: u32) -> impl Strategy<Value = String> {
     let item = (min..=max, min..=max, 0..4).prop_map(|(a, b, step)| match step {
         0 => a.to_string(),
@@ -142,7 +142,7 @@ fn field(min: u32, max: u32) -> impl Strategy<Value = String> {
     prop_oneof![1 => r"\*(/[2-7])?", 3 => list(min, max)]
 }
 
-/// Second, minute and hour. Clocks change at night, and no list here has all 24 hours.
+/// Generates the second, minute and hour fields. Favours the night hours of DST changes, and never lists all 24 hours.
 fn time() -> impl Strategy<Value = String> {
     let second = prop_oneof![4 => "0", 1 => field(0, 59)];
     let minute = prop_oneof!["0|30|45|59", field(0, 59)];
@@ -183,12 +183,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 3_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
     #[test]
-    fn croner_agrees_on_any_day(
+    fn firings_match_croner_on_random_dates(
         time in time(),
         day in prop_oneof![r"\*", "L|1,31|15-30", list(1, 28)],
         month in field(1, 12),
         weekday in prop_oneof![r"\*", list(0, 6)],
-        // If a gap ends on a day that does not match, croner drops the firing.
+        // If a DST gap ends on a non-matching day, croner drops the firing.
         zone in select(ZONES).prop_filter("a gap ends at midnight", |zone| zone.1 != NUUK),
         from in YEARS,
     ) {
@@ -196,7 +196,7 @@ proptest! {
     }
 
     #[test]
-    fn croner_agrees_when_the_clock_changes(
+    fn firings_match_croner_around_dst_changes(
         time in time(), zone in select(ZONES), from in YEARS, shift in -9_000..3_600i64,
     ) {
         compare(&format!("{time} * * *"), zone, next_change(zone.0, from).unwrap_or(from) + shift);

@@ -1,4 +1,4 @@
-//! WASM programs: staged, activated, called, each in its own keyspace.
+//! Tests staging, activating and calling WASM programs, and their keyspace isolation.
 // Tests may read files; the machine may not.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
@@ -68,7 +68,7 @@ fn a_program_runs_once_it_is_activated() {
 }
 
 #[test]
-fn programs_do_not_see_each_other() {
+fn program_state_is_isolated() {
     let mut world = World::new();
     deploy(&mut world, "counter");
     deploy(&mut world, "other");
@@ -153,7 +153,7 @@ fn an_upgrade_keeps_the_state() {
     let mut world = World::new();
     deploy(&mut world, "counter");
     output(&world.run(&founder(), increment("counter", 5)));
-    // The same code with a custom section is another image.
+    // Adding a custom section gives the same code a different image hash.
     let mut bytes = counter();
     bytes.extend([0, 5, 1, b'v', 2, 0, 0]);
     let image = world.upload(&bytes);

@@ -1,4 +1,4 @@
-//! Explaining an entry gives the result of apply, with a trace.
+//! Tests that explaining an entry returns the same result as applying it, plus a trace.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{World, founder, grant, key, output};

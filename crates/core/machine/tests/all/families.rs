@@ -1,4 +1,4 @@
-//! Families of methods of `sys`, and the hooks of native programs.
+//! Tests `sys` method families and native program hooks.
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_machine::{Call, Due, Fault, Halt, Machine, Native, Tick, Upkeep};
@@ -6,7 +6,7 @@ use althing_protocol::{Error, Kind, RequiredGrant, Result, limits, sys, v1};
 use althing_state::{Key, View};
 use std::sync::Arc;
 
-/// Rings once at the time that it was set to, and notes its hooks. The alarm `broken` fails instead.
+/// A test family that fires once at a set time and records its hook calls. The one named `broken` fails instead.
 struct Alarm(&'static str);
 
 impl Alarm {
@@ -81,14 +81,14 @@ fn noted(world: &World, name: &str) -> Option<String> {
     Some(String::from_utf8(value.to_vec()).unwrap())
 }
 
-/// The events of the next tick.
+/// Runs a tick and returns its events.
 fn rings(world: &mut World) -> Vec<String> {
     let events = world.tick().result.outcomes.into_iter().flat_map(|outcome| outcome.events);
     events.map(|e| format!("{}/{} {}", e.program, e.topic, e.data.escape_ascii())).collect()
 }
 
 #[test]
-fn a_family_exists_from_the_entry_after_the_switch() {
+fn method_family_is_available_only_after_the_semantics_switch() {
     let mut worlds = [world(1, &["clock"]), world(1, &[])];
     let [with, without] = worlds.each_mut().map(|world| {
         let refused = failure(&world.run(&founder(), set("clock", 0)));
@@ -115,7 +115,7 @@ fn a_family_exists_from_the_entry_after_the_switch() {
 }
 
 #[test]
-fn a_method_of_a_family_needs_its_grant() {
+fn family_method_requires_its_grant() {
     let mut world = world(2, &["clock", "timer"]);
     world.grant(grant(&key(2), "sys", "clock.set", ""));
     output(&world.run(&key(2), set("clock", 0)));

@@ -16,7 +16,7 @@ fn revision(outcome: &v1::Outcome) -> (u64, u64) {
 }
 
 #[test]
-fn revisions_are_the_indices_of_entries() {
+fn revisions_are_log_indexes() {
     let mut world = World::new();
     let first = run(&mut world, sys::put("/a", "1"));
     assert_eq!(revision(&first), (first.index, first.index));
@@ -44,7 +44,7 @@ fn legacy_operations_give_the_same_result() {
         sequence: 1,
         payloads: vec![v1::Payload { payload: Some(v1::payload::Payload::Put(put)) }],
     };
-    // Signed by hand, because `sign` builds no legacy payloads.
+    // Sign manually, because `sign` cannot build legacy payloads.
     let body = body.encode_to_vec();
     let secret = ed25519_zebra::SigningKey::from(*founder().seed());
     let message = [b"althing signed batch v1\0".as_slice(), &body].concat();

@@ -1,4 +1,4 @@
-//! The machine, as the log drives it.
+//! Integration tests that drive the state machine entry by entry.
 //!
 //! All files are modules of one test binary, which is linked once.
 #![allow(

@@ -42,7 +42,7 @@ fn take(world: &mut World, join: &v1::MemberJoin) -> v1::Outcome {
     world.run(&first_node(), sys::member_join(join))
 }
 
-/// Invites a machine with the key `n`, which joins.
+/// Invites and joins a machine with test key `n`.
 fn joined(world: &mut World, n: u8, role: v1::MemberRole) -> v1::Member {
     let token = invite(world, 100 + n, role);
     shown(&take(world, &join(&token, &key(n))))
@@ -186,21 +186,21 @@ fn joining_requires_an_invitation() {
 }
 
 #[test]
-fn an_invitation_is_for_one_machine() {
+fn invitation_admits_only_one_machine() {
     let mut world = World::new();
     let token = invite(&mut world, 100, VOTER);
     let first = shown(&take(&mut world, &join(&token, &key(2))));
     let second = sys::member_join(&join(&token, &key(3)));
     refused(&mut world, &first_node(), second, Kind::Conflict, &["member 2 joined with it"]);
-    // The machine that joined may retry, because the answer may have been lost.
+    // The new member may retry, because the response may have been lost.
     let retry = take(&mut world, &join(&token, &key(2)));
     assert_eq!((shown(&retry), retry.events.len()), (first, 0));
-    // The retry may bring a new address.
+    // A retry may update the address.
     let moved = token.join(&key(2).public(), "pi:4200", Vec::new());
     let moved = shown(&take(&mut world, &moved));
     assert_eq!((moved.id, moved.address.as_str()), (2, "pi:4200"));
     assert_eq!(current(&world), [(1, VOTER), (2, VOTER)]);
-    // The key of a used invitation cannot serve a new invitation.
+    // A used invitation's key cannot be reused.
     let again = invitation(&world, 100, VOTER);
     refused(&mut world, &founder(), again, Kind::Conflict, &["is there already"]);
 }
@@ -343,7 +343,7 @@ fn member_set_leaves_omitted_fields_unchanged() {
         ..before
     };
     assert_eq!(after, expected);
-    // Reported labels are stored apart from given labels, which take precedence.
+    // Reported labels are stored separately from assigned labels, which take precedence.
     output(&world.run(&key(2), report("pi.lan:2", vec![label("arch", "arm64")])));
     assert_eq!(members(&world)[1].labels()["arch"], "other");
     let cleared = v1::MemberSet { given: Some(v1::Labels::default()), ..nothing.clone() };
@@ -362,7 +362,7 @@ fn member_set_leaves_omitted_fields_unchanged() {
 }
 
 #[test]
-fn voters_have_a_limit() {
+fn voter_count_is_limited() {
     let mut world = World::new();
     for n in 2..=limits::VOTERS_MAX as u8 {
         joined(&mut world, n, VOTER);
@@ -372,7 +372,7 @@ fn voters_have_a_limit() {
     let more = sys::member_join(&join(&token, &key(51)));
     refused(&mut world, &first_node(), more.clone(), Kind::Exhausted, &["voters", "demote"]);
     refused(&mut world, &founder(), set(learner, VOTER), Kind::Exhausted, &["voters"]);
-    // Setting a voter to voter again works at the limit.
+    // Reassigning the voter role to an existing voter succeeds at the limit.
     output(&world.run(&founder(), set(1, VOTER)));
     output(&world.run(&founder(), sys::member_remove(2)));
     assert_eq!(shown(&world.run(&first_node(), more)).role(), VOTER);
@@ -408,7 +408,7 @@ fn invitations_are_limited_and_expired_ones_are_deleted() {
 
 /// Ids are never reused, so former members count against the limit.
 #[test]
-fn members_have_a_limit() {
+fn member_count_is_limited() {
     let mut world = World::new();
     let records = (2..=limits::MEMBERS_MAX as u64).map(|id| v1::Member {
         id,

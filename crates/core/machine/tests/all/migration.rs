@@ -6,7 +6,7 @@ use crate::relay::{all, migrating, relay, to};
 use althing_protocol::{Kind, limits, sys, v1};
 use althing_state::Key;
 
-/// Stages and activates `component` as `version`. The next image's migration runs `version` as a relay item.
+/// Stages and activates `component` as `version`. The next image's migration runs that string as a relay command.
 fn upgrade(world: &mut World, version: &[u8], component: &[u8]) -> v1::Outcome {
     let image = world.upload(component).0.to_vec();
     let version = String::from_utf8(version.to_vec()).unwrap();
@@ -31,7 +31,7 @@ fn another(mut component: Vec<u8>, mark: u8) -> Vec<u8> {
 #[test]
 fn migrate_runs_only_when_an_image_replaces_another() {
     let mut world = World::new();
-    // The second image's migration runs the first image's version as an item.
+    // The second image's migration runs the first image's version string as a relay command.
     assert_eq!(upgrade(&mut world, b"pkfirst", &migrating()).fuel, 0);
     assert_eq!(value(&world, "k"), None, "there was nothing to migrate from");
     let outcome = upgrade(&mut world, b"pksecond", &another(migrating(), 2));
@@ -57,7 +57,7 @@ fn a_rollback_runs_the_restored_images_migration() {
 }
 
 #[test]
-fn a_migration_that_fails_leaves_everything_as_it_was() {
+fn failed_migration_is_rolled_back() {
     for (version, kind, words) in [
         (b"l".to_vec(), Kind::Exhausted, "p: migrate used all its fuel"),
         (b"x".to_vec(), Kind::GuestFailed, "p: migrate trapped"),

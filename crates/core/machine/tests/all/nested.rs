@@ -1,4 +1,4 @@
-//! Programs that call programs: rollbacks, grants and fuel.
+//! Tests rollback, grants and fuel in nested program calls.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{World, failure, founder, grant, key, output};
@@ -9,7 +9,7 @@ use althing_sandbox::Deadline;
 use althing_state::Key;
 use prost::Message;
 
-/// A realm with these programs, of which each may call every other.
+/// Creates a realm in which all `programs` may call each other.
 fn world(programs: &[&str]) -> World {
     let mut world = World::new();
     let image = world.upload(&relay());
@@ -39,7 +39,7 @@ fn run(world: &mut World, program: &str, item: &[u8]) -> v1::Outcome {
     world.run(&founder(), v1::Instruction::new(program, "run", item.to_vec()))
 }
 
-/// Runs an item that must succeed.
+/// Runs a relay command, asserts success and returns its output.
 fn text(world: &mut World, program: &str, item: &[u8]) -> String {
     String::from_utf8(output(&run(world, program, item))).unwrap()
 }
@@ -72,7 +72,7 @@ fn a_callee_writes_to_its_own_keyspace_and_sees_its_caller() {
 }
 
 #[test]
-fn only_the_callee_is_undone_when_it_fails() {
+fn callee_failure_rolls_back_only_the_callee() {
     let mut world = world(&["a", "b", "c"]);
     let inner = all(&[b"pkno", b"eno", b"ostays", &to('c', "c", b"pkno"), b"fboom"]);
     let item = all(&[b"p1yes", b"eyes", &to('t', "b", inner), b"p2yes"]);
@@ -91,12 +91,12 @@ fn only_the_callee_is_undone_when_it_fails() {
     assert_eq!(topics, ["yes"]);
     let logs: Vec<_> = applied.logs.iter().map(|l| (l.program.as_str(), l.text.as_str())).collect();
     assert_eq!(logs, [("b", "stays")]);
-    // And the failure is a value: kind `guest-failed`, with the text.
+    // The caller receives the failure as a value: kind `guest-failed` plus the message.
     assert_eq!(text(&mut world, "a", &to('t', "b", b"fboom")), "6b: boom");
 }
 
 #[test]
-fn a_caller_that_fails_undoes_its_callees() {
+fn caller_failure_rolls_back_its_callees() {
     let mut world = world(&["a", "b"]);
     let item = all(&[&to('c', "b", all(&[b"pkv", b"eno"])), b"fno"]);
     let outcome = run(&mut world, "a", &item);
@@ -117,7 +117,7 @@ fn the_calling_program_needs_the_grant_regardless_of_the_author() {
     let words =
         "a: program a lacks a grant for b/run; who may grant runs: althing grant program:a b/run";
     assert_eq!(error.message, words);
-    // The author's own grants are of no use to the program, nor the program's to the author.
+    // The program cannot use the author's grants, and vice versa.
     let author = key(2);
     world.grant(grant(&author, "*", "*", ""));
     assert!(text(&mut world, "a", &to('t', "b", b"w")).starts_with('2'));
@@ -154,7 +154,7 @@ fn eight_calls_may_be_nested() {
         let names: Vec<String> = (b'a'..=b'j').map(|name| char::from(name).to_string()).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         let mut world = world(&names);
-        // Every program recurses before it calls the next one: each needs a stack of its own.
+        // Each program recurses before calling the next, so each needs its own stack.
         let deep = |item: &[u8]| [b"d\x88\x13".as_slice(), item].concat();
         let chain = |how: char, programs: &[&str]| {
             programs.iter().rev().fold(deep(b"w"), |item, program| deep(&to(how, program, item)))
@@ -170,7 +170,7 @@ fn eight_calls_may_be_nested() {
 }
 
 #[test]
-fn a_callee_has_its_own_limit_within_that_of_its_caller() {
+fn callee_fuel_limit_is_capped_by_its_caller() {
     let mut world = world(&["a"]);
     let image = world.upload(&relay());
     let fuel_max = 3_000_000;
@@ -178,7 +178,7 @@ fn a_callee_has_its_own_limit_within_that_of_its_caller() {
     let loops = run(&mut world, "a", &to('t', "b", b"l"));
     assert!(String::from_utf8(output(&loops)).unwrap().starts_with("4b: run used all its fuel"));
     assert!((fuel_max..fuel_max + 200_000).contains(&loops.fuel), "{}", loops.fuel);
-    // Any trap costs the callee's whole limit.
+    // A trap consumes the callee's entire fuel limit.
     let trapped = run(&mut world, "a", &to('t', "b", b"x"));
     assert!(String::from_utf8(output(&trapped)).unwrap().starts_with("6b: run trapped"));
     assert!((fuel_max..fuel_max + 200_000).contains(&trapped.fuel), "{}", trapped.fuel);
@@ -282,7 +282,7 @@ fn calling_an_uncallable_program_reports_why() {
 }
 
 #[test]
-fn each_call_has_a_seed_of_its_own() {
+fn each_nested_call_gets_a_distinct_seed() {
     let mut world = world(&["a", "b"]);
     let mut seeds = Vec::new();
     for items in [

@@ -1,11 +1,11 @@
-//! The managers, the versions and the removal of a program.
+//! Tests program ownership, versioning and removal.
 
 use crate::common::{World, failure, founder, grant, key, output};
 use althing_protocol::{Error, Hash, ImageClaim, Kind, SecretKey, limits, sys, v1};
 use althing_state::{Key, Writes};
 use prost::Message;
 
-/// Does nothing, successfully.
+/// A no-op contract.
 const IDLE: &str = r#"(component
   (core module $idle
     (memory (export "memory") 1)
@@ -19,7 +19,7 @@ const IDLE: &str = r#"(component
   (export "apply" (func $run))
   (export "query" (func $run)))"#;
 
-/// The same code with a custom section is another image.
+/// Uploads variant `n` of the no-op contract. A custom section gives each variant its own hash.
 fn upload(world: &World, n: u8) -> Hash {
     let mut component = wat::parse_str(IDLE).unwrap();
     component.extend([0, 3, 1, b'v', n]);
@@ -183,7 +183,7 @@ fn holders_of_sys_grant_can_manage_every_program() {
     output(&world.run(&founder(), sys::program_rules(&given)));
     refused(&mut world, &owner, sys::enable("p"), Kind::Denied, &["belongs to"]);
     output(&world.run(&successor, sys::enable("p")));
-    // A `sys/grant` that is limited to a prefix does not make a manager.
+    // A prefix-limited `sys/grant` does not allow managing programs.
     let some = manager(&mut world, 5);
     world.grant(grant(&some, "sys", "grant", "/somewhere"));
     refused(&mut world, &some, sys::disable("p"), Kind::Denied, &["sys/grant"]);
@@ -216,7 +216,7 @@ fn a_rollback_restores_the_previous_version() {
     assert_eq!(back.events[0].topic, "program.rolled_back");
     assert_eq!((runs(&world), kept(&world)), (two, vec![three, one]));
     assert_eq!(info(&world).active.unwrap().activated, back.index);
-    // A second rollback undoes the first. A third goes to a named image.
+    // A second rollback undoes the first. A third targets a specific image.
     output(&world.run(&founder(), rollback(None)));
     assert_eq!((runs(&world), kept(&world)), (three, vec![two, one]));
     output(&world.run(&founder(), rollback(Some(one))));
@@ -260,7 +260,7 @@ fn the_oldest_versions_are_evicted() {
 }
 
 #[test]
-fn another_manifest_is_another_version() {
+fn changing_the_manifest_creates_a_new_version() {
     let mut world = World::new();
     let image = deploy(&mut world, &founder(), 1);
     output(&world.run(&founder(), stage(image)));
@@ -288,7 +288,7 @@ fn a_disabled_program_refuses_calls_and_queries() {
     refused(&mut world, &founder(), call(), Kind::Conflict, &words);
     let again = failure(&world.run(&owner, sys::disable("p")));
     check(&again, Kind::Conflict, &words);
-    // A disabled program takes a new image, so a broken program can be fixed.
+    // A disabled program accepts a new image, so a broken one can be fixed.
     let two = deploy(&mut world, &owner, 2);
     refused(&mut world, &founder(), call(), Kind::Conflict, &words);
     let enabled = world.run(&owner, sys::enable("p"));
@@ -319,7 +319,7 @@ fn staging_needs_a_publishers_signature() {
     let other_key = sys::stage(&signed(image, "1", &stranger, claim));
     refused_at_apply(&mut world, &owner, other_key, Kind::Denied, "none of its publishers");
 
-    // The intake already refuses an invalid signature.
+    // An invalid signature is already rejected at intake.
     let other_program = signed(image, "1", &publisher, ImageClaim { program: "q", ..claim });
     let other_image = signed(image, "1", &publisher, ImageClaim { image: &one, ..claim });
     let other_version = signed(image, "1", &publisher, ImageClaim { version: "2", ..claim });
@@ -465,7 +465,7 @@ fn a_new_program_with_the_same_name_starts_fresh() {
 }
 
 #[test]
-fn an_image_that_is_not_staged_is_not_activated() {
+fn unstaged_image_cannot_be_activated() {
     let mut world = World::new();
     let [one, two] = [1, 2].map(|n| upload(&world, n));
     let error = failure(&world.run(&founder(), activate(one)));

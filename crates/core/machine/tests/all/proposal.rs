@@ -1,4 +1,4 @@
-//! The checks of the intake, before an entry exists.
+//! Tests the intake checks that run before an entry is proposed.
 
 use crate::common::{World, first_node, founder, output};
 use althing_machine::Prerequisite;
@@ -57,7 +57,7 @@ fn prepared_calls_list_their_prerequisites_and_get_their_own_entry() {
 }
 
 #[test]
-fn a_footprint_has_the_keys_that_a_call_may_write() {
+fn footprint_lists_the_keys_a_call_may_write() {
     let world = World::new();
     let of = |instruction| world.machine.footprint(&world.view(), &instruction).unwrap();
     let delete =
@@ -85,7 +85,7 @@ fn transactions_and_contracts_are_never_single_key_calls() {
 }
 
 #[test]
-fn only_the_intake_refuses_a_long_label() {
+fn long_session_label_is_rejected_at_intake_but_not_at_apply() {
     let mut world = World::founded_at(1);
     let open = sys::session_open("x".repeat(limits::SESSION_LABEL_BYTES_MAX + 1));
     let envelope = world.envelope(&founder(), 0, 1, vec![open]);

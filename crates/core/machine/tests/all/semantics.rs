@@ -26,7 +26,7 @@ fn next<'a>(world: &World, entry: &'a v1::Entry) -> EntryAt<'a> {
 }
 
 #[test]
-fn a_realm_switches_once_and_only_upwards() {
+fn semantics_version_can_only_increase() {
     let mut world = World::founded_at(1);
     let envelope = switch(&mut world, 2);
     assert_eq!((number(&world), world.admit(&envelope)), (1, Ok(IntakeDecision::Propose)));
@@ -63,7 +63,7 @@ fn the_intake_refuses_a_switch_that_would_fail_or_stop_the_node() {
 }
 
 #[test]
-fn without_the_field_the_method_is_unknown_whatever_its_args_and_author() {
+fn switch_method_is_unknown_unless_the_entry_has_the_semantics_field() {
     let mut world = World::founded_at(1);
     world.grant(grant(&key(2), "sys", "put", ""));
     let fly = failure(&world.run(&founder(), v1::Instruction::new("sys", "fly", Vec::new())));

@@ -1,4 +1,4 @@
-//! Exactly once: sequence numbers, retries, windows.
+//! Tests exactly-once execution: sequence numbers, retries and the session window.
 
 use crate::common::{World, failure, founder, output};
 use althing_machine::IntakeDecision;
@@ -25,7 +25,7 @@ fn a_retry_gets_the_recorded_outcome_and_runs_nothing() {
 }
 
 #[test]
-fn another_instruction_with_a_used_number_is_a_conflict() {
+fn reusing_a_sequence_number_for_another_instruction_is_a_conflict() {
     let mut world = World::new();
     let session = world.open(&founder());
     let envelope = put(&world, session, 1, "one");
@@ -37,7 +37,7 @@ fn another_instruction_with_a_used_number_is_a_conflict() {
 }
 
 #[test]
-fn a_failed_instruction_uses_up_its_number() {
+fn failed_instruction_consumes_its_sequence_number() {
     let mut world = World::new();
     let session = world.open(&founder());
     let bad = vec![v1::Instruction::new("nothere", "x", Vec::new())];
@@ -55,7 +55,7 @@ fn a_failed_instruction_uses_up_its_number() {
 }
 
 #[test]
-fn numbers_outside_the_window_are_refused() {
+fn sequence_numbers_outside_the_window_are_rejected() {
     let mut world = World::new();
     let session = world.open(&founder());
     let window = limits::SESSION_WINDOW;
@@ -65,7 +65,7 @@ fn numbers_outside_the_window_are_refused() {
     }
     let far = put(&world, session, window, "far");
     output(&world.apply(&far)[0]);
-    // Skipped numbers may still come, until the window has passed them.
+    // Skipped sequence numbers are still accepted until the window moves past them.
     let late = put(&world, session, 1, "late");
     output(&world.apply(&late)[0]);
     let next = put(&world, session, window + 2, "next");
@@ -131,7 +131,7 @@ fn the_least_recently_used_session_is_evicted() {
 }
 
 #[test]
-fn wrong_realm_and_wrong_signature() {
+fn wrong_realm_or_signature_is_rejected() {
     let mut world = World::new();
     let session = world.open(&founder());
     let good = put(&world, session, 1, "x");
@@ -152,7 +152,7 @@ proptest! {
     /// For any order and any repetition of envelopes, each number takes effect at most once, and all its outcomes are
     /// equal. The intake agrees with apply.
     #[test]
-    fn each_number_takes_effect_once(sent in proptest::collection::vec((1_u64..40, 1_usize..4), 1..60)) {
+    fn each_sequence_number_is_applied_at_most_once(sent in proptest::collection::vec((1_u64..40, 1_usize..4), 1..60)) {
         let mut world = World::new();
         let session = world.open(&founder());
         let mut decided = std::collections::BTreeMap::new();

@@ -63,7 +63,7 @@ const MESSAGE_CONTRACT: &str = r#"
     (then (call $log 'not enough') (return (i32.const 0))))
   (i32.const 1)"#;
 
-/// Refuses debts; `{more}` can refuse more.
+/// Rejects negative balances. `{more}` is a placeholder for further checks.
 const STATE_CONTRACT: &str = r#"
   (if (i32.eq (i32.load8_u (local.get $state)) (i32.const 45))
     (then (call $log 'no debts') (return (i32.const 0))))
@@ -131,7 +131,7 @@ fn handle() -> String {
     )
 }
 
-/// The component.
+/// Builds the standard account component.
 pub fn account() -> Vec<u8> {
     made("(call $text '100')", "", None)
 }
@@ -146,7 +146,7 @@ pub fn indebted() -> Vec<u8> {
     made("(call $text '-5')", "", None)
 }
 
-/// An account that refuses to hold exactly `n`.
+/// Builds an account that rejects a balance of exactly `n`.
 pub fn refusing(n: u32) -> Vec<u8> {
     let refusal = format!(
         "(if (i32.eq (call $number (local.get $state)) (i32.const {n}))

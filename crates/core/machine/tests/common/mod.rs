@@ -1,4 +1,4 @@
-//! A machine over a state in memory, driven entry by entry.
+//! Test harness that drives a state machine over in-memory state, entry by entry.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 use althing_machine::{Applied, EntryAt, Halt, Images, IntakeDecision, Machine, genesis_writes};
@@ -64,7 +64,7 @@ pub fn founder() -> SecretKey {
     key(1)
 }
 
-/// The node that is member 1.
+/// Returns the node key of member 1.
 pub fn first_node() -> SecretKey {
     key(200)
 }
@@ -127,7 +127,7 @@ impl World {
         self.machine.admit(&self.view(), &batch, self.now_us).unwrap()
     }
 
-    /// Applies an entry as the realm does, without the checks of the intake.
+    /// Applies an entry, bypassing the intake checks.
     pub fn apply(&mut self, envelope: &v1::Envelope) -> Vec<v1::Outcome> {
         self.apply_all(envelope).result.outcomes
     }
@@ -144,7 +144,7 @@ impl World {
         self.entry(v1::entry::Kind::Signed(signed)).result.outcomes.remove(0)
     }
 
-    /// The first envelope of a new session of `key`.
+    /// Opens a session for `key` and builds its first envelope.
     pub fn first_envelope(
         &mut self,
         key: &SecretKey,
@@ -179,7 +179,7 @@ impl World {
         applied
     }
 
-    /// Opens a session of `key`, with its next number.
+    /// Opens a new session for `key` and returns its number.
     pub fn open(&mut self, key: &SecretKey) -> u64 {
         let (next, _) = self.machine.session_list(&self.view(), &key.public()).unwrap();
         let envelope = self.envelope(key, 0, next, vec![sys::session_open("test")]);

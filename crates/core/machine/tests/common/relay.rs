@@ -25,12 +25,12 @@
 
 use crate::guests;
 
-/// The component.
+/// Builds the relay component.
 pub fn relay() -> Vec<u8> {
     guests::component(&module())
 }
 
-/// The relay with a `migrate` that runs the previous version's name as an item.
+/// Builds a relay whose `migrate` runs the previous version string as a command.
 pub fn migrating() -> Vec<u8> {
     let migrate = r#"(func (export "althing:contract/migration@0.1.0#migrate")
         (param $from i32) (param $len i32) (result i32)
@@ -152,13 +152,13 @@ fn items() -> String {
     )
 }
 
-/// An item that calls (`c`), queries (`q`) or tries (`t`) `program`.
+/// Builds a relay command that calls (`c`), queries (`q`) or tries (`t`) `program`.
 pub fn to(how: char, program: &str, item: impl AsRef<[u8]>) -> Vec<u8> {
     let head = [how as u8, program.len() as u8];
     [&head[..], program.as_bytes(), item.as_ref()].concat()
 }
 
-/// An item that runs other items in sequence.
+/// Builds a relay command that runs `items` in sequence.
 pub fn all(items: &[&[u8]]) -> Vec<u8> {
     let mut bytes = vec![b's'];
     for item in items {

@@ -13,10 +13,10 @@ pub struct Alphabet(Arc<Mutex<Seen>>);
 #[derive(Default)]
 pub struct Seen {
     pub opened: Vec<Occasion>,
-    /// The starts of the chunks that were loaded.
+    /// Start offsets of the loaded chunks.
     pub loaded: Vec<u64>,
     pub finished: Vec<(NewCapsule, Vec<u8>)>,
-    /// Chunks can be neither read nor written.
+    /// Makes all chunk reads and writes fail.
     pub is_damaged: bool,
 }
 

@@ -110,14 +110,14 @@ fn a_migration_can_hold_but_not_open_or_create() {
     let mut realm = Realm::new();
     realm.put("/in/a", 70);
     realm.deploy("p", &GUEST, "h/in/a o/in/a b wtext f");
-    // An empty custom section makes another image.
+    // An empty custom section changes the image hash.
     realm.deploy("p", &[GUEST.as_slice(), &[0, 2, 1, b'v']].concat(), "2");
     assert_eq!(realm.holdings("p"), (1, 70));
     assert_eq!(realm.node.seen().opened, []);
 }
 
 #[test]
-fn removing_a_program_releases_its_holds_in_steps_and_its_successor_gets_none() {
+fn removing_a_program_releases_holds_in_batches_and_none_are_inherited() {
     let mut realm = Realm::new();
     let paths: Vec<_> = (0..=RELEASED_AT_ONCE_MAX).map(|at| format!("/in/{at}")).collect();
     for paths in paths.chunks(250) {

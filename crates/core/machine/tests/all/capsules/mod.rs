@@ -126,12 +126,12 @@ impl Realm {
         self.apply(signed).remove(0)
     }
 
-    /// The answer of `p` to an ordinary instruction.
+    /// Calls program `p` without capsules and returns its output.
     fn plain(&mut self, words: &str) -> String {
         said(&self.run(to("p", words)))
     }
 
-    /// The answer of `p` to an instruction that names capsules.
+    /// Calls program `p` with the capsules `names` and returns its output.
     fn call(&mut self, names: &[&str], words: &str) -> String {
         said(&self.send(naming(names, to("p", words))))
     }
@@ -153,7 +153,7 @@ impl Realm {
         }
     }
 
-    /// The capsules that `program` holds, and their bytes.
+    /// Returns the count and total size of the capsules that `program` holds.
     fn holdings(&self, program: &str) -> (u64, u64) {
         let holdings = holdings(&self.world.view(), program).unwrap();
         (holdings.capsules, holdings.bytes)
@@ -182,7 +182,7 @@ fn has(text: &str, part: &str) {
 }
 
 #[test]
-fn semantics_1_has_neither_method_and_accepts_a_record_in_a_mount() {
+fn semantics_1_lacks_capsule_methods_and_allows_records_in_mounts() {
     let mut world = World::founded_at(1);
     let unknown = failure(&world.run(&founder(), v1::Instruction::new("sys", "fly", Vec::new())));
     assert!(unknown.message.ends_with("member_remove, member_leave"), "{unknown}");

@@ -20,7 +20,7 @@ fn mounted(component: &[u8]) -> Realm {
     realm
 }
 
-/// Stores its args under the key `k`, emits them, and returns `answer`.
+/// Builds a contract that stores its arguments under key `k`, emits them and returns `answer`.
 fn answering(answer: &str) -> Vec<u8> {
     let items = format!(r#"(data (i32.const 1024) "k") (data (i32.const 2048) {answer:?})"#);
     let args =
@@ -91,7 +91,7 @@ fn mounted_keys_go_to_the_contract_and_the_rest_run_as_a_transaction() {
 }
 
 #[test]
-fn a_false_condition_on_either_side_leaves_only_the_failure_branch() {
+fn false_condition_inside_or_outside_a_mount_runs_only_the_failure_branch() {
     for (answer, revision) in [(r#"{"succeeded":false}"#, 0), (r#"{"succeeded":true}"#, 1)] {
         let mut realm = mounted(&answering(answer));
         let success = vec![put("/m/a", record(1)), put("/yes", "")];

@@ -1,4 +1,4 @@
-//! Readers and writers, and the instruction that names capsules.
+//! Tests capsule readers, writers and `sys/capsules.call`.
 
 use super::{
     Realm,
@@ -49,7 +49,7 @@ fn the_largest_capsule_costs_only_the_chunks_that_are_read() {
 }
 
 #[test]
-fn apply_opens_only_what_the_instruction_names_and_a_query_needs_no_names() {
+fn apply_can_open_only_declared_capsules_but_queries_need_no_declaration() {
     let mut realm = Realm::new();
     let id = realm.put("/in/a", 5);
     realm.put("/in/b", 5);
@@ -82,7 +82,7 @@ fn a_capsule_changed_since_the_proposal_fails_without_loading_bytes() {
         let signed = realm.prepare(vec![change, read()]);
         has(&said(&realm.apply(signed)[1]), answer);
     }
-    // An entry without the field.
+    // An entry without the `prepared` field.
     has(&said(&realm.run(read())), "is not the version that the leader found");
     has(&said(&realm.run(naming(&[], to("p", "b")))), "the realm had no key");
     assert_eq!(realm.node.seen().opened, []);
@@ -213,7 +213,7 @@ fn a_damaged_chunk_halts_an_entry_and_is_an_error_in_a_query() {
 }
 
 #[test]
-fn explain_runs_the_same_call_and_names_each_step() {
+fn explain_traces_each_capsule_host_call() {
     let mut realm = Realm::new();
     realm.put("/in/a", 5);
     let entry = entry(realm.prepare(vec![naming(&["/in/a"], to("p", "o/in/a n9 b wx f"))]));

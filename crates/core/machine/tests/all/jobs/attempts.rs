@@ -1,4 +1,4 @@
-//! Workers that fail, sleep or cheat.
+//! Tests workers that fail, stall or misbehave.
 
 use super::*;
 use althing_protocol::{limits, sys};
@@ -24,7 +24,7 @@ fn fencing_rejects_the_result_of_a_stalled_worker() {
 }
 
 #[test]
-fn a_result_needs_a_place_and_a_grant_for_each_key() {
+fn each_result_key_needs_a_declared_output_path_and_a_grant() {
     let mut world = house();
     world.ask(&asking(to("/out/a")));
     let held = world.claim(&desktop(), 1)[0];
@@ -77,7 +77,7 @@ fn false_labels_do_not_bypass_grants() {
 }
 
 #[test]
-fn a_poison_job_ends_dead_and_spares_the_last_attempt_of_its_neighbour() {
+fn poison_job_is_dead_lettered_without_using_another_jobs_last_attempt() {
     let mut world = house();
     world.ask_many(&phone(), &asking(work()), 2);
     for expected in [&[1, 2][..], &[1, 2], &[1]] {
@@ -127,7 +127,7 @@ fn a_worker_shutdown_uses_no_attempt_and_keeps_checkpoint_and_log() {
 }
 
 #[test]
-fn claims_of_the_largest_jobs_and_the_longest_events_fit_their_outcomes() {
+fn largest_jobs_and_events_fit_in_a_claim_outcome() {
     let mut world = house();
     let package = format!("/{}", "\"".repeat(limits::NAME_BYTES_MAX - 1));
     output(&world.run(&founder(), sys::put(package.as_str(), "")));

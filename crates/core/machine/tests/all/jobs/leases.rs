@@ -44,7 +44,7 @@ fn a_later_put_detaches_a_key_from_its_lease() {
 }
 
 #[test]
-fn a_lease_deletes_no_key_that_its_holder_may_not_delete() {
+fn binding_keys_to_a_lease_requires_delete_permission() {
     let mut world = house();
     world.grant(grant(&desktop(), "sys", leases::HOLD, "here"));
     output(&world.run(&desktop(), acquire("here")));

@@ -1,4 +1,4 @@
-//! The rules of jobs, schedules and leases.
+//! Tests jobs, schedules and leases.
 
 mod attempts;
 mod leases;
@@ -29,7 +29,7 @@ fn phone() -> SecretKey {
     key(12)
 }
 
-/// Two workers that may write `/out`, and an author. Only the desktop has a GPU.
+/// Creates a world with an author and two workers that may write `/out`. Only the desktop worker has a GPU.
 fn house() -> World {
     let mut world = World::new();
     for (worker, gpu) in [(desktop(), "yes"), (laptop(), "no")] {

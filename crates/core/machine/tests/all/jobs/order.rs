@@ -1,4 +1,4 @@
-//! Which job a claim gets.
+//! Tests the order in which jobs are claimed.
 
 use super::*;
 use althing_machine::jobs::PASSED_JOBS_MAX;
@@ -35,7 +35,7 @@ fn unsuitable_jobs_do_not_block_a_worker() {
 }
 
 #[test]
-fn lanes_stay_bounded_when_each_job_has_its_own_place() {
+fn lane_count_is_bounded_when_each_job_has_its_own_output_path() {
     let mut world = house();
     let asked: Vec<_> = (0..40).map(|n| world.ask(&asking(to(&format!("/out/{n}"))))).collect();
     assert_eq!(JobTables::of(&world.view()).lanes().unwrap().len(), 17);

@@ -1,4 +1,4 @@
-//! After any calls, the counts agree with the jobs, each job can end, and no row stays behind.
+//! Property test: after any sequence of calls, counters match the jobs, every job can finish, and no rows are leaked.
 
 use super::*;
 use althing_machine::jobs::Listed;

@@ -1,4 +1,4 @@
-//! Requests, their times, and how long the realm keeps them.
+//! Tests job requests, start times, deadlines and retention.
 
 use super::*;
 use v1::job_fail::Cause;
@@ -63,7 +63,7 @@ fn successes_do_not_evict_dead_letters_and_groups_keep_their_counts() {
 }
 
 #[test]
-fn a_full_queue_refuses_one_author_only() {
+fn queue_limit_rejects_only_the_author_who_reached_it() {
     let mut world = house();
     world.configure(&v1::JobRulesChange { queue_jobs: Some(2), ..Default::default() });
     world.ask_many(&phone(), &asking(work()), 2);
@@ -74,7 +74,7 @@ fn a_full_queue_refuses_one_author_only() {
 }
 
 #[test]
-fn a_job_that_is_due_later_than_any_lease_runs_once() {
+fn job_delayed_beyond_the_maximum_lease_runs_once() {
     let mut world = house();
     world.ask(&v1::JobRequest {
         start: within(3 * DAY),

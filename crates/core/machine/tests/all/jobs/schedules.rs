@@ -32,7 +32,7 @@ fn setting_a_schedule_again_keeps_its_missed_firings() {
 }
 
 #[test]
-fn a_clock_that_goes_a_year_ahead_and_back_fires_nothing_twice() {
+fn clock_jumping_a_year_ahead_and_back_does_not_duplicate_firings() {
     let mut world = house();
     output(&world.run(&founder(), hourly(Missed::All, Overlap::Allow)));
     assert_eq!(world.pass(365 * DAY).len(), limits::SCHEDULE_MISSED_MAX as usize);
@@ -43,7 +43,7 @@ fn a_clock_that_goes_a_year_ahead_and_back_fires_nothing_twice() {
 }
 
 #[test]
-fn overlap_decides_how_many_jobs_are_made_and_run() {
+fn overlap_policy_controls_how_many_jobs_are_created_and_run() {
     for (overlap, made, run) in
         [(Overlap::Skip, 1, 1), (Overlap::Queue, 3, 1), (Overlap::Allow, 3, 3)]
     {

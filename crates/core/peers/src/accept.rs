@@ -29,7 +29,7 @@ use tokio_rustls::TlsAcceptor;
 /// The pause after a failed `accept`. The likely cause is a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Accepts until the node stops.
+/// Accepts connections until the node stops.
 pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor: TlsAcceptor) {
     let handshakes = Arc::new(Semaphore::new(limits::HANDSHAKES_MAX));
     let mut crowd = HandshakeLimiter::default();
@@ -61,7 +61,7 @@ fn refused(shared: &Shared, from: SocketAddr, refusal: &Refusal) {
     shared.notices.say(format_args!("refused a connection from {from}: {refusal}"));
 }
 
-/// Limits the unfinished handshakes of each source.
+/// Limits concurrent handshakes per source address.
 #[derive(Default)]
 struct HandshakeLimiter(HashMap<Source, Arc<Semaphore>>);
 

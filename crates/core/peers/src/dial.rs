@@ -1,4 +1,4 @@
-//! Making a connection.
+//! Outgoing connections.
 
 use crate::{
     Peer,
@@ -44,7 +44,7 @@ async fn connected(shared: &Arc<Shared>, to: &Peer, dial: Dial, stream: TlsStrea
     }
 }
 
-/// Connects, greets, and reads the answer. Returns `None` when there is a connection already.
+/// Connects and exchanges greetings. Returns `None` if a connection already exists.
 async fn greet(shared: &Shared, to: &Peer, id: u64) -> Result<Option<(TlsStream, Greeting)>> {
     let tcp = TcpStream::connect(&to.address).await.map_err(|e| unreachable(to, &e.to_string()))?;
     tcp.set_nodelay(true).map_err(|e| unreachable(to, &e.to_string()))?;

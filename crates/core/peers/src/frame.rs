@@ -1,7 +1,7 @@
-//! Frames on a stream: `length u32 | tag u8 | body`, the length being the body's, big-endian.
+//! Stream framing: `length u32 | tag u8 | body`, where `length` is the big-endian body length.
 //!
-//! The reader checks a length before it allocates, and then allocates as bytes arrive. So a peer must send a share of the
-//! bytes that it makes this node hold. Reader and writer are cancel safe.
+//! The reader validates the length first and then allocates as bytes arrive, so its memory use is proportional to what
+//! the peer has actually sent. The reader and writer are cancel safe.
 
 use crate::{limits, traffic::Traffic};
 use althing_protocol::{Cause, Error, v1};
@@ -16,7 +16,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 const HEAD_BYTES: usize = 5;
 /// Maximum bytes per read, and the most that is reserved for a body before any of it has arrived.
 const READ_BYTES: usize = 64 << 10;
-/// A full buffer grows by at most this factor. Each step copies the buffer, and a chunk takes only one step.
+/// Maximum buffer growth factor. Each step copies the buffer, and a chunk needs only one step.
 const GROWTH_MAX: usize = 64;
 /// The multiplexer sends pieces of this size, so a short frame is one piece. With a multiple of 4 KiB, each copy's
 /// destination would be a few bytes after its source's offset within a page, which is far slower on some CPUs.
@@ -26,9 +26,9 @@ pub(crate) const PIECE_BYTES: usize = 15_000;
 pub(crate) enum Tag {
     /// The body is payload.
     Data = 0,
-    /// The sender has finished. A stream that ends without this frame was cut.
+    /// The sender has finished. A stream that ends without this frame was interrupted.
     End = 1,
-    /// This side ends with an error.
+    /// The sender has failed, and the body holds the error.
     Failure = 2,
 }
 
@@ -115,7 +115,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
 pub(crate) struct Writer<W> {
     io: W,
     buffer: BytesMut,
-    /// The end of a long body, which follows the buffer.
+    /// The remainder of a large body, sent after the buffer.
     rest: Bytes,
     traffic: Arc<Traffic>,
 }
@@ -143,7 +143,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     pub(crate) async fn flush(&mut self) -> Result<(), FrameError> {
         self.io.write_all_buf(&mut self.buffer).await?;
         self.io.write_all_buf(&mut self.rest).await?;
-        // An empty slice still holds the memory of its body.
+        // An empty slice would keep the body's allocation alive.
         self.rest = Bytes::new();
         if self.buffer.capacity() > READ_BYTES {
             self.buffer = BytesMut::new();
@@ -165,14 +165,14 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     }
 }
 
-/// The field that follows those of [`v1::Failure`] in a frame. A released node skips it.
+/// An extra field appended to [`v1::Failure`] in a frame. Older releases ignore it.
 #[derive(Clone, PartialEq, Message)]
 struct FailureCause {
     #[prost(string, optional, tag = "4")]
     name: Option<String>,
 }
 
-/// The body of a frame of [`Tag::Failure`].
+/// Encodes the body of a [`Tag::Failure`] frame.
 pub(crate) fn encode_failure(error: &Error) -> Vec<u8> {
     let cause = FailureCause { name: error.cause.map(|cause| cause.name().to_owned()) };
     [v1::Failure::from(error).encode_to_vec(), cause.encode_to_vec()].concat()
@@ -189,7 +189,7 @@ pub(crate) fn decode_failure(body: &[u8]) -> Error {
     error
 }
 
-/// Refuses a body that the other side would refuse.
+/// Rejects a body that exceeds the receiver's frame size limit.
 pub(crate) fn check_len(body: &[u8]) -> Result<(), Error> {
     if body.len() <= limits::FRAME_BYTES_MAX {
         return Ok(());
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dropped_send_is_sent_whole_or_not_at_all() {
+    fn cancelled_send_never_delivers_a_partial_frame() {
         block(async {
             let (near, far) = tokio::io::duplex(16);
             let mut writer = Writer::new(near, Arc::default());

@@ -4,8 +4,8 @@
 //! "althing\0" | version u16 | length u16 | of version 1: boot u64 | verdict u8 | Failure
 //! ```
 //!
-//! Integers are big-endian. The first twelve bytes have the same layout in every version, so a node can always name its
-//! peer's version.
+//! Integers are big-endian. The first twelve bytes have the same layout in every version, so a node can always report
+//! its peer's version.
 
 use althing_protocol::{Error, v1};
 use prost::Message;
@@ -16,7 +16,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 pub(crate) const VERSION: u16 = 1;
 
 const MAGIC: [u8; 8] = *b"althing\0";
-/// The size limit of the part after the length. A failure with the longest text fits.
+/// Size limit for the data after the length field. Large enough for the longest error message.
 const REST_BYTES_MAX: usize = 4 << 10;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub(crate) struct Greeting {
 pub(crate) enum Verdict {
     /// This side accepts the connection.
     Welcome,
-    /// Another connection of the pair stays, and the peer should wait for that one.
+    /// Another connection between the two nodes takes precedence, and the peer should wait for it.
     Yield,
     Refused(Error),
 }
@@ -87,7 +87,7 @@ pub(crate) async fn write(
     io.flush().await
 }
 
-/// Reads no byte past the greeting, because the following bytes belong to the streams.
+/// Reads a greeting without reading past its end, because the following bytes belong to the streams.
 pub(crate) async fn read(io: &mut (impl AsyncRead + Unpin)) -> Result<Greeting, GreetingError> {
     let mut head = [0; 12];
     io.read_exact(&mut head).await?;

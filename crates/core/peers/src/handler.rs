@@ -9,10 +9,10 @@ use futures::future::BoxFuture;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Kind(pub u8);
 
-/// The role of a key for this node.
+/// How far this node trusts a peer's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerRole {
-    /// A node of a realm that this node is in.
+    /// A member of one of this node's realms.
     Member,
     /// An unknown key, perhaps of a machine with an invitation. It gets few connections, few streams, small calls, and
     /// only the kinds that [`Handler::admits`] allows.
@@ -28,14 +28,14 @@ pub trait Handler: Send + Sync + 'static {
     /// When the key must not connect, for example after its removal. The peer gets the error.
     fn standing(&self, key: &PublicKey) -> Result<PeerRole, Error>;
 
-    /// Whether `from` may send `kind` to `realm`; asked before a body is read.
+    /// Checks whether `from` may send `kind` to `realm`. Called before the body is read.
     ///
     /// # Errors
     /// When the message is not allowed. The peer gets the error.
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<(), Error>;
 
-    /// Whether this node sends `kind` on streams that other kinds cannot use up. The peer sees no
-    /// difference.
+    /// Returns whether `kind` is sent on reserved streams that other kinds cannot exhaust. This is invisible to the
+    /// peer.
     fn is_urgent(&self, _kind: Kind) -> bool {
         false
     }
@@ -60,7 +60,7 @@ pub trait Handler: Send + Sync + 'static {
     ) -> BoxFuture<'static, ()>;
 }
 
-/// The handler of a machine that only calls. It refuses every message.
+/// A handler for client-only use that rejects every message.
 pub(crate) struct RejectAll;
 
 impl Handler for RejectAll {

@@ -9,7 +9,7 @@ const VERSION: u8 = 1;
 /// How a stream is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// One request frame, one answer frame.
+    /// One request frame and one response frame.
     Call = 0,
     /// The receiver accepts with an empty frame. Then frames flow both ways.
     Pipe = 1,

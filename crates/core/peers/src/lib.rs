@@ -8,11 +8,11 @@
 //! TCP                detects silence and stalls                     pulse
 //! ```
 //!
-//! This crate knows keys, addresses, realm ids and opaque bytes. The [`Handler`] interprets and authorises messages. A
-//! stream names its realm, so one connection serves all realms.
+//! This crate deals only in keys, addresses, realm ids and opaque bytes. The [`Handler`] interprets and authorises
+//! messages. Each stream carries a realm id, so one connection serves all realms.
 //!
-//! Delivery is at most once. A call that fails without an answer may still have taken effect, so repeat only calls that
-//! are safe to run twice.
+//! Delivery is at most once. A call that fails without a response may still have taken effect, so only retry idempotent
+//! calls.
 
 mod accept;
 mod backoff;

@@ -2,32 +2,32 @@
 
 use std::time::Duration;
 
-/// The body of a frame, in bytes; a longer one is refused when its length is read.
+/// Maximum frame body size in bytes, enforced as soon as the length is read.
 pub const FRAME_BYTES_MAX: usize = 16 << 20;
-/// Connections with members.
+/// Maximum number of member connections.
 pub const MEMBER_CONNECTIONS_MAX: usize = 256;
-/// Connections with non-members: machines that want to join.
+/// Maximum number of connections from non-members, such as joining machines.
 pub const STRANGER_CONNECTIONS_MAX: usize = 16;
-/// Connections with strangers from one source: an IPv4 address or an IPv6 /64 network. So one machine with many keys
-/// cannot keep the others out.
+/// Maximum non-member connections per IPv4 address or IPv6 /64, so that one machine with many keys cannot lock out
+/// others.
 pub const STRANGER_CONNECTIONS_PER_SOURCE_MAX: usize = 8;
-/// Connections that have not yet proven a key.
+/// Maximum number of unauthenticated connections.
 pub const HANDSHAKES_MAX: usize = 64;
-/// Unfinished handshakes from one source. A further connection is closed.
+/// Maximum concurrent handshakes per source. Excess connections are closed.
 pub const HANDSHAKES_PER_SOURCE_MAX: usize = 16;
-/// Streams that a node has open to a peer at a time. Further callers wait. The multiplexer allows no more
-/// unacknowledged streams than this.
+/// Maximum concurrent outgoing streams per peer; further callers wait. This is also the multiplexer's limit on
+/// unacknowledged streams.
 pub const STREAMS_MAX: usize = 256;
-/// The part of these streams that is kept for [urgent](crate::Handler::is_urgent) kinds.
+/// Outgoing streams reserved for [urgent](crate::Handler::is_urgent) message kinds.
 pub const URGENT_STREAMS_MAX: usize = 4;
-/// The part that all other kinds share.
+/// Outgoing streams shared by all non-urgent message kinds.
 pub const ORDINARY_STREAMS_MAX: usize = STREAMS_MAX - URGENT_STREAMS_MAX;
-/// Streams that a node serves at a time for one peer; further ones are closed. The limit is doubled, because a peer may
+/// Maximum concurrent incoming streams per peer; excess ones are closed. Twice the outgoing limit, because a peer may
 /// open new streams before this node has seen the old ones end.
 pub const SERVED_STREAMS_MAX: usize = 2 * STREAMS_MAX;
-/// Streams of a stranger that a node serves at a time.
+/// Maximum concurrent incoming streams per non-member.
 pub const STRANGER_STREAMS_MAX: usize = 4;
-/// The body of a stranger's call, in bytes.
+/// Maximum size of a non-member's call body, in bytes.
 pub const STRANGER_CALL_BYTES_MAX: usize = 64 << 10;
 /// The total growth of a connection's receive windows beyond their initial size, in bytes. The windows do not grow if a
 /// stranger opened the connection.
@@ -37,20 +37,20 @@ pub const CALL_BYTES_MAX: usize = 64 << 20;
 /// Bodies up to this size do not count towards [`CALL_BYTES_MAX`], so bulk data cannot delay a heartbeat.
 pub const SMALL_CALL_BYTES_MAX: usize = 64 << 10;
 
-/// The time from dialling to an authenticated connection, name lookup included.
+/// Timeout for dialling and authenticating, including name lookup.
 pub const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
-/// The time from the opening of a stream to its header.
+/// Timeout for receiving a new stream's header.
 pub const HEADER_MAX: Duration = Duration::from_secs(5);
 /// The timeout for receiving the body of a call, and for sending its answer.
 pub const BODY_MAX: Duration = Duration::from_secs(60);
 /// The cap on a call's deadline. Use a pipe to wait longer.
 pub const DEADLINE_MAX: Duration = Duration::from_secs(3_600);
-/// The interval of the pings that each side sends.
+/// Interval between keepalive pings from each side.
 pub const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// A connection is dead after this time without a byte from the peer.
 pub const SILENCE_MAX: Duration = Duration::from_secs(4);
-/// A new process with a member's key replaces the connected one only after this much silence. Earlier, it is refused as
-/// another machine with a copied key.
+/// How long a connection must be silent before a new process with the same member key may replace it. Before that, the
+/// newcomer is rejected as another machine with a copied key.
 pub const RESTART_MIN: Duration = Duration::from_secs(2);
 /// A connection is dead after its writes have been blocked for this long.
 pub const STALL_MAX: Duration = Duration::from_secs(10);

@@ -53,7 +53,7 @@ pub(crate) struct Link {
     pub(crate) since: Instant,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) pulse: Arc<Pulse>,
-    /// Cancelled when the connection ends, or to end it.
+    /// Cancelled when the connection closes. Cancel it to close the connection.
     pub(crate) over: CancellationToken,
     /// Limits the bytes of call bodies that we buffer for this peer.
     pub(crate) bodies: Arc<Semaphore>,
@@ -67,11 +67,11 @@ pub(crate) struct Link {
 pub(crate) type StreamReader = Reader<ReadHalf<Compat<yamux::Stream>>>;
 pub(crate) type StreamWriter = Writer<WriteHalf<Compat<yamux::Stream>>>;
 
-/// A stream of frames both ways.
+/// A bidirectional frame stream.
 pub(crate) struct Channel {
     pub(crate) reader: StreamReader,
     pub(crate) writer: StreamWriter,
-    /// Dropped after the stream.
+    /// The stream's concurrency permit. Dropped after the stream itself.
     pub(crate) slot: OwnedSemaphorePermit,
 }
 
@@ -129,7 +129,7 @@ impl Link {
         ))
     }
 
-    /// Opens a stream, once one is free; `None` when the connection has ended, and nothing was sent.
+    /// Waits for a free slot and opens a stream. Returns `None`, having sent nothing, if the connection has closed.
     pub(crate) async fn open(&self, is_urgent: bool) -> Option<Channel> {
         let slots = if is_urgent { &self.ours_urgent } else { &self.ours };
         let slot = slots.clone().acquire_owned().await.ok()?;
@@ -245,12 +245,12 @@ fn multiplex(outlet: Outlet, dialled: bool, growth: usize) -> yamux::Connection<
     yamux::Connection::new(outlet, config, mode)
 }
 
-/// Moves the bytes of all streams.
+/// Drives I/O for all streams on a connection.
 struct Driver<F> {
     connection: yamux::Connection<Outlet>,
     outlet: Outlet,
     opens: Opens,
-    /// A request for a stream that the multiplexer has no room for yet.
+    /// A stream open request waiting for multiplexer capacity.
     waiting: Option<oneshot::Sender<yamux::Stream>>,
     /// Takes the ping stream when it arrives. The side that dialled opens it.
     first: Option<oneshot::Sender<yamux::Stream>>,
@@ -258,7 +258,7 @@ struct Driver<F> {
 }
 
 impl<F: FnMut(yamux::Stream)> Driver<F> {
-    /// Ready with the reason when the connection has ended.
+    /// Polls the connection. Resolves to the close reason when it ends.
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<String> {
         if let Poll::Ready(reason) = self.poll_streams(cx) {
             return Poll::Ready(reason);
@@ -296,7 +296,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
         }
     }
 
-    /// The next request for a stream whose caller still waits.
+    /// Returns the next stream open request that has not been cancelled.
     fn next_open(&mut self, cx: &mut Context<'_>) -> Option<oneshot::Sender<yamux::Stream>> {
         while self.waiting.as_ref().is_none_or(oneshot::Sender::is_closed) {
             let Poll::Ready(Some(open)) = self.opens.poll_recv(cx) else { return None };

@@ -22,12 +22,12 @@ use std::{
 use tokio::{net::TcpListener, time::timeout_at};
 use tokio_util::sync::DropGuard;
 
-/// A node, and where to find it.
+/// A node's key and address.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Peer {
     /// The key that it must authenticate with.
     pub key: PublicKey,
-    /// `host:port`; a name is looked up each time it is dialled.
+    /// The `host:port` to dial. Host names are resolved on every attempt.
     pub address: String,
 }
 
@@ -40,11 +40,11 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Without `listen`, peers reach the node only over connections that it dialled.
-    /// A peer is dialled only when a call or pipe needs it.
+    /// Starts the peer service. Without `listen`, peers can only reach this node over connections that it dialled.
+    /// Peers are dialled on demand.
     ///
     /// # Errors
-    /// The address cannot be listened on.
+    /// If the address cannot be bound.
     pub async fn start(
         listen: Option<SocketAddr>,
         key: &SecretKey,
@@ -62,7 +62,7 @@ impl Peers {
     /// Starts listening on `address`, unless this node is already listening. Returns the bound address.
     ///
     /// # Errors
-    /// The address cannot be listened on.
+    /// If the address cannot be bound.
     pub async fn listen(&self, address: SocketAddr) -> Result<SocketAddr> {
         let failed = |error: io::Error| {
             let remedy = match error.kind() {
@@ -84,7 +84,7 @@ impl Peers {
         }))
     }
 
-    /// A handle for a machine that only calls. It does not listen, and refuses every message.
+    /// Creates a client-only handle, which does not listen and rejects every incoming message.
     ///
     /// # Errors
     /// TLS cannot use the key.
@@ -97,8 +97,8 @@ impl Peers {
         self.local_addr.get().copied()
     }
 
-    /// Calls `to`, and waits for the answer until `deadline` has passed, an hour at most. After any failure other than
-    /// the peer's refusal, the call may or may not have taken effect.
+    /// Calls `to` and waits for the response until `deadline`, capped at one hour. After any failure other than a
+    /// rejection by the peer, the call may or may not have taken effect.
     ///
     /// # Errors
     /// `unavailable` when the peer was not reached or did not answer, or the error of the peer's handler.
@@ -163,8 +163,8 @@ impl Peers {
         }
     }
 
-    /// Cuts the connection with a removed member, and forgets its key. The handler must already refuse the key, or the
-    /// peer can connect again.
+    /// Disconnects a removed member and forgets its key. The handler must already reject the key, or the peer can
+    /// reconnect.
     pub fn drop_peer(&self, key: &PublicKey) {
         self.shared.table.lock().remove(key);
     }
@@ -197,10 +197,10 @@ impl Peers {
     }
 }
 
-/// Sends the frames buffered in `channel`, and reads the one frame of the answer.
+/// Sends the frames buffered in `channel` and reads the response frame.
 async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes> {
     let answer = async {
-        // Ignore a failed write: a peer that refuses stops reading, but still sends its reason.
+        // Ignore write errors: a peer that rejects the call stops reading, but still sends the reason.
         let _ = channel.writer.flush().await;
         channel.reader.frame().await
     };

@@ -1,4 +1,4 @@
-//! Pipes: frames both ways, in order.
+//! Ordered, bidirectional frame streams.
 
 use crate::{
     frame::{FrameError, Tag, check_len, decode_failure, encode_failure},
@@ -10,11 +10,11 @@ use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Frames to and from a peer, each way in order. If one side does not read, the other blocks once the stream's window
-/// is full (256 KiB at first).
+/// An ordered, bidirectional stream of frames. If one side stops reading, the other blocks once the stream's window
+/// (initially 256 KiB) is full.
 ///
-/// It ends when either side drops it, or with the connection. The other side can tell: after
-/// [`Pipe::finish`] it receives `None`, otherwise an error.
+/// The pipe closes when either side drops it or the connection ends. The peer then receives `None` if [`Pipe::finish`]
+/// was called, and an error otherwise.
 pub struct Pipe {
     sender: PipeSender,
     receiver: PipeReceiver,
@@ -94,7 +94,8 @@ impl Pipe {
         self.receiver.recv().await
     }
 
-    /// Two halves, for two tasks. Dropping one ends the other, unless its direction was finished.
+    /// Splits the pipe for use in two tasks. Dropping one half closes the other, unless the dropped direction had
+    /// finished.
     pub fn split(self) -> (PipeSender, PipeReceiver) {
         (self.sender, self.receiver)
     }
@@ -146,7 +147,7 @@ impl PipeSender {
 }
 
 impl PipeReceiver {
-    /// The next frame, or `None` when the other side has finished. Dropping the future loses no frame.
+    /// Receives the next frame, or `None` once the peer has finished. Cancel safe.
     pub async fn recv(&mut self) -> Option<Result<Bytes, Error>> {
         if self.ended {
             return None;

@@ -18,7 +18,7 @@ const READ_BYTES: usize = 64 << 10;
 /// When the connection last made progress.
 pub(crate) struct Pulse {
     heard: Mutex<Instant>,
-    /// The time since which writes are blocked.
+    /// When writes became blocked, if they are.
     stuck: Mutex<Option<Instant>>,
 }
 
@@ -128,7 +128,7 @@ mod tests {
         let mut far = far.unwrap();
         let stuck = || pulse.stuck.lock().is_some();
         assert!(!stuck());
-        // More than the pipe below TLS holds, and less than TLS buffers.
+        // Write more than the underlying pipe holds, but less than the TLS buffer.
         near.write_all(&[1; 8 << 10]).await.unwrap();
         assert!(poll!(pin!(near.flush())).is_pending() && stuck());
         // TLS buffers another ping, although the other side reads nothing.

@@ -44,7 +44,7 @@ pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Cha
         let what =
             format!("refused a message of kind {kind} to realm {realm} from node {key}: {refusal}");
         match refusal.kind {
-            // The cause lies with this node, not with the peer.
+            // This is a local problem, not the peer's fault.
             ErrorKind::Unavailable => tracing::debug!("{what}"),
             _ => shared.notices.say(format_args!("{what}")),
         }

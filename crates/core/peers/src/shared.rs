@@ -43,7 +43,7 @@ impl Shared {
         self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(task));
     }
 
-    /// The connection with `to`, dialled if there is none. Fails at once if the backoff lasts past `deadline`.
+    /// Returns the connection to `to`, dialling if needed. Fails immediately if the backoff extends past `deadline`.
     pub(crate) async fn link(self: &Arc<Self>, to: &Peer, deadline: Instant) -> Outcome {
         while !self.stop.is_cancelled() {
             let next = self.table.lock().next(to, Instant::now(), &self.stop);

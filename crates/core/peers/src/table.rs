@@ -1,12 +1,12 @@
 //! The connection state of each peer, and the choice between two simultaneous connections.
 //!
-//! A pair has one connection. When both sides dial and greet, the connection that the smaller key dialled stays. The
-//! choice is made before either is used, so it never cuts a call:
+//! Each pair of nodes has one connection. If both sides dial and greet, the connection dialled by the smaller key wins.
+//! This is decided before either is used, so no call is interrupted:
 //!
-//! - A side greets on the connection that it dialled only while it has no other.
+//! - A node sends its greeting on an outgoing connection only if it has no other connection.
 //! - The larger key accepts an incoming connection, and cancels its own dial.
-//! - The smaller key accepts an incoming connection, unless it has greeted: then the other side may have
-//!   accepted already, and is told to wait for that.
+//! - The smaller key accepts an incoming connection unless it has already sent its own greeting. In that case the peer
+//!   may already have accepted, and is told to wait for that connection.
 //!
 //! All methods are synchronous and do no I/O. Callers hold the lock for one method.
 
@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) type Outcome = Result<Arc<Link>>;
-/// Announces that result to the waiting callers.
+/// Delivers a dial's result to waiting callers.
 pub(crate) type Outcomes = watch::Receiver<Option<Outcome>>;
 
 pub(crate) struct Table {
@@ -62,7 +62,7 @@ struct Dialling {
 pub(crate) struct Dial {
     pub(crate) id: u64,
     pub(crate) traffic: Arc<Traffic>,
-    /// Cancelled when its result is of no use any more.
+    /// Cancelled when the dial is no longer needed.
     pub(crate) stop: CancellationToken,
 }
 
@@ -145,7 +145,7 @@ impl Table {
         dialling.map(|dialling| dialling.greeted = true).is_some()
     }
 
-    /// Installs a dialled connection that the peer has welcomed. Returns false if the dial is no longer wanted.
+    /// Installs an outgoing connection that the peer accepted. Returns false if the dial is no longer needed.
     pub(crate) fn dialled(&mut self, id: u64, link: &Arc<Link>) -> bool {
         let Some(slot) = self.slots.get_mut(&link.key) else { return false };
         let wanted = slot.dialling(id).is_some();
@@ -163,7 +163,7 @@ impl Table {
         }
     }
 
-    /// Decides on a connection that the peer dialled. Calls `link` only if the connection is welcome.
+    /// Accepts or rejects an incoming connection. Calls `link` only if it is accepted.
     pub(crate) fn accept(
         &mut self,
         Peer { key, .. }: &Peer,
@@ -200,7 +200,7 @@ impl Table {
         Verdict::Welcome
     }
 
-    /// Whether `key` may connect at all, and there is room.
+    /// Checks that `key` may connect and that the connection limits allow it.
     fn check(&self, key: &PublicKey, source: Source, handler: &dyn Handler) -> Result<PeerRole> {
         if *key == self.me {
             return Err(twins(key, "the address that was dialled"));
@@ -231,7 +231,7 @@ impl Table {
         Err(Error::exhausted(format!("connections to this node: {open} open; try again later")))
     }
 
-    /// A connection ended.
+    /// Records that a connection has closed.
     pub(crate) fn lost(&mut self, link: &Arc<Link>, now: Instant, handler: &dyn Handler) {
         let Some(slot) = self.slots.get_mut(&link.key) else { return };
         if !matches!(&slot.state, State::Connected(current) if Arc::ptr_eq(current, link)) {

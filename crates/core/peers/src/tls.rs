@@ -1,5 +1,5 @@
-//! TLS 1.3 between nodes: both sides prove the ed25519 key that they are known by (RFC 7250 raw
-//! public keys), and there are no certificates.
+//! TLS 1.3 between nodes. Both sides authenticate with their ed25519 keys (RFC 7250 raw public keys) instead of
+//! certificates.
 //!
 //! There is one key exchange group, and two equally strong cipher suites: AES if both sides have hardware support,
 //! otherwise ChaCha20. Resumption is off, so every connection authenticates both keys.
@@ -26,7 +26,7 @@ const SPKI_PREFIX: [u8; 12] = *b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x0
 /// The bytes before the 32 bytes of an ed25519 seed in PKCS #8 (RFC 8410).
 const PKCS8_PREFIX: [u8; 16] = *b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
-/// A connection whose peer has proved a key.
+/// A TLS connection with an authenticated peer.
 pub(crate) type TlsStream = tokio_rustls::TlsStream<Watched<TcpStream>>;
 
 /// This node's key, in the form that rustls needs.
@@ -56,7 +56,7 @@ impl Identity {
         Ok(Self { public, provider: Arc::new(provider), key })
     }
 
-    /// Accepts any peer that proves a key. The handler authorises the key afterwards.
+    /// Builds an acceptor for any peer that proves possession of its key. The handler authorises the key afterwards.
     pub(crate) fn acceptor(&self) -> Result<TlsAcceptor> {
         let verifier = Arc::new(Verifier::new(&self.provider, None));
         let resolver = rustls::server::AlwaysResolvesServerRawPublicKeys::new(self.key.clone());
@@ -104,7 +104,7 @@ pub(crate) fn server_name() -> ServerName<'static> {
     ServerName::IpAddress(std::net::Ipv4Addr::UNSPECIFIED.into())
 }
 
-/// The key that the other side of a connection proved.
+/// Returns the peer's authenticated key.
 pub(crate) fn peer_key(connection: &rustls::CommonState) -> Option<PublicKey> {
     connection.peer_certificates()?.first().and_then(parse_spki)
 }

@@ -12,23 +12,23 @@ pub(crate) struct Traffic {
     pub(crate) failures: AtomicU64,
 }
 
-/// A peer, as far as this node knows it.
+/// Connection status and traffic counters for one peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStats {
-    /// Its key.
+    /// The peer's key.
     pub key: PublicKey,
     /// The address that was dialled last, or that the peer connected from.
     pub address: String,
     /// Whether a connection is open.
     pub connected: bool,
-    /// The last failure to dial, while there is no connection.
+    /// The last dial error, if not connected.
     pub failure: Option<String>,
-    /// Frames received from it.
+    /// Frames received from the peer.
     pub frames_in: u64,
-    /// Frames sent to it.
+    /// Frames sent to the peer.
     pub frames_out: u64,
-    /// Connections that were made, by either side.
+    /// Total connections established, in either direction.
     pub connections: u64,
-    /// Times that dialling it failed.
+    /// Number of failed dials.
     pub failures: u64,
 }

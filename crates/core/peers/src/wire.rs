@@ -16,7 +16,7 @@ const WRITE_BYTES: usize = 64 << 10;
 /// The multiplexer's end of a connection. The multiplexer flushes after every piece of every stream. This type ignores
 /// those flushes, and [`Outlet::flush`] sends all ready pieces together.
 ///
-/// One task has both handles, so nobody ever waits for the lock.
+/// A single task owns both handles, so the lock is uncontended.
 #[derive(Clone)]
 pub(crate) struct Outlet(Arc<Mutex<BufWriter<TlsStream>>>);
 

@@ -44,7 +44,7 @@ fn source(n: usize) -> Source {
     SocketAddr::from(([10, 0, 0, n as u8], 1)).into()
 }
 
-/// A connection that came from `source`, or was dialled.
+/// Creates an incoming connection from `source`, or an outgoing one for `None`.
 fn link(key: PublicKey, boot: u64, source: Option<Source>, traffic: Arc<Traffic>) -> Arc<Link> {
     let pulse = Arc::new(Pulse::new());
     let over = CancellationToken::new();
@@ -123,7 +123,7 @@ fn simultaneous_dials_leave_one_connection_in_every_order() {
     let small = side(true);
     let large = side(false);
     let mut seen = [false; 2];
-    // All ways to shuffle three steps of one side into three of the other.
+    // Try every interleaving of the two sides' three steps.
     for mask in 0u32..64 {
         if mask.count_ones() != 3 {
             continue;
@@ -148,7 +148,7 @@ fn the_first_of_two_machines_with_the_same_key_stays_connected() {
     assert!(table.greet(&LARGE, dial.id));
     let first = link(LARGE, 7, None, dial.traffic);
     assert!(table.dialled(dial.id, &first));
-    // The same process, which has not yet seen that it is connected.
+    // The same process dials again before noticing that it is connected.
     assert_eq!(accept(&mut table, LARGE, 7), Verdict::Yield);
     let verdict = accept(&mut table, LARGE, 8);
     assert!(matches!(verdict, Verdict::Refused(e) if e.message.contains("same key")));

@@ -1,4 +1,4 @@
-//! Authentication, and the rights of members, strangers and removed keys.
+//! Tests authentication and the permissions of members, non-members and removed keys.
 
 use crate::support::{ECHO, GATED, JOIN, Node, REALM, SOON, check_error, eventually, raw};
 use althing_peers::limits;
@@ -20,7 +20,7 @@ async fn an_unexpected_key_at_the_address_is_reported() {
 }
 
 #[tokio::test]
-async fn a_key_that_is_not_proven_is_refused() {
+async fn peer_without_the_private_key_is_rejected() {
     let (one, other) = Node::pair().await;
     let address = one.peers.local_addr().unwrap();
     let thief = SecretKey::from_seed(&[3; 32]);
@@ -39,7 +39,7 @@ async fn a_stranger_can_only_send_the_allowed_kinds() {
     check_error(stranger.ask(&node.peer(), ECHO, SOON).await, &refusal);
     let pipe = stranger.peers.pipe(&node.peer(), &REALM, ECHO, SOON).await;
     check_error(pipe.map(|_| ()), &refusal);
-    // As a member, the same key has more rights on its existing connection.
+    // Becoming a member raises the key's permissions on its existing connection.
     node.knows(&stranger);
     stranger.echo(&node.peer()).await;
     assert_eq!(node.connections(), [(stranger.key.public(), 1)]);

@@ -1,4 +1,4 @@
-//! The log lines that connections cause.
+//! Tests what is logged about connections.
 
 use crate::support::{Node, eventually, raw::Raw};
 use althing_protocol::SecretKey;
@@ -12,7 +12,7 @@ use tracing::{
     span::{Attributes, Id, Record},
 };
 
-/// Keeps the lines that an operator sees.
+/// Captures the log lines that an operator would see.
 #[derive(Clone, Default)]
 struct Lines(Arc<Mutex<Vec<String>>>);
 

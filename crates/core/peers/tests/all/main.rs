@@ -1,4 +1,4 @@
-//! Connections between nodes, as the realm uses them.
+//! Integration tests for connections between nodes.
 //!
 //! All files are modules of one test binary, which is linked once.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]

@@ -1,4 +1,4 @@
-//! Backpressure when a peer sends more than the other side takes.
+//! Tests backpressure when a peer sends faster than the receiver reads.
 
 use crate::support::{ECHO, GATED, Node, REALM, SOON, URGENT, eventually};
 use althing_peers::limits;
@@ -28,7 +28,7 @@ async fn a_receiver_that_does_not_read_blocks_the_sender() {
         sender.finish().await.unwrap();
     };
     let mut send = std::pin::pin!(send);
-    // The sender blocks long before the end, while other streams go on.
+    // The sender blocks well before sending everything, while other streams keep working.
     assert!(timeout(Duration::from_secs(1), &mut send).await.is_err());
     let stopped = sent.load(SeqCst);
     assert!(stopped * FRAME_BYTES < HELD_BYTES_MAX, "{stopped} frames");
@@ -65,7 +65,7 @@ async fn concurrent_calls_queue_and_an_urgent_call_bypasses_them() {
 }
 
 #[tokio::test]
-async fn bodies_that_wait_for_their_handlers_are_bounded() {
+async fn buffered_request_bodies_are_bounded() {
     let (one, other) = Node::pair().await;
     let peer = other.peer();
     let body = Bytes::from(vec![0; limits::FRAME_BYTES_MAX]);

@@ -26,32 +26,32 @@ async fn check(bytes: &[u8]) {
 }
 
 #[tokio::test]
-async fn random_bytes() {
+async fn random_bytes_are_rejected() {
     check(&[0x5a; 4_096]).await;
 }
 
 #[tokio::test]
-async fn a_record_that_is_longer_than_tls_allows() {
+async fn oversized_tls_record_is_rejected() {
     check(b"\x16\x03\x01\xff\xff\x01\xff\xff\xff").await;
 }
 
 #[tokio::test]
-async fn a_web_browser() {
+async fn http_request_is_rejected() {
     check(b"GET / HTTP/1.1\r\nHost: node\r\n\r\n").await;
 }
 
 #[tokio::test]
-async fn silence() {
+async fn silent_connection_times_out() {
     check(b"").await;
 }
 
 #[tokio::test]
-async fn half_a_handshake() {
+async fn incomplete_handshake_times_out() {
     check(b"\x16\x03\x01\x00\xc8\x01\x00").await;
 }
 
 #[tokio::test]
-async fn tls_without_a_key() {
+async fn tls_client_without_a_key_is_rejected() {
     let (one, other) = Node::pair().await;
     let keyless = async {
         let mut tls = raw::tls(other.peers.local_addr().unwrap(), None, None).await?;
@@ -85,7 +85,7 @@ async fn silent(to: SocketAddr, host: u8, count: usize) -> Vec<TcpStream> {
 }
 
 #[tokio::test]
-async fn idle_handshakes_from_one_address_leave_room_for_others() {
+async fn idle_handshakes_from_one_address_do_not_block_others() {
     let (one, other) = Node::pair().await;
     let address = other.peers.local_addr().unwrap();
     let mut silent = silent(address, 2, limits::HANDSHAKES_MAX).await;
@@ -108,7 +108,7 @@ async fn idle_handshakes_time_out_and_free_their_slots() {
     for host in 2..2 + (limits::HANDSHAKES_MAX / limits::HANDSHAKES_PER_SOURCE_MAX) as u8 {
         all.extend(silent(address, host, limits::HANDSHAKES_PER_SOURCE_MAX).await);
     }
-    // The silent connections time out, and a waiting peer gets in.
+    // The idle connections time out, which lets a waiting peer connect.
     let began = Instant::now();
     while one.ask(&other.peer(), ECHO, SOON).await.is_err() {
         assert!(began.elapsed() < limits::HANDSHAKE_MAX * 3);

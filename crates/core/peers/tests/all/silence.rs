@@ -10,9 +10,9 @@ use std::{
 };
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 
-/// The clock is tokio's paused one, so the load of the machine does not count.
+/// Uses tokio's paused clock, so machine load does not affect the timing.
 #[tokio::test(start_paused = true)]
-async fn a_listener_that_never_answers() {
+async fn dialling_an_unresponsive_listener_times_out() {
     let node = Node::start(1).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let peer = node.at(listener.local_addr().unwrap());

@@ -4,7 +4,7 @@ use althing_harness::{Running, User, until};
 use serde_json::Value;
 
 /// Flags that make a node listen for other machines.
-const REACHED: [&str; 6] =
+const LISTEN_FLAGS: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 const NAMES: [&str; 3] = ["zero-a", "pi4", "zero-b"];
 
@@ -15,7 +15,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
         None => machine.says(&["init"]),
         Some(founder) => {
             let token = founder.json(&["invite"])["token"].as_str().unwrap().to_owned();
-            machine.says(&[&["join", &token, "--exit"], &REACHED[..]].concat())
+            machine.says(&[&["join", &token, "--exit"], &LISTEN_FLAGS[..]].concat())
         }
     };
     machine.give_sensor();
@@ -24,7 +24,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
          [polling]\ninterval_seconds = 1\n[timings]\nhandover_seconds = 1\n"
     );
     machine.write("data/config/host.toml", &config);
-    let mut node = machine.start(&[&["up"], &REACHED[..]].concat());
+    let mut node = machine.start(&[&["up"], &LISTEN_FLAGS[..]].concat());
     node.line();
     (machine, node)
 }

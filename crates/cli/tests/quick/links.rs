@@ -9,7 +9,7 @@ use std::{
 };
 
 /// Redirect stubs for paths that released binaries still print.
-const SIGNPOSTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
+const REDIRECTS: [&str; 2] = ["docs/import.md", "docs/repair.md"];
 
 /// Returns the lines outside code blocks.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
@@ -63,7 +63,7 @@ fn every_page_is_linked_from_an_index() {
     let named = ["docs/README.md", "ARCHITECTURE.md"].into_iter().flat_map(links);
     let named = BTreeSet::from_iter(named.map(|(file, _)| file));
     let mut pages = pages_in("docs");
-    pages.retain(|page| page != "docs/README.md" && !SIGNPOSTS.contains(&page.as_str()));
+    pages.retain(|page| page != "docs/README.md" && !REDIRECTS.contains(&page.as_str()));
     pages.retain(|page| !named.contains(&checkout().join(page)));
     assert!(pages.is_empty(), "docs/README.md or, for internals, ARCHITECTURE.md lacks {pages:?}");
 }

@@ -5,7 +5,7 @@ use crate::leases::with_growing_ttl;
 use althing_harness::User;
 
 /// A job with many retries, because on a slow machine a short lease can expire and use up an attempt.
-const TIRELESS: &str = "hold --attempts 100 --backoff 1ms";
+const HOLD_WITH_RETRIES: &str = "hold --attempts 100 --backoff 1ms";
 
 #[test]
 fn cancel_kills_all_processes_well_before_the_next_renewal() {
@@ -70,7 +70,7 @@ fn job_that_crashes_every_worker_becomes_a_dead_letter() {
 fn lease_expiry_kills_the_command_of_a_frozen_worker_which_later_recovers() {
     let house = equip(House::new(), HOLD);
     let worker = start(&house, &["--lease", "3s"]);
-    let id = house.submit(TIRELESS);
+    let id = house.submit(HOLD_WITH_RETRIES);
     let child = child_of(&house, id);
     signal(&worker, Signal::STOP);
     await_end_of(child);
@@ -84,7 +84,7 @@ fn lease_expiry_kills_the_command_of_a_frozen_worker_which_later_recovers() {
 fn disconnected_worker_times_out_its_attempt_locally() {
     let house = equip(House::new(), HOLD);
     let _worker = start(&house, &["--lease", "3s"]);
-    let id = house.submit(TIRELESS);
+    let id = house.submit(HOLD_WITH_RETRIES);
     let child = child_of(&house, id);
     signal(house.node(), Signal::STOP);
     await_end_of(child);

@@ -9,7 +9,7 @@ const HEADER: &[u8] = b"althing outbox v1\n";
 /// Maximum file size: one envelope plus headroom for the other fields.
 pub(super) const FILE_BYTES_MAX: u64 = limits::ENVELOPE_BYTES_MAX as u64 + (64 << 10);
 /// Maximum number of (realm, address) session cursors kept per outbox.
-const SEATS_MAX: usize = 64;
+const CURSORS_MAX: usize = 64;
 
 /// The state of a command. Completed commands are removed from the outbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
@@ -92,7 +92,7 @@ impl Head {
         // The address may have belonged to another realm.
         self.seats.iter_mut().filter(|old| old.url == seat.url).for_each(|old| old.url.clear());
         self.seats.insert(0, seat);
-        self.seats.truncate(SEATS_MAX);
+        self.seats.truncate(CURSORS_MAX);
     }
 }
 
@@ -160,7 +160,7 @@ mod tests {
     fn an_address_maps_to_one_realm_and_old_cursors_are_evicted() {
         let mut head = Head::default();
         (0..100).for_each(|n| head.remember(SessionCursor::new(&RealmId([n; 32]), "here", 1, 1)));
-        assert_eq!(head.seats.len(), SEATS_MAX);
+        assert_eq!(head.seats.len(), CURSORS_MAX);
         head.seats.retain(|seat| seat.url == "here");
         assert_eq!(head.seats, [SessionCursor::new(&RealmId([99; 32]), "here", 1, 1)]);
     }

@@ -85,7 +85,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
 
     /// Checks the snapshot offer of node `from`, and returns its position. Call this before receiving the file.
     pub fn offered(&self, from: u64, offer: Bytes) -> Result<Position> {
-        Ok(self.useful(from, offer)?.position)
+        Ok(self.check_offer(from, offer)?.position)
     }
 
     /// Installs a snapshot from node `from` unless it is outdated. `file.position` must be read from the file itself
@@ -96,7 +96,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         offer: Bytes,
         file: SnapshotFile,
     ) -> Result<Bytes> {
-        let Offer { vote, position } = self.useful(from, offer)?;
+        let Offer { vote, position } = self.check_offer(from, offer)?;
         if file.position != position {
             return Err(Error::invalid(format!(
                 "node {from} offered a snapshot of entry {}, but the file holds entry {}",
@@ -119,7 +119,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     }
 
     /// Decodes an offer. Refuses it if its sender is a stale leader, or if it contradicts the committed entries.
-    fn useful(&self, from: u64, offer: Bytes) -> Result<Offer> {
+    fn check_offer(&self, from: u64, offer: Bytes) -> Result<Offer> {
         let offer = Offer::decode(from, offer)?;
         let Position { index, term, node, .. } = offer.position;
         let seen = self.raft_metrics();

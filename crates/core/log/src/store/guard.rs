@@ -25,7 +25,7 @@ pub(crate) struct Damage {
 }
 
 /// The intact records at the start of a segment.
-struct Whole {
+struct IntactPrefix {
     end: usize,
     last: Option<Id>,
 }
@@ -84,7 +84,7 @@ fn read_from_disk(file: &Path) -> io::Result<Bytes> {
     fs::read(file).map(Bytes::from)
 }
 
-fn walk(bytes: &Bytes) -> Whole {
+fn walk(bytes: &Bytes) -> IntactPrefix {
     let mut changes = Changes::at(bytes, 0);
     let mut last = None;
     for change in &mut changes {
@@ -92,7 +92,7 @@ fn walk(bytes: &Bytes) -> Whole {
             last = Some(record.id);
         }
     }
-    Whole { end: changes.end, last }
+    IntactPrefix { end: changes.end, last }
 }
 
 /// Whether a record after `from` shows that the log was durable beyond `from` when it was written.

@@ -66,7 +66,7 @@ impl Actors<'_> {
         let mut info = self.receiver(&args.actor)?;
         check_upgrade(self.scope, &info.program)?;
         info.set_status(Status::Stopped);
-        Ok(v1::ActorDone { info: Some(self.line_up(info)?) })
+        Ok(v1::ActorDone { info: Some(self.requeue(info)?) })
     }
 
     /// Deletes a bounded part of a stopped actor's rows. The id is free once no row is left.

@@ -20,7 +20,7 @@ use v1::actor_sender::Sender;
 
 /// A quota that all actors of a realm share. A program may hold at most as much as is still free. So no program can
 /// take the whole quota, however long its actors are paused.
-pub(super) struct Room<'a> {
+pub(super) struct SharedQuota<'a> {
     pub(super) what: &'static str,
     pub(super) program: &'a str,
     /// This program's usage. `all` is the total for all programs, including this one.
@@ -30,7 +30,7 @@ pub(super) struct Room<'a> {
     pub(super) most: u64,
 }
 
-impl Room<'_> {
+impl SharedQuota<'_> {
     /// Checks that the program may use `more` of the quota. `thing` and `remedy` are included in the error.
     pub(super) fn check(&self, more: u64, thing: fmt::Arguments<'_>, remedy: &str) -> Result<()> {
         let Self { what, program, own, all, most } = self;
@@ -76,12 +76,12 @@ impl Mailbox {
         let what = "messages that wait";
         let own = share.waiting;
         let all = queue.waiting;
-        let room = Room { what, program, own, all, most: limits::ACTORS_WAITING_MAX };
+        let room = SharedQuota { what, program, own, all, most: limits::ACTORS_WAITING_MAX };
         room.check(1, thing, remedy)?;
         let what = "bytes of messages that wait";
         let own = share.waiting_bytes;
         let all = queue.waiting_bytes;
-        let room = Room { what, program, own, all, most: limits::ACTORS_WAITING_BYTES_MAX };
+        let room = SharedQuota { what, program, own, all, most: limits::ACTORS_WAITING_BYTES_MAX };
         room.check(bytes, thing, remedy)
     }
 
@@ -90,7 +90,7 @@ impl Mailbox {
         self.share.turn = self.share.turn.saturating_add(fuel / limits::ACTOR_TURN_FUEL);
     }
 
-    fn came(&mut self, bytes: u64) {
+    fn count_queued(&mut self, bytes: u64) {
         let Self { info, share, queue } = self;
         info.next_mail += 1;
         info.waiting += 1;
@@ -100,7 +100,7 @@ impl Mailbox {
         queue.waiting_bytes += bytes;
     }
 
-    fn went(&mut self, bytes: u64) {
+    fn count_dequeued(&mut self, bytes: u64) {
         let Self { info, share, queue } = self;
         info.waiting = info.waiting.saturating_sub(1);
         share.waiting = share.waiting.saturating_sub(1);
@@ -140,7 +140,7 @@ impl Actors<'_> {
         let mail = mail.encode_to_vec();
         mailbox.check_room(mail.len() as u64)?;
         let number = mailbox.info.next_mail;
-        mailbox.came(mail.len() as u64);
+        mailbox.count_queued(mail.len() as u64);
         self.scope.put(records::numbered_key(records::INBOX, to, number), mail)?;
         self.enqueue(&mut mailbox)?;
         self.put_mailbox(&mailbox)?;
@@ -169,7 +169,7 @@ impl Actors<'_> {
     }
 
     /// Queues the actor if it has mail. Stores and returns the updated `info`.
-    pub(super) fn line_up(&mut self, info: v1::ActorInfo) -> Result<v1::ActorInfo, Fault> {
+    pub(super) fn requeue(&mut self, info: v1::ActorInfo) -> Result<v1::ActorInfo, Fault> {
         let mut mailbox = self.mailbox(info)?;
         self.enqueue(&mut mailbox)?;
         self.put_mailbox(&mailbox)?;
@@ -209,7 +209,7 @@ impl Actors<'_> {
             .ok_or_else(|| records::missing("mail", &info.actor))?;
         self.scope.delete(records::numbered_key(records::INBOX, &info.actor, number))?;
         self.wake_timer(&mailbox.info.actor, number, &mail)?;
-        mailbox.went(mail.encoded_len() as u64);
+        mailbox.count_dequeued(mail.encoded_len() as u64);
         Ok(mail)
     }
 

@@ -91,7 +91,7 @@ impl Notifications {
     }
 
     /// Records subscriptions that `changes` add to topics already reported as missed.
-    fn came(&mut self, changes: &[Change]) -> Result<(), Halt> {
+    fn record_subscriptions(&mut self, changes: &[Change]) -> Result<(), Halt> {
         let topics = changes.iter().filter(|change| change.key.keyspace() == records::TOPIC);
         for bytes in topics.filter_map(|change| change.new.as_deref()) {
             let subscriber = Subscriber::new(&decode_stored("subscription", bytes)?)?;
@@ -115,14 +115,14 @@ enum SubscriptionState {
 
 /// Caches grant checks for the notifications of one instruction, during which no grant changes. A subscription is
 /// checked once. An author's read access is checked once for each changed key.
-struct Asked<'a> {
+struct GrantChecks<'a> {
     allows: &'a dyn Fn(&PublicKey, &RequiredGrant) -> bool,
     /// Keyed by address, which is stable because the whole instruction uses one `Topics`.
     standing: BTreeMap<*const Subscriber, SubscriptionState>,
     may_know: BTreeMap<PublicKey, bool>,
 }
 
-impl<'a> Asked<'a> {
+impl<'a> GrantChecks<'a> {
     fn new(allows: &'a dyn Fn(&PublicKey, &RequiredGrant) -> bool) -> Self {
         Self { allows, standing: BTreeMap::new(), may_know: BTreeMap::new() }
     }
@@ -170,7 +170,7 @@ impl Actors<'_> {
         told: &mut Notifications,
     ) -> Result<(), Halt> {
         if program == ACTOR && !told.ended.is_empty() {
-            told.came(&self.scope.changes()?)?;
+            told.record_subscriptions(&self.scope.changes()?)?;
         }
         if events.is_empty() && program != SYS {
             return Ok(());
@@ -199,7 +199,7 @@ impl Actors<'_> {
         let table = self.contracts.grants.get(&*self.scope)?;
         let now_us = self.at.timestamp_us;
         let allows = |author: &PublicKey, need: &RequiredGrant| table.allows(author, need, now_us);
-        let mut asked = Asked::new(&allows);
+        let mut asked = GrantChecks::new(&allows);
         let changed = |change: &&Change| change.key.keyspace() == SYS && change.old != change.new;
         let changes = changes.iter().filter(changed).map(News::of_change);
         for news in changes.chain(events.iter().map(News::of_event)) {
@@ -227,7 +227,7 @@ impl Actors<'_> {
         reached: &[&Arc<Subscriber>],
         news: &News<'_>,
         table: &GrantTable,
-        asked: &mut Asked<'_>,
+        asked: &mut GrantChecks<'_>,
         told: &mut Notifications,
     ) -> Result<(), Fault> {
         asked.may_know.clear();
@@ -328,7 +328,7 @@ mod tests {
             times.set(times.get() + 1);
             need.path != b"/own"
         };
-        let mut asked = Asked::new(&allows);
+        let mut asked = GrantChecks::new(&allows);
         let keys = [b"/own", b"/any"].map(|key| Key::new(SYS, key));
         for key in &keys {
             let change = Change { key: key.clone(), old: None, new: None };

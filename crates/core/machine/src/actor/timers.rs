@@ -8,7 +8,7 @@
 //! A timer ends after its only firing, when its actor has stopped, or when its author may no longer send. In the last
 //! two cases its message becomes a dead letter with the reason.
 
-use super::{Actors, args, mail::Room, records, running};
+use super::{Actors, args, mail::SharedQuota, records, running};
 use crate::{
     Fault, Halt,
     grants::{Read, decode_stored},
@@ -114,12 +114,12 @@ impl Actors<'_> {
         let what = "timers";
         let own = share.timers;
         let all = queue.timers;
-        let room = Room { what, program, own, all, most: limits::ACTOR_TIMERS_MAX };
+        let room = SharedQuota { what, program, own, all, most: limits::ACTOR_TIMERS_MAX };
         room.check(1, thing, remedy)?;
         let what = "bytes of messages of timers";
         let own = share.timer_bytes;
         let all = queue.timer_bytes;
-        let room = Room { what, program, own, all, most: limits::ACTOR_TIMERS_BYTES_MAX };
+        let room = SharedQuota { what, program, own, all, most: limits::ACTOR_TIMERS_BYTES_MAX };
         Ok(room.check(*message_bytes, thing, remedy)?)
     }
 

@@ -276,7 +276,7 @@ impl Actors<'_> {
             // A discarded upgrade may have left a shadow.
             records::delete_present(self.scope, records::shadow_key(&actor))?;
             if info.waiting > 0 && info.turn == 0 {
-                self.line_up(info)?;
+                self.requeue(info)?;
             }
             swept = actor;
         }

@@ -104,7 +104,7 @@ pub(crate) fn count(rows: &dyn Read, program: &str, id: &Hash) -> Result<u64, Ha
 
 /// Adds one hold, and returns the new count.
 pub(crate) fn hold(scope: &mut Scope, program: &str, capsule: &Capsule) -> Result<u64, Fault> {
-    whole(scope, |scope| {
+    atomically(scope, |scope| {
         let count = count(scope, program, &capsule.id)? + 1;
         put(scope, HOLD, &hold_key(program, &capsule.id.0), &count)?;
         if count == 1 {
@@ -116,7 +116,7 @@ pub(crate) fn hold(scope: &mut Scope, program: &str, capsule: &Capsule) -> Resul
 
 /// Releases one hold. Returns false if `program` has none.
 pub(crate) fn release(scope: &mut Scope, program: &str, id: &Hash) -> Result<bool, Fault> {
-    whole(scope, |scope| {
+    atomically(scope, |scope| {
         match count(scope, program, id)? {
             0 => return Ok(false),
             1 => leave(scope, program, &id.0)?,
@@ -192,7 +192,7 @@ fn journal_key(number: u64) -> Key {
 }
 
 /// Runs a multi-row `change` atomically, because a contract may continue after a rejected write.
-fn whole<T>(
+fn atomically<T>(
     scope: &mut Scope,
     change: impl FnOnce(&mut Scope) -> Result<T, Fault>,
 ) -> Result<T, Fault> {

@@ -51,7 +51,7 @@ impl Deadlines {
     }
 
     /// The name of the earliest deadline, if that deadline is due. The deadline stays until it is cleared.
-    pub(crate) fn ringing(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
+    pub(crate) fn first_due(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
         let Some(floor) = editor.get::<Vec<u8>>(self.meta, FLOOR)? else { return Ok(None) };
         if rows::number(&floor, 0)? > editor.now_us {
             return Ok(None);

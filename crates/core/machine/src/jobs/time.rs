@@ -36,7 +36,7 @@ pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     if !editor.can_emit(1, event_bytes(limits::NAME_BYTES_MAX)) {
         return Ok(false);
     }
-    match DEADLINES.ringing(editor)?.as_deref() {
+    match DEADLINES.first_due(editor)?.as_deref() {
         Some([0, id @ ..]) => wake(editor, editor.tables().indexed(id)?)?,
         Some(name) => schedules::fire(editor, name)?,
         // Deadlines come first, so a job is kept until its dependent jobs have seen its result.
@@ -47,7 +47,7 @@ pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
 
 fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
     if !job.state().is_open() {
-        return tell_follower(editor, job);
+        return advance_dependent(editor, job);
     }
     if job.state() == JobState::Running && !filing::is_overdue(&job, editor.now_us) {
         return attempts::lose(editor, job).map(drop);
@@ -57,7 +57,7 @@ fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
 }
 
 /// Advances one job that depends on the finished job `ended`. Its deadline stays due until none are left.
-fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
+fn advance_dependent(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     let floor = filing::follower_key(ended.id, ended.told);
     let Some(key) =
         rows::first(editor.scope, FOLLOWER, &ended.id.to_be_bytes(), Bound::Included(&floor))?

@@ -129,7 +129,7 @@ impl Native for Leases {
 
     fn tick(&self, tick: &mut Tick<'_>) -> Result<(), Fault> {
         tick.repeat(|editor| {
-            let Some(name) = DEADLINES.ringing(editor)? else { return Ok(false) };
+            let Some(name) = DEADLINES.first_due(editor)? else { return Ok(false) };
             let named: v1::NamedLease =
                 editor.get(LEASE, &name)?.ok_or_else(|| rows::missing("the lease of an alarm"))?;
             let bytes = event_bytes(name.len()) + keys::events_bytes(&named);

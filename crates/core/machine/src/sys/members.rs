@@ -100,8 +100,8 @@ pub(super) fn uninvite(call: &mut Call<'_>, invite: &[u8]) -> Result<Vec<u8>, Fa
 /// Adds a member. Each invitation admits one machine, which may repeat the call in case the response was lost.
 pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
-    let role = match ask(call.scope, &all, &args, call.context.timestamp_us)? {
-        Applicant::Known(known) => return say(call, known.clone(), args.address, args.labels),
+    let role = match check_applicant(call.scope, &all, &args, call.context.timestamp_us)? {
+        Applicant::Known(known) => return update(call, known.clone(), args.address, args.labels),
         Applicant::Invited(role) => role,
     };
     check_member_room(&all)?;
@@ -131,7 +131,7 @@ impl Machine {
     /// inner error rejects the join. An invitation that expired after the last entry is still accepted.
     pub fn check_join(&self, view: &View, join: &v1::MemberJoin) -> Result<Result<()>, Halt> {
         let all = members::list(view)?;
-        Fault::outcome(ask(view, &all, join, view.applied().timestamp_us).map(drop))
+        Fault::outcome(check_applicant(view, &all, join, view.applied().timestamp_us).map(drop))
     }
 }
 
@@ -144,7 +144,7 @@ enum Applicant<'a> {
 }
 
 /// Checks whether the applicant in `args` may join at `now_us`. `all` lists the existing members.
-fn ask<'a>(
+fn check_applicant<'a>(
     state: &impl Read,
     all: &'a [v1::Member],
     args: &v1::MemberJoin,
@@ -219,11 +219,11 @@ pub(super) fn set(call: &mut Call<'_>, args: v1::MemberSet) -> Result<v1::Member
 
 pub(super) fn report(call: &mut Call<'_>, args: v1::MemberReport) -> Result<v1::Member, Fault> {
     let member = author(call)?;
-    say(call, member, args.address, args.labels)
+    update(call, member, args.address, args.labels)
 }
 
 /// Updates a member's address and labels. Writes and emits nothing if both are unchanged.
-fn say(
+fn update(
     call: &mut Call<'_>,
     mut member: v1::Member,
     address: String,

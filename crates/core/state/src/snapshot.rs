@@ -1,4 +1,4 @@
-//! The whole state as one stream of bytes.
+//! Serialises the entire state as a byte stream.
 //!
 //! # Bytes
 //! Integers are little-endian.
@@ -38,18 +38,18 @@ pub const FORMAT: u32 = SEMANTICS;
 const MAGIC: &[u8; 8] = b"althsnap";
 const GENESIS_BYTES_MAX: usize = limits::VALUE_BYTES_MAX;
 const STORED_KEY_BYTES_MAX: usize = KEYSPACE_BYTES_MAX + 1 + limits::KEY_BYTES_MAX;
-/// Level 3 needs a window of 2 MiB; a frame that asks for more than 8 is not ours.
+/// Level 3 needs a 2 MiB window, so frames that require more than 8 MiB are rejected.
 const ZSTD_LEVEL: i32 = 3;
 const ZSTD_WINDOW_LOG_MAX: u32 = 23;
 
-/// Why a snapshot was not written or not restored.
+/// An error while writing or restoring a snapshot.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SnapshotError {
-    /// The first bytes are not a snapshot's.
+    /// The magic bytes do not match.
     #[error("snapshot: not an Althing snapshot")]
     NotSnapshot,
-    /// A newer program wrote it.
+    /// The snapshot has a newer format than this program supports.
     #[error(
         "snapshot: format version {found}, this program reads up to {known}; use a newer program"
     )]
@@ -82,7 +82,7 @@ pub enum SnapshotError {
     OtherRealm {
         /// The snapshot's realm.
         found: althing_protocol::RealmId,
-        /// The realm wanted.
+        /// The expected realm.
         expected: althing_protocol::RealmId,
     },
     /// The stream cannot be read or written.
@@ -111,11 +111,11 @@ pub struct Header {
     pub semantics: u32,
     /// The realm's encoded genesis.
     pub genesis: Vec<u8>,
-    /// The last entry in the state.
+    /// Position of the last applied entry.
     pub applied: Applied,
-    /// The state hash at that entry.
+    /// The state hash at `applied`.
     pub state_hash: Hash,
-    /// Pairs in the state.
+    /// Number of key-value pairs in the state.
     pub pairs: u64,
 }
 
@@ -212,10 +212,10 @@ pub fn check(input: impl Read, genesis: Option<&[u8]>) -> Result<Header> {
     Ok(header)
 }
 
-/// Hands each pair of a snapshot to `take`.
+/// Calls `take` for each key-value pair in a snapshot.
 ///
 /// # Errors
-/// When the snapshot is damaged. `take` may have got damaged pairs by then.
+/// When the snapshot is corrupt. `take` may already have received corrupt pairs.
 pub fn each(input: impl Read, mut take: impl FnMut(&Key, &[u8])) -> Result<()> {
     let Unpacking { header, input } = Unpacking::begin(input, None)?;
     read_pairs(input, &header, |key, value| {
@@ -262,7 +262,7 @@ impl<R: Read> Unpacking<R> {
     }
 }
 
-/// Reads the zstd frame, and the check after it.
+/// Reads the zstd frame and verifies the trailing checksum.
 fn read_pairs<R: BufRead>(
     input: Hashing<R>,
     header: &Header,

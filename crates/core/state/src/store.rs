@@ -37,8 +37,7 @@ impl Default for Options {
     }
 }
 
-/// An open store. Clones are the same store; the file closes with the last clone, view, tip and
-/// flusher.
+/// A shared handle to an open store. The file closes once all clones, views, the tip and the flusher are dropped.
 #[derive(Clone)]
 pub struct Store {
     pub(crate) shared: Arc<Shared>,
@@ -49,7 +48,7 @@ pub(crate) struct Shared {
     pub(crate) policy: FlushPolicy,
     /// The next flush drops the results below this index.
     pub(crate) results_floor: AtomicU64,
-    /// The same for dropped values.
+    /// The next flush prunes the `dropped` table below this index.
     pub(crate) dropped_floor: AtomicU64,
     /// Held whenever a view is published, by the tip or by the flusher.
     base: Mutex<Base>,
@@ -65,7 +64,7 @@ impl Store {
     /// Atomically creates a store at `path`, with the realm's genesis and its initial pairs.
     ///
     /// # Errors
-    /// When there is a store already, a pair breaks a limit, or the disk fails.
+    /// When the store already exists, a pair exceeds a size limit, or the disk fails.
     pub fn create(path: &Path, genesis: &[u8], writes: Writes) -> Result<Self> {
         if path.exists() {
             return Err(StateError::Exists(path.to_owned()));
@@ -76,7 +75,7 @@ impl Store {
     /// Creates a store on a custom storage backend, such as memory.
     ///
     /// # Errors
-    /// When a pair breaks a limit, or the storage fails.
+    /// When a pair exceeds a size limit, or the storage fails.
     pub fn create_with_backend(
         backend: impl StorageBackend,
         genesis: &[u8],
@@ -91,8 +90,7 @@ impl Store {
     /// Opens the store at `path`.
     ///
     /// # Errors
-    /// When there is none, another process has it open, it is not ours, a newer program wrote it,
-    /// or it is damaged.
+    /// When the file is missing, locked by another process, not an Althing store, in a newer format, or corrupt.
     pub fn open(path: &Path) -> Result<Self> {
         Self::open_with(path, &Options::default())
     }
@@ -161,7 +159,7 @@ impl Store {
         View(self.shared.published.load_full())
     }
 
-    /// The single writer's head, starting from the published state.
+    /// Creates the store's only write handle, starting from the published state.
     ///
     /// # Panics
     /// When the store has a tip already.
@@ -169,7 +167,7 @@ impl Store {
         Tip::new(Arc::clone(&self.shared))
     }
 
-    /// The flusher, which writes frozen parts to disk.
+    /// Creates the flusher, which writes frozen layers to disk.
     ///
     /// # Panics
     /// When the store has a flusher already.
@@ -203,7 +201,7 @@ impl Store {
         self.shared.results_floor.fetch_max(below, Ordering::Relaxed);
     }
 
-    /// The oldest generation that a view still keeps on disk, and the newest. The file cannot reuse pages that were
+    /// Returns the oldest generation still pinned by a view, and the newest generation. The file cannot reuse pages
     /// freed since the oldest.
     pub fn generations(&self) -> (u64, u64) {
         let newest = self.shared.base().disk.generation;
@@ -217,8 +215,8 @@ impl Store {
     /// [`StateError::ViewExpired`]. The two newest generations stay open, because the tip may still read from them.
     /// Returns the number of generations closed.
     ///
-    /// A realm that flushes calls this with the generation of a few seconds ago, or of the oldest
-    /// snapshot it is still writing.
+    /// On a flush, the realm passes the generation from a few seconds ago, or that of the oldest snapshot still being
+    /// written.
     pub fn expire_views(&self, before: u64) -> usize {
         let before = before.min(self.shared.base().disk.generation.saturating_sub(1));
         let disks = self.shared.lock_disks();
@@ -263,7 +261,7 @@ impl Shared {
         base.clone()
     }
 
-    /// The frozen part is on disk: `disk` takes its place in new views.
+    /// Replaces the frozen layer with `disk` in new views, once the flush has completed.
     pub(crate) fn flushed(&self, disk: Disk) {
         let disk = self.enlist(disk);
         let mut base = self.lock_base();

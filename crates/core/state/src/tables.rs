@@ -81,7 +81,7 @@ fn check(key: &[u8], value: &[u8]) -> [u8; CHECK_BYTES] {
     hasher.finalize().to_le_bytes()
 }
 
-/// One transaction, durable when this returns.
+/// Runs `body` in a write transaction and commits it durably.
 pub(crate) fn write<T, E: From<StateError>>(
     db: &Database,
     body: impl FnOnce(&WriteTransaction) -> Result<T, E>,
@@ -94,7 +94,7 @@ pub(crate) fn write<T, E: From<StateError>>(
     Ok(done)
 }
 
-/// Writes the position, the sum, and the format version that the pairs call for.
+/// Writes the applied position, the state sum and the current format version to `head`.
 pub(crate) fn write_position(
     txn: &WriteTransaction,
     applied: &Applied,
@@ -108,7 +108,7 @@ pub(crate) fn write_position(
     Ok(())
 }
 
-/// The semantics version in the pairs that `txn` commits.
+/// Reads the semantics version from the state in `txn`.
 fn semantics(txn: &WriteTransaction) -> Result<u32> {
     let state = txn.open_table(STATE)?;
     let key = Key::semantics();
@@ -117,7 +117,7 @@ fn semantics(txn: &WriteTransaction) -> Result<u32> {
     decode_semantics(value.transpose()?)
 }
 
-/// Adds the pairs of a new store.
+/// Populates a new store with key-value pairs.
 pub(crate) struct Filler<'txn> {
     state: Table<'txn, &'static [u8], &'static [u8]>,
     row: Vec<u8>,
@@ -125,7 +125,7 @@ pub(crate) struct Filler<'txn> {
 }
 
 impl Filler<'_> {
-    /// Adds a pair that is not there yet.
+    /// Inserts a pair. The key must not exist yet.
     pub(crate) fn put(&mut self, key: &Key, value: &[u8]) -> Result<()> {
         self.state.insert(key.as_bytes(), seal(&mut self.row, key.as_bytes(), value))?;
         self.sum.add(key, value);
@@ -146,8 +146,8 @@ pub(crate) fn initialise<E: From<StateError>>(
     })
 }
 
-/// Replaces the state in one transaction, so nothing changes if `fill` fails. The old results and checkpoints are
-/// removed, and the values at `applied` become a checkpoint. The node's blobs stay, and those of `meta` are written.
+/// Replaces the state in one transaction, so nothing changes if `fill` fails. Removes old results and checkpoints, and
+/// records a checkpoint at `applied`. Keeps existing node-local blobs and writes those in `meta`.
 pub(crate) fn replace<E: From<StateError>>(
     db: &Database,
     applied: &Applied,
@@ -173,7 +173,7 @@ fn fill_state<E: From<StateError>>(
     let state = txn.open_table(STATE).map_err(StateError::from)?;
     let mut filler = Filler { state, row: Vec::new(), sum: StateSum::empty() };
     fill(&mut filler)?;
-    // redb opens a table only once at a time.
+    // redb does not allow two open handles to one table.
     drop(filler.state);
     write_position(txn, applied, &filler.sum)?;
     Ok(filler.sum)

@@ -18,11 +18,11 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-/// The single writer's head. Only one exists at a time.
+/// The store's write handle. Only one exists at a time.
 ///
-/// For each entry: scopes over [`view`](Self::view), [`merge`](Self::merge) for those that
-/// succeeded, [`record`](Self::record), then [`set_applied`](Self::set_applied). After a batch:
-/// [`publish`](Self::publish), and [`freeze`](Self::freeze) when [due](Self::freeze_due).
+/// For each entry, open scopes on [`view`](Self::view), [`merge`](Self::merge) the successful ones, then call
+/// [`record`](Self::record) and [`set_applied`](Self::set_applied). After a batch, call [`publish`](Self::publish), and
+/// [`freeze`](Self::freeze) when [due](Self::freeze_due).
 pub struct Tip {
     shared: Arc<Shared>,
     base: Base,
@@ -30,16 +30,16 @@ pub struct Tip {
     results: Results,
     applied: Arc<Applied>,
     load: Load,
-    /// Result and note of the entry that has no position yet.
+    /// Index, result and note of the entry being applied.
     recorded: Option<(u64, Vec<u8>, Option<Vec<u8>>)>,
-    /// The values that this entry dropped.
+    /// Values dropped by the entry being applied.
     dropped: Option<Vec<u8>>,
-    /// Something was merged or recorded that `applied` does not cover yet.
+    /// Whether anything was merged or recorded since the last `set_applied`.
     unplaced: bool,
 }
 
 impl Tip {
-    /// Continues from the published state.
+    /// Creates a tip from the published state.
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
         assert!(!shared.tip_taken.swap(true, Ordering::AcqRel), "the store has a tip already");
         let published = shared.published.load_full();
@@ -101,7 +101,8 @@ impl Tip {
         self.record_noted(index, result, None);
     }
 
-    /// Like [`record`](Self::record), with a note that stays as long as the result. No hash or chain covers the note.
+    /// Like [`record`](Self::record), but attaches a note that is pruned with the result. No hash or chain covers the
+    /// note.
     ///
     /// # Panics
     /// As [`record`](Self::record).
@@ -118,15 +119,15 @@ impl Tip {
         self.dropped = dropped;
     }
 
-    /// Tells the flush policy that an entry held more than one instruction.
+    /// Counts an entry's additional instructions towards the flush threshold.
     pub fn add_instructions(&mut self, more: u64) {
         self.load.instructions += more;
     }
 
-    /// Ends an entry. The position `applied` covers all writes and results so far.
+    /// Completes an entry, assigning all pending writes and results to the position `applied`.
     ///
     /// # Panics
-    /// When the position goes back, or is not that of the entry whose result was recorded.
+    /// If the index decreases, or does not match the recorded result's index.
     pub fn set_applied(&mut self, applied: Applied) {
         let from = self.applied.index;
         let to = applied.index;
@@ -152,13 +153,13 @@ impl Tip {
     /// Makes the state up to the last entry visible to readers.
     ///
     /// # Panics
-    /// In the middle of an entry.
+    /// If an entry is still in progress.
     pub fn publish(&mut self) {
         let shared = Arc::clone(&self.shared);
         self.publish_over(&shared.lock_base());
     }
 
-    /// Publishes over `base`, whose lock is held.
+    /// Publishes a view on top of `base`. The caller holds its lock.
     fn publish_over(&mut self, base: &Base) {
         assert!(!self.unplaced, "writes without a position: set_applied ends an entry");
         self.base = base.clone();
@@ -179,7 +180,7 @@ impl Tip {
     /// if the flusher is busy or there is nothing new.
     ///
     /// # Panics
-    /// In the middle of an entry.
+    /// If an entry is still in progress.
     pub fn freeze(&mut self) -> bool {
         let shared = Arc::clone(&self.shared);
         let mut base = shared.lock_base();
@@ -212,9 +213,9 @@ impl Tip {
         Ok(sum.hash())
     }
 
-    /// Replaces the state with a snapshot of this realm, durably and atomically. Unflushed changes, results and
-    /// checkpoints of the old state are dropped. The values at the snapshot's position become the first checkpoint. The
-    /// node's blobs stay, and those of `meta` are written in the same transaction.
+    /// Replaces the state with a snapshot of this realm, durably and atomically. Discards unflushed changes, results
+    /// and checkpoints, then records a checkpoint at the snapshot's position. Keeps existing node-local blobs and
+    /// writes those in `meta` in the same transaction.
     ///
     /// Earlier views keep the old state until they [expire](crate::Store::expire_views). The snapshot is read as a
     /// stream. The disk needs room for both states at once.
@@ -224,7 +225,7 @@ impl Tip {
     /// store is opened again, so the realm must stop.
     ///
     /// # Panics
-    /// In the middle of an entry, or while the flusher has work.
+    /// If an entry or a flush is in progress.
     pub fn replace(
         &mut self,
         input: impl io::Read,

@@ -12,12 +12,12 @@ use althing_protocol::Hash;
 use imbl::OrdMap;
 use std::{cell::RefCell, fmt, ops::Bound, sync::Arc};
 
-/// Results by index, not on disk yet.
+/// Unflushed results, by entry index.
 pub(crate) type Results = OrdMap<u64, Arc<EntryRecord>>;
 
-/// A node's record of one entry, outside the state hash.
+/// Node-local data for one entry, not covered by the state hash.
 pub(crate) struct EntryRecord {
-    /// The chains, then the result.
+    /// Both chain hashes, followed by the encoded result.
     pub(crate) row: Vec<u8>,
     pub(crate) note: Option<Vec<u8>>,
     pub(crate) dropped: Option<Vec<u8>>,
@@ -29,7 +29,7 @@ impl EntryRecord {
     }
 }
 
-/// The changes that the flusher is writing. They are complete up to one entry, and immutable.
+/// An immutable layer of changes being flushed. It ends on an entry boundary.
 pub(crate) struct Frozen {
     pub(crate) writes: Layer,
     pub(crate) results: Results,
@@ -52,7 +52,7 @@ pub(crate) struct Layers {
 }
 
 impl Layers {
-    /// The layers of `base`, without fresh writes.
+    /// Wraps `base` with an empty write layer.
     pub(crate) fn of(base: Base) -> Self {
         let applied = Arc::clone(&base.disk.applied);
         Self { base, fresh: Layer::new(), results: Results::new(), applied }
@@ -61,15 +61,15 @@ impl Layers {
 
 /// The whole state after one entry. It never changes, and cloning it is cheap.
 ///
-/// While a view lives, the file cannot reuse its pages, and grows. Hold it for one query, or let the realm limit its
-/// life with [`Store::expire_views`](crate::Store::expire_views).
+/// A live view prevents page reuse, so the file grows. Hold it for one query only, or limit its lifetime with
+/// [`Store::expire_views`](crate::Store::expire_views).
 #[derive(Clone)]
 pub struct View(pub(crate) Arc<Layers>);
 
 /// Part of an ordered scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
-    /// Keys without their keyspace, and values, in the order of the scan.
+    /// Key-value pairs in scan order, without the keyspace prefix.
     pub pairs: Vec<(Vec<u8>, Value)>,
     /// Whether there is more after the last pair.
     pub more: bool,
@@ -98,9 +98,8 @@ impl View {
 
     /// The pairs of `keyspace` whose keys begin with `prefix`, from `start` on.
     ///
-    /// The page ends before it has more than `limit_pairs` pairs or `limit_bytes` bytes of keys
-    /// and values; but it has at least one pair if there is one and `limit_pairs` is not 0. To
-    /// go on, start after ([`Bound::Excluded`]) the last key.
+    /// Returns at most `limit_pairs` pairs and `limit_bytes` bytes of keys and values, but always includes the first
+    /// match unless `limit_pairs` is 0. To continue, pass the last key as [`Bound::Excluded`].
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -131,7 +130,7 @@ impl View {
         self.page(None, range.within(keyspace), limit_pairs, limit_bytes)
     }
 
-    /// Reads a page. `overlay` has a scope's own writes, and the ranges of deleted keys that it knows.
+    /// Reads a page. `overlay` holds a scope's pending writes and its cached ranges of deleted keys.
     pub(crate) fn page(
         &self,
         overlay: Option<(&Writes, &RefCell<Gaps>)>,
@@ -230,7 +229,8 @@ impl View {
         }
     }
 
-    /// The first index from `index` on that has [dropped values](crate::Tip::record_dropped), with those values.
+    /// Returns the index and [dropped values](crate::Tip::record_dropped) of the first entry at or after `index` that
+    /// has any.
     ///
     /// # Errors
     /// When the disk fails, or the store closed this view.
@@ -277,7 +277,7 @@ impl View {
         Ok(self.tally()?.0.hash())
     }
 
-    /// The sum over all pairs, and their count.
+    /// Computes the homomorphic sum and the number of pairs.
     pub(crate) fn tally(&self) -> Result<(StateSum, u64)> {
         let Layers { base, fresh, .. } = &*self.0;
         let mut sum = base.disk.sum.clone();

@@ -7,7 +7,7 @@ use std::{
     sync::Arc,
 };
 
-/// A value; shared, never copied.
+/// A reference-counted value.
 pub type Value = Arc<[u8]>;
 
 /// Keys with their new values, in order; `None` is a deletion.
@@ -25,7 +25,7 @@ pub(crate) fn weight(key: &Key, value: Option<&Value>) -> usize {
 }
 
 impl Writes {
-    /// No writes.
+    /// Creates an empty write set.
     pub fn new() -> Self {
         Self::default()
     }
@@ -80,7 +80,7 @@ impl Writes {
         self.map.is_empty()
     }
 
-    /// Keys and values, in bytes.
+    /// Returns the total size of keys and values, in bytes.
     pub fn bytes(&self) -> usize {
         self.bytes
     }

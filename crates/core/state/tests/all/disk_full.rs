@@ -7,7 +7,7 @@ use althing_state::{
 };
 
 #[test]
-fn a_flush_that_fails_loses_nothing_flushed_before() {
+fn failed_flush_preserves_earlier_flushes() {
     let disk = Disk::default();
     let options = Options::default();
     let writes = Default::default();
@@ -41,7 +41,7 @@ fn a_flush_that_fails_loses_nothing_flushed_before() {
 }
 
 #[test]
-fn a_snapshot_that_does_not_fit_leaves_the_state() {
+fn snapshot_install_on_a_full_disk_keeps_the_old_state() {
     let disk = Disk::default();
     let options = Options { cache_bytes: 1 << 16, ..Options::default() };
     let mut writes = Writes::new();

@@ -6,7 +6,7 @@ fn expected(index: u64) -> Option<Fingerprint> {
     Some(Fingerprint::from(&crate::common::applied(index)))
 }
 
-/// Ends an entry of the consensus engine: a position, and no result.
+/// Applies a Raft-internal entry, which advances the position but has no result.
 fn blank(tip: &mut althing_state::Tip) {
     let applied = tip.applied().clone();
     tip.set_applied(Applied { index: applied.index + 1, ..applied });

@@ -5,7 +5,7 @@ use althing_protocol::Hash;
 use althing_state::{CheckpointValues, Options, Report, StateError, Store, Writes, check_file};
 use std::{fs, path::Path};
 
-/// Makes a closed store of a few hundred pairs. Returns its model and the report of a check.
+/// Creates and closes a store with a few hundred pairs. Returns its model and integrity report.
 fn make(path: &Path) -> (Model, Report) {
     let mut writes = Writes::new();
     let mut model = Model::new();
@@ -90,7 +90,7 @@ fn read_all(path: &Path, model: &Model) -> Option<()> {
 }
 
 #[test]
-fn a_flip_anywhere_is_found_or_changes_nothing() {
+fn any_flipped_byte_is_detected_or_harmless() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let (model, report) = make(&path);

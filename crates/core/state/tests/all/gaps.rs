@@ -1,4 +1,4 @@
-//! The ranges of deleted keys that a scope remembers never change the result of a scan.
+//! Tests that a scope's cache of deleted key ranges never changes scan results.
 
 use althing_state::{InMemoryBackend, Key, Options, Order, Range, Savepoint, Scope, Store};
 use proptest::{collection::vec, prelude::*};
@@ -133,7 +133,7 @@ proptest! {
 /// Without remembered ranges, each scan would walk all deleted keys. That is billions of steps, and the test would not
 /// finish.
 #[test]
-fn a_stretch_of_deleted_keys_is_walked_once() {
+fn deleted_key_range_is_traversed_only_once() {
     const DELETED: u32 = 60_000;
     let (mut scope, _) = scope();
     let named = |n: u32| Key::new("many", &n.to_be_bytes());

@@ -7,7 +7,7 @@ use std::{
 };
 
 #[test]
-fn a_reader_sees_nothing_of_a_batch_before_it_is_published() {
+fn unpublished_batch_is_invisible_to_readers() {
     let store = crate::common::memory(Default::default());
     let mut tip = store.tip();
     let before = store.view();
@@ -122,7 +122,7 @@ fn an_old_view_expires_and_the_newest_two_generations_do_not() {
 }
 
 #[test]
-fn the_policy_says_when_to_freeze_and_when_to_wait() {
+fn flush_policy_triggers_freezing_and_backpressure() {
     let flush = FlushPolicy { entries_max: 3, bytes_max: 1_000, instructions_max: 5 };
     let options = Options { flush, ..Options::default() };
     let backend = InMemoryBackend::new();
@@ -164,7 +164,7 @@ fn a_store_allows_only_one_tip() {
 
 #[test]
 #[should_panic(expected = "writes without a position")]
-fn an_entry_is_published_whole() {
+fn partial_entry_cannot_be_published() {
     let store = crate::common::memory(Default::default());
     let mut tip = store.tip();
     tip.record(1, result());
@@ -181,7 +181,7 @@ fn get_often_stays_current_across_writes_and_flushes() {
     let store = common::memory(Default::default());
     let mut tip = store.tip();
     let mut flusher = store.flusher();
-    // The second round has more keys than the store remembers.
+    // The second round exceeds the `get_often` cache's capacity.
     for count in [1, 300] {
         let keys: Vec<_> = (0..count).map(|n| common::key(&n.to_string())).collect();
         for value in [None, Some(vec![1]), Some(vec![2]), None] {

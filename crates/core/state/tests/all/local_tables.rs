@@ -1,4 +1,4 @@
-//! The local tables: results until they are pruned, checkpoints, blobs.
+//! Tests the node-local tables: results and their pruning, checkpoints and blobs.
 
 use crate::common::disk::Disk;
 use althing_protocol::Hash;

@@ -1,4 +1,4 @@
-//! The store, as the crates above it use it, and on files that are damaged.
+//! Tests the store's public API and its handling of corrupt files.
 //!
 //! All files are modules of one test binary, which is linked once.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]

@@ -31,7 +31,7 @@ struct Scan {
     prefix: Vec<u8>,
     limit_pairs: usize,
     limit_bytes: usize,
-    /// The writes of the scope that scans.
+    /// Pending writes in the scanning scope.
     own: Vec<Write>,
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 const HEAD: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("head");
 
-/// Gives the store the format `version`, by hand: the row stays readable in all versions.
+/// Overwrites the format row directly. Its encoding is the same in all versions.
 fn set_format(path: &Path, version: u32) {
     let mut row = version.to_le_bytes().to_vec();
     let check = crc32fast::hash(&[b"format", &row[..]].concat());

@@ -54,7 +54,7 @@ fn a_store_in_use_is_locked() {
 }
 
 #[test]
-fn other_files_are_refused() {
+fn non_database_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     for content in [&b""[..], b"text", &[0; 10_000], &[0xff; 10_000]] {

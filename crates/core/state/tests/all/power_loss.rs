@@ -79,7 +79,7 @@ fn survive(seed: u64, losses: u64, operations: u64) -> u64 {
         drop(store);
         disk = Disk::of(disk.image_after_power_loss(&mut numbers));
         if numbers.below(2) == 0 {
-            // And once more, while the store recovers.
+            // Cut the power again during recovery.
             disk.lose_power_after(numbers.below(12));
             drop(Store::open_with_backend(disk.clone(), &options));
             disk = Disk::of(disk.image_after_power_loss(&mut numbers));
@@ -91,7 +91,7 @@ fn survive(seed: u64, losses: u64, operations: u64) -> u64 {
 }
 
 #[test]
-fn the_state_is_at_a_boundary_after_power_loss() {
+fn power_loss_recovers_to_a_flush_boundary() {
     let reached: u64 = (0..40).map(|seed| survive(seed, 4, 120)).sum();
     assert!(reached > 100, "the losses came before anything was flushed");
 }
@@ -182,7 +182,7 @@ fn installing_a_snapshot_is_atomic_under_power_loss() {
         let report = store.check().unwrap();
         assert_eq!((report.results, report.checkpoints, marked), (0, 1, true));
         answered += u32::from(replaced);
-        // The power lasts longer than the replacement takes.
+        // Stop once the replacement finishes before the power cut.
         if answered == 10 {
             break;
         }

@@ -29,7 +29,7 @@ fn run(tip: &mut Tip, model: &mut Model, numbers: &mut Numbers, entries: u64) {
     }
 }
 
-/// A store with a flushed part, and a fresh one over it.
+/// Creates a store with both flushed and unflushed writes.
 fn begun(seed: u64) -> (Store, Tip, Model) {
     let mut numbers = Numbers(seed);
     let store = crate::common::memory(Writes::new());

@@ -32,7 +32,7 @@ fn keys_and_values_have_limits() {
 }
 
 #[test]
-fn all_writes_together_have_a_limit() {
+fn total_write_size_is_limited() {
     let mut scope = scope();
     let value: Value = Arc::from(vec![0; limits::STORED_VALUE_BYTES_MAX]);
     let fitting = limits::SCOPE_WRITES_BYTES_MAX / (limits::STORED_VALUE_BYTES_MAX + 10);
@@ -50,7 +50,7 @@ fn all_writes_together_have_a_limit() {
 }
 
 #[test]
-fn a_rolled_back_part_leaves_no_trace() {
+fn rollback_discards_writes_since_the_savepoint() {
     let mut scope = scope();
     scope.put(crate::common::key("1"), *b"outer").unwrap();
     let before = scope.writes().clone();

@@ -5,7 +5,7 @@ use althing_state::{Key, Store, View, Writes, encode_semantics, snapshot};
 use redb::{Database, ReadableDatabase, TableDefinition};
 use std::path::Path;
 
-/// The version that any binary finds in the file.
+/// Reads the format version directly from the file.
 fn format_of(path: &Path) -> u32 {
     let db = Database::open(path).unwrap();
     let head = db.begin_read().unwrap().open_table(TableDefinition::<&str, &[u8]>::new("head"));
@@ -27,7 +27,7 @@ fn snapshot_of(view: &View) -> Vec<u8> {
 }
 
 #[test]
-fn the_file_changes_its_version_with_the_flush_of_the_switch() {
+fn format_version_changes_when_the_semantics_switch_is_flushed() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, GENESIS, founding(1)).unwrap());
@@ -57,7 +57,7 @@ fn created_restored_and_replaced_states_use_their_semantics_as_format() {
             snapshot_of(&Store::create(&founded, GENESIS, founding(number)).unwrap().view());
         assert_eq!(bytes[8..12], number.to_le_bytes());
         snapshot::restore(&restored, &bytes[..], None, &Default::default()).unwrap();
-        // A light observer asks for none of the machine's keys.
+        // Simulate a light observer, which filters out all of the state machine's keys.
         let light = Store::create(&replaced, GENESIS, founding(other)).unwrap();
         light.tip().replace_with(&bytes[..], &[], |_| false).unwrap();
         drop(light);

@@ -1,4 +1,4 @@
-//! A snapshot of any view gives the same state elsewhere.
+//! Tests that restoring a snapshot reproduces the state of any view.
 
 use crate::common::{Model, Numbers};
 use althing_protocol::limits;
@@ -9,7 +9,7 @@ use althing_state::{
 
 const KEYSPACES: [&str; 2] = ["a", "a.b"];
 
-/// A store with a part of its state on disk, a part frozen and a part fresh; and its state.
+/// Creates a store with flushed, frozen and in-memory writes. Returns it with its model.
 fn layered(seed: u64) -> (Store, Model) {
     let mut numbers = Numbers(seed);
     let store = crate::common::memory(Writes::new());

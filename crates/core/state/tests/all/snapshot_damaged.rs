@@ -19,7 +19,7 @@ fn small() -> Vec<u8> {
     bytes
 }
 
-/// Builds a snapshot with a valid check from any header and pairs.
+/// Builds a snapshot with a valid checksum from an arbitrary header and pairs.
 fn forged(header: &[u8], pairs: &[u8]) -> Vec<u8> {
     let mut bytes = header.to_vec();
     bytes.extend_from_slice(&zstd::encode_all(pairs, 3).unwrap());
@@ -93,7 +93,7 @@ fn another_realms_snapshot_is_refused() {
 }
 
 #[test]
-fn pairs_that_the_state_hash_does_not_cover_are_refused() {
+fn state_hash_mismatch_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let (header, mut pairs) = header_and_pairs(&small());
     *pairs.last_mut().unwrap() ^= 1;

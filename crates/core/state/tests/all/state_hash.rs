@@ -46,7 +46,7 @@ proptest! {
         prop_assert_eq!(hash_of(&entries, &mut numbers), hash);
         prop_assert_eq!(hash_of(&entries, &mut numbers), hash);
 
-        // The same pairs, each written once, last first.
+        // Write the same pairs once each, in reverse order.
         let backwards = model.iter().rev();
         let once = backwards.map(|(key, value)| vec![(key.clone(), Some(value.clone()))]);
         prop_assert_eq!(hash_of(&once.collect(), &mut numbers), hash);

@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// The smallest part of a write that a disk completes or loses.
+/// The unit of atomic writes.
 const SECTOR_BYTES: usize = 512;
 
 #[derive(Debug, Clone)]
@@ -30,7 +30,7 @@ struct State {
     operations: u64,
 }
 
-/// Clones are the same disk.
+/// A simulated disk. Clones share their contents.
 #[derive(Clone, Debug, Default)]
 pub struct Disk(Arc<Mutex<State>>);
 
@@ -47,7 +47,7 @@ impl Disk {
         self.0.lock().unwrap().budget = Some(operations);
     }
 
-    /// The disk is full at this length.
+    /// Sets the disk's capacity in bytes.
     pub fn limit(&self, len_max: u64) {
         self.0.lock().unwrap().len_max = Some(len_max);
     }

@@ -12,7 +12,7 @@ pub const GENESIS: &[u8] = b"genesis of the test realm";
 /// The state as a plain map.
 pub type Model = BTreeMap<Key, Vec<u8>>;
 
-/// A repeatable sequence of numbers (splitmix64).
+/// A deterministic random number generator (splitmix64).
 pub struct Numbers(pub u64);
 
 impl Numbers {
@@ -33,7 +33,7 @@ pub fn key(name: &str) -> Key {
     Key::new("test", name.as_bytes())
 }
 
-/// A position that depends on the index alone.
+/// Derives a deterministic log position from `index`.
 pub fn applied(index: u64) -> Applied {
     if index == 0 {
         return Applied::at_genesis(GENESIS);
@@ -53,7 +53,7 @@ pub fn result(index: u64) -> Vec<u8> {
     format!("result of {index}").into_bytes()
 }
 
-/// Runs the next entry: `writes` in one scope, its result, its position.
+/// Applies `writes` as the next entry, and records its result and position.
 pub fn entry(tip: &mut Tip, writes: &[(Key, Option<Vec<u8>>)]) {
     let index = tip.applied().index + 1;
     let mut scope = Scope::new(tip.view());
@@ -77,7 +77,7 @@ pub fn apply_to_model(model: &mut Model, writes: &[(Key, Option<Vec<u8>>)]) {
     }
 }
 
-/// A few writes among a few keys of two keyspaces.
+/// Generates random writes to a small set of keys in two keyspaces.
 pub fn random_writes(numbers: &mut Numbers) -> Vec<(Key, Option<Vec<u8>>)> {
     let write = |numbers: &mut Numbers| {
         let keyspace = ["a", "a.b"][numbers.below(2) as usize];
@@ -98,7 +98,7 @@ pub fn all(view: &View, keyspace: &str) -> Vec<(Vec<u8>, Value)> {
     page.pairs
 }
 
-/// The view has the model's pairs in `keyspaces`, by scan and one by one.
+/// Asserts that scans and point reads of `keyspaces` match the model.
 pub fn assert_holds(view: &View, model: &Model, keyspaces: &[&str]) {
     for keyspace in keyspaces {
         let wanted = model.iter().filter(|(key, _)| key.keyspace() == *keyspace);
@@ -112,7 +112,7 @@ pub fn assert_holds(view: &View, model: &Model, keyspaces: &[&str]) {
     }
 }
 
-/// The state hash of a store that is given the model's pairs and nothing else.
+/// Computes the state hash of a fresh store built from `model`.
 pub fn hash_from_scratch(model: &Model) -> Hash {
     let mut writes = althing_state::Writes::new();
     for (key, value) in model {

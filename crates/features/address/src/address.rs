@@ -1,4 +1,4 @@
-//! The feature: it follows the directory, and keeps this member's records in it.
+//! Watches the address directory and keeps this member's records up to date.
 
 use crate::authority::Stored;
 use crate::presence::{PRESENCES, Presence};
@@ -21,7 +21,7 @@ use tokio::time::{sleep, timeout};
 const READ_PAUSE: Duration = Duration::from_millis(500);
 /// Delay before a failed write is retried.
 const WRITE_PAUSE: Duration = Duration::from_secs(3);
-/// A question waits at most this long for a node that has just started, or whose name has just changed.
+/// How long a query waits for the address to settle after startup or a rename.
 const SETTLE_WAIT: Duration = Duration::from_secs(5);
 
 const TAKEN: &str = "address-taken";
@@ -30,38 +30,38 @@ const UNREADABLE: &str = "address-unreadable";
 /// Called with each new directory before it is published. May block.
 pub type OnChange = Arc<dyn Fn(&Directory) + Send + Sync>;
 
-/// How this node listens on the network.
+/// This node's network listener settings.
 pub struct Listener {
-    /// Its address for clients, which may be `0.0.0.0`.
+    /// Bind address for clients. May be `0.0.0.0`.
     pub address: SocketAddr,
-    /// Its own names and addresses.
+    /// This node's host names and IP addresses.
     pub hosts: Vec<String>,
-    /// The port at which other machines reach its S3.
+    /// The externally reachable S3 port.
     pub s3_port: Option<u16>,
     /// `HOST:PORT`, if the owner has given the node a public name. Links prefer it to the mDNS name.
     pub given_address: Option<String>,
-    /// Whether it may answer by mDNS.
+    /// Whether this node may respond to mDNS queries.
     pub may_announce: bool,
-    /// Renews its certificates. None if it uses a certificate supplied by its owner.
+    /// Callback that renews the node's certificates. `None` if the owner supplied a certificate.
     pub certify: Option<OnChange>,
 }
 
-/// The address of the realm, on one node.
+/// Manages the realm's shared address on this node.
 pub struct Address {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
-    /// None if only this machine reaches the node.
+    /// `None` if the node only listens on loopback.
     pub(crate) listener: Option<Listener>,
     pub(crate) directory: watch::Sender<Arc<Directory>>,
     pub(crate) standing: watch::Sender<Standing>,
-    /// The name that `standing` is about.
+    /// The mDNS name that `standing` applies to.
     pub(crate) standing_for: watch::Sender<String>,
-    /// Keeps an older directory from overtaking a newer one.
+    /// Serialises refreshes, so a stale directory cannot overwrite a newer one.
     reading: Mutex<()>,
 }
 
 impl Address {
-    /// Knows only the default name until [`Self::refresh`] has run.
+    /// Creates the feature. It uses the default name until [`Self::refresh`] has run.
     pub fn new(
         node: NodeContext,
         capsules: &Arc<Capsules>,
@@ -80,12 +80,12 @@ impl Address {
         })
     }
 
-    /// The directory as it was read last. Only a node that listens on the network follows its changes.
+    /// Returns the cached directory. It only updates automatically on nodes that listen on the network.
     pub fn directory(&self) -> Arc<Directory> {
         Arc::clone(&self.directory.borrow())
     }
 
-    /// Whether this node answers for the name.
+    /// Returns this node's mDNS responder status.
     pub fn standing(&self) -> Standing {
         self.standing.borrow().clone()
     }
@@ -118,8 +118,8 @@ impl Address {
         Ok(directory)
     }
 
-    /// As [`Self::refresh`], but first gives this node a moment to claim the name and to make the authority. A link that is
-    /// made right after the start then has both.
+    /// Like [`Self::refresh`], but first waits briefly for the node to claim its mDNS name and create the CA, so that
+    /// links generated right after startup include both.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -165,7 +165,7 @@ impl Address {
         }
     }
 
-    /// Writes this member's presence, and the authority, whenever the directory lacks them.
+    /// Writes this member's presence record and the realm CA whenever they are missing from the directory.
     async fn keep_records(&self) {
         let mut directory = self.directory.subscribe();
         let mut standing = self.standing.subscribe();
@@ -175,7 +175,7 @@ impl Address {
                     _ = directory.changed() => {}
                     _ = standing.changed() => {}
                 },
-                // Another member has made the authority first.
+                // Another member created the CA first.
                 Err(error) if error.kind == Kind::Conflict => sleep(READ_PAUSE).await,
                 Err(error) => {
                     note_error(&error);
@@ -196,7 +196,7 @@ impl Address {
         } else if !self.lacks_authority(&directory) {
             return Ok(());
         }
-        // A node that lags would make an authority for names that are gone.
+        // Catch up first, or a lagging node would create a CA for outdated names.
         self.node.realm.view(Freshness::Linearizable).await?;
         let directory = self.refresh().await?;
         if self.lacks_authority(&directory) {
@@ -212,7 +212,7 @@ impl Address {
         Ok(())
     }
 
-    /// This member's presence, if it differs from the one in the directory.
+    /// Returns this member's presence record if the stored one is out of date.
     fn unwritten_presence(&self, directory: &Directory) -> Option<Presence> {
         let Listener { address, hosts, s3_port, .. } = self.listener.as_ref()?;
         let me = directory.members.iter().find(|member| member.id == self.node.realm.me())?;
@@ -226,7 +226,7 @@ impl Address {
         Some(presence).filter(|presence| me.presence.as_ref() != Some(presence))
     }
 
-    /// Whether this node should make or renew the authority.
+    /// Whether this node should create or renew the realm CA.
     fn lacks_authority(&self, directory: &Directory) -> bool {
         let Directory { names, authority, has_unreadable_names, .. } = directory;
         self.listener.as_ref().is_some_and(|listener| listener.certify.is_some())

@@ -5,12 +5,12 @@ pub use althing_capsules::Concluded;
 
 use althing_operations::{Nothing, Op};
 
-/// Shows the address of the realm, and the members behind it.
+/// Shows the realm's address and the members that serve it.
 pub const ADDRESS_SHOW: Op<Nothing, AddressShown> = Op::new("query:address.show.v1");
-/// Names the realm.
+/// Sets the realm's host name.
 pub const ADDRESS_SET: Op<AddressSetInput, Concluded> = Op::new("action:address.set.v1");
-/// Forgets the name from the router's DNS.
+/// Clears the realm's DNS name.
 pub const ADDRESS_UNSET: Op<AddressSignInput, Concluded> = Op::new("action:address.unset.v1");
-/// Replaces the authority.
+/// Replaces the realm's certificate authority.
 pub const ADDRESS_NEW_AUTHORITY: Op<AddressSignInput, Concluded> =
     Op::new("action:address.new_authority.v1");

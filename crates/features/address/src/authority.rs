@@ -1,11 +1,11 @@
-//! The authority that a phone installs once, for all members.
+//! The realm's root certificate authority (CA). A phone installs it once to trust all members.
 //!
 //! ```text
 //!   the realm's authority ──> the authority of one node ──> that node's certificates
 //! ```
 //!
-//! The middle one is the authority that a node has always made for itself. So one chain satisfies a phone that has
-//! installed either of the two.
+//! The intermediate is the node's own self-generated CA, so the same chain validates whichever of the two CAs a phone
+//! has installed.
 
 use crate::Names;
 use crate::certificates::{self, AUTHORITY_S, failed, now_s};
@@ -24,21 +24,21 @@ use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 const AUTHORITIES: &str = "/.althing/nodes/address/authority/";
 
-/// The realm's authority, with its secret key. It has no `Debug`, so no log can show it.
+/// The realm's CA and its secret key. Does not implement `Debug`, to keep the key out of logs.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ZeroizeOnDrop)]
 pub struct Authority {
-    /// People find it by this name among the authorities that they have installed.
+    /// The name shown in a device's list of installed CAs.
     subject: String,
-    /// The public names that it may certify.
+    /// Public DNS names that the CA may certify.
     names: Vec<String>,
     expires_s: u64,
-    /// PEM, like the key.
+    /// PEM-encoded certificate. The key is PEM too.
     certificate: String,
     key: String,
 }
 
 impl Authority {
-    /// A new authority, with a new key.
+    /// Creates a CA with a new key.
     ///
     /// # Errors
     /// `internal` if the key or the certificate cannot be made.
@@ -49,7 +49,8 @@ impl Authority {
         Self::sign(format!("Althing house {realm} no. {number}"), names, &key)
     }
 
-    /// A replacement, unless this authority is still usable. The key is reused, so phones keep trusting it.
+    /// Reissues the CA certificate, or returns `None` if it is still usable. Reuses the key, so phones keep trusting
+    /// it.
     pub(crate) fn renewed(&self, names: &Names) -> Result<Option<Self>> {
         if self.fits(names) {
             return Ok(None);
@@ -57,7 +58,7 @@ impl Authority {
         Self::sign(self.subject.clone(), names, &self.key_pair()?).map(Some)
     }
 
-    /// Whether it may vouch for these names, and is valid already.
+    /// Whether the CA covers `names` and its validity period has started.
     pub(crate) fn fits(&self, names: &Names) -> bool {
         names.beyond_home().is_none_or(|name| self.names.contains(name))
             && !certificates::is_early(self.expires_s, AUTHORITY_S)
@@ -88,7 +89,7 @@ impl Authority {
         KeyPair::from_pem(&self.key).map_err(failed)
     }
 
-    /// Signs a node's authority, given its `params` and `key`. Returns the certificate in PEM.
+    /// Signs a node's intermediate CA and returns the PEM certificate.
     ///
     /// # Errors
     /// `internal` if the certificate cannot be made.
@@ -106,7 +107,7 @@ impl Authority {
         &self.certificate
     }
 
-    /// The value by which a token names this authority.
+    /// Returns the id that tokens use to pin this CA.
     pub fn id(&self) -> Option<PublicKey> {
         althing_client::authority_id(&self.der()?)
     }
@@ -121,12 +122,13 @@ impl Authority {
     }
 }
 
-/// The same key is certified more than once, and Firefox refuses two certificates with one issuer and one number.
+/// Generates a random serial number. A key may be certified repeatedly, and Firefox rejects duplicate issuer and serial
+/// pairs.
 fn new_serial() -> SerialNumber {
     SerialNumber::from_slice(&rand::random::<[u8; 16]>())
 }
 
-/// The realm's record of one generation of the authority.
+/// The stored record for one generation of the CA.
 pub(crate) struct Stored {
     /// 0 if there is no record.
     revision: u64,
@@ -134,7 +136,7 @@ pub(crate) struct Stored {
 }
 
 impl Stored {
-    /// Blocks.
+    /// Loads the current generation of the CA. Blocking.
     pub(crate) fn read(capsules: &Capsules, view: &View, names: &Names) -> Result<Self> {
         let key = key_of(names.generation);
         let Some(stored) = kv::get(view, &key)? else {
@@ -151,8 +153,7 @@ impl Stored {
         Ok(Self { revision: stored.modify, authority: Some(authority) })
     }
 
-    /// The change that gives the realm an authority for `names`, unless it has one. Of two members that make this
-    /// change at once, one gets a conflict.
+    /// Builds the write that creates or renews the CA for `names`, if needed. If two members race, one gets a conflict.
     pub(crate) async fn completion(
         &self,
         capsules: &Capsules,
@@ -183,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_public_name_changes_the_certificate_and_keeps_the_key() {
+    fn adding_a_public_name_reissues_the_ca_with_the_same_key() {
         let realm = RealmId([1; 32]);
         let names = Names::default();
         let first = Authority::new(&realm, &names).unwrap();

@@ -1,7 +1,7 @@
-//! What the certificates of a node and of its realm have in common.
+//! Helpers shared by node and realm certificates.
 //!
-//! A person who installs an authority should not have to trust it with the rest of the internet. So it can vouch only for
-//! names and addresses of a home, and for the names that the owner has given.
+//! Installing a CA should not mean trusting it for the entire internet. Name constraints therefore limit it to private
+//! names and addresses, plus any names that the owner configured.
 
 use althing_protocol::Error;
 use rcgen::{CertificateParams, CidrSubnet, DnType, GeneralSubtree, NameConstraints};
@@ -10,12 +10,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// A day, in seconds.
 pub const DAY_S: u64 = 24 * 3_600;
-/// The lifetime of an authority.
+/// Validity period of a CA certificate.
 pub const AUTHORITY_S: u64 = 20 * 365 * DAY_S;
 /// Certificates are backdated by this much, so that a machine with a slow clock accepts them.
 const CLOCK_SLACK_S: u64 = 2 * DAY_S;
 
-/// Domains that nobody can register, which recognises_private_names_and_addresses use.
+/// Domains used on home networks, which cannot be publicly registered.
 pub const HOME_DOMAINS: [&str; 4] = ["local", "lan", "home.arpa", "internal"];
 /// Private and loopback address ranges.
 const HOME_NETWORKS: [(&str, u8); 8] = [
@@ -29,7 +29,7 @@ const HOME_NETWORKS: [(&str, u8); 8] = [
     ("::1", 128),
 ];
 
-/// A certificate called `name` that begins now.
+/// Returns certificate parameters with common name `name`, valid immediately.
 pub fn params(name: &str, expires_s: u64) -> CertificateParams {
     let epoch = rcgen::date_time_ymd(1970, 1, 1);
     let mut params = CertificateParams::default();
@@ -39,7 +39,7 @@ pub fn params(name: &str, expires_s: u64) -> CertificateParams {
     params
 }
 
-/// Limits an authority to a home, and to the names and addresses in `more`.
+/// Builds name constraints that permit only private names and addresses, plus those in `more`.
 pub fn constraints(more: &[String]) -> NameConstraints {
     let domains = HOME_DOMAINS.iter().chain(&["localhost"]);
     let domains = domains.map(|domain| GeneralSubtree::DnsName((*domain).to_owned()));
@@ -56,7 +56,8 @@ pub fn constraints(more: &[String]) -> NameConstraints {
     }
 }
 
-/// Whether a certificate begins in the future, because a clock was ahead. A clock that is not set cannot tell.
+/// Whether a certificate is not yet valid because its issuer's clock was ahead. Returns false if the local clock is
+/// unset.
 pub fn is_early(expires_s: u64, lifetime_s: u64) -> bool {
     is_clock_set() && now_s() + lifetime_s + CLOCK_SLACK_S < expires_s
 }
@@ -87,7 +88,7 @@ fn is_within(address: IpAddr, network: IpAddr, bits: u8) -> bool {
     same_bits >= bits.into()
 }
 
-/// The error of a certificate that cannot be made.
+/// Wraps a certificate generation failure as an internal error.
 pub fn failed(error: impl std::fmt::Display) -> Error {
     Error::internal(format!("certificate of this node: {error}"))
 }

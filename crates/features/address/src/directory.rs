@@ -1,4 +1,4 @@
-//! The realm's names, its members on the network, and its authority, at one moment.
+//! A point-in-time view of the realm's names, reachable members and CA.
 
 use crate::authority::{Authority, Stored};
 use crate::names::{NAMES, Names};
@@ -9,7 +9,7 @@ use althing_protocol::{PublicKey, Result, check_address, v1};
 use althing_realm::View;
 use std::cmp::Reverse;
 
-/// The label of a member with the `HOST:PORT` at which other machines reach it by HTTPS.
+/// The member label that holds the member's external HTTPS `HOST:PORT`.
 pub const HTTPS_LABEL: &str = "https";
 
 /// Where clients reach the realm.
@@ -19,22 +19,22 @@ pub struct Directory {
     pub names: Names,
     /// The members that listen on the network, voters first.
     pub members: Vec<Member>,
-    /// None until a member has made it, and on a node that cannot open it.
+    /// The realm CA, or `None` if it does not exist yet or this node cannot decrypt it.
     pub authority: Option<Authority>,
-    /// Whether the owner's names cannot be decoded, so that `names` has the defaults.
+    /// Whether the stored names failed to decode, in which case `names` holds the defaults.
     pub(crate) has_unreadable_names: bool,
 }
 
 /// A member that listens on the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its number.
+    /// The member's id.
     pub id: u64,
-    /// Its key.
+    /// The member's public key.
     pub key: PublicKey,
     /// `HOST:PORT`.
     pub address: String,
-    /// None for a member of an older version.
+    /// `None` if the member runs an older version.
     pub(crate) presence: Option<Presence>,
 }
 
@@ -68,7 +68,7 @@ impl Member {
 }
 
 impl Directory {
-    /// Blocks.
+    /// Loads the directory from `view`. Blocking.
     pub(crate) fn read(capsules: &Capsules, view: &View) -> Result<Self> {
         let names = match records::get::<Names>(view, NAMES)? {
             Some(entry) => entry.record.ok().filter(Names::are_sound),
@@ -77,7 +77,7 @@ impl Directory {
         let mut all = capsules.realm().members()?;
         all.sort_by_key(|member| (!member.is_voter(), member.id));
         let members = all.iter().filter_map(|member| Member::read(view, member).transpose());
-        // The task that maintains the authority reports failures. Meanwhile the node presents its own authority.
+        // Ignore errors: the CA maintenance task reports them, and the node falls back to its own CA.
         let stored = names.as_ref().and_then(|names| Stored::read(capsules, view, names).ok());
         Ok(Self {
             members: members.collect::<Result<_>>()?,
@@ -87,7 +87,7 @@ impl Directory {
         })
     }
 
-    /// The port that goes with the realm's names: the one that most members use.
+    /// Returns the port for the realm's names, which is the most common one among members.
     pub fn port(&self) -> Option<u16> {
         let ports =
             || self.members.iter().filter_map(|it| Some((it.id, it.presence.as_ref()?.port)));
@@ -95,7 +95,7 @@ impl Directory {
         ports().min_by_key(|&(id, port)| (Reverse(users(port)), id)).map(|(_, port)| port)
     }
 
-    /// The rank of member `id` among those that answer for the name. S3 clients need a member that serves S3.
+    /// Returns member `id`'s position in the mDNS response order. S3 servers rank first, since S3 clients need one.
     pub(crate) fn rank(&self, id: u64) -> usize {
         let mut answering: Vec<_> = self.members.iter().filter(|it| it.answers()).collect();
         answering
@@ -103,7 +103,7 @@ impl Directory {
         answering.iter().position(|member| member.id == id).unwrap_or(answering.len())
     }
 
-    /// `HOST:PORT` for links. `own` is the address that the owner has given this node, which may lead through a proxy.
+    /// Returns the `HOST:PORT` for links. `own` is this node's configured address, which may be a proxy.
     pub(crate) fn address(&self, own: Option<&str>) -> Option<String> {
         let with_port = |name: &String| Some(format!("{name}:{}", self.port()?));
         let local = Some(&self.names.local).filter(|_| self.members.iter().any(Member::answers));
@@ -113,7 +113,7 @@ impl Directory {
             .or_else(|| Some(self.members.first()?.address.clone()))
     }
 
-    /// `HOST:PORT` for clients of S3.
+    /// Returns the `HOST:PORT` for S3 clients.
     pub(crate) fn s3_address(&self) -> Option<String> {
         let mut members = self.members.iter();
         let (member, port) = members.find_map(|it| Some((it, it.presence.as_ref()?.s3_port?)))?;
@@ -125,7 +125,7 @@ impl Directory {
         Some(format!("{host}:{port}"))
     }
 
-    /// Whether a page from `https://HOST:PORT` came from a member.
+    /// Whether the origin `https://HOST:PORT` belongs to a member.
     pub fn is_origin(&self, host: &str, port: u16) -> bool {
         let address =
             if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn links_use_the_name_only_if_it_works() {
+    fn links_use_the_realm_name_only_if_it_resolves() {
         assert_eq!(house(&[]).address(None), None);
         assert_eq!(house(&[3401, 3402]).address(None).unwrap(), "home.local:3401");
         let mut house = house(&[8080, 3000, 3000]);
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_with_s3_answers_first() {
+    fn s3_members_rank_first_for_mdns() {
         let mut house = house(&[3000; 3]);
         assert_eq!([1, 2, 3, 4].map(|id| house.rank(id)), [0, 1, 2, 3]);
         house.members[2].presence.as_mut().unwrap().s3_port = Some(9000);
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_pages_of_members_are_origins() {
+    fn only_member_origins_are_accepted() {
         let house = house(&[3000, 3002]);
         for (host, port) in [("home.local", 3000), ("10.0.0.2", 3002), ("m1.lan", 3000)] {
             assert!(house.is_origin(host, port), "{host}");

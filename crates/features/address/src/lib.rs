@@ -1,4 +1,5 @@
-//! The one address of a realm: its name, the members behind that name, and the authority that vouches for them all.
+//! A single address for the realm: its host name, the members that serve it, and their shared certificate authority
+//! (CA).
 //!
 //! ```text
 //!   /.althing/address                        names.rs       the owner's choice
@@ -10,7 +11,7 @@
 //!                  └───────> mdns/    answers for the name
 //! ```
 //!
-//! Does not know: listeners, tokens, the files of a node.
+//! Out of scope: listeners, tokens and the node's files.
 
 mod address;
 pub mod api;

@@ -1,4 +1,4 @@
-//! The names that the owner has given the realm.
+//! The realm's configured host names.
 
 use crate::certificates::is_home;
 use althing_context::{records::Record, words::quoted};
@@ -13,11 +13,11 @@ const NAME_BYTES_MAX: usize = 200;
 /// The names of a realm, in lower case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Names {
-    /// The members answer for this name by mDNS. It ends in `.local`.
+    /// The mDNS name, ending in `.local`.
     pub local: String,
     /// A name that the router's DNS resolves to the members.
     pub dns: Option<String>,
-    /// How often the owner has replaced the authority.
+    /// Number of times the owner has replaced the CA.
     pub(crate) generation: u32,
 }
 
@@ -33,12 +33,12 @@ impl Default for Names {
 }
 
 impl Names {
-    /// Both names.
+    /// Iterates over the mDNS name and the DNS name, if set.
     pub fn all(&self) -> impl Iterator<Item = &String> {
         [&self.local].into_iter().chain(&self.dns)
     }
 
-    /// Whether `host`, in lower case, is one of them.
+    /// Whether the lower-case `host` is one of the realm's names.
     pub fn has(&self, host: &str) -> bool {
         self.all().any(|name| name == host)
     }
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_read_as_people_type_it() {
+    fn typed_names_are_normalised() {
         for typed in ["attic", "Attic.local", " https://attic.local/ ", "attic.local."] {
             let names = Names::default().with(typed).unwrap();
             assert_eq!((&*names.local, names.dns), ("attic.local", None), "{typed}");
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_its_reason() {
+    fn invalid_names_are_rejected_with_a_reason() {
         for (typed, reason) in [
             ("", "not a host name"),
             ("Küche", "not a host name"),

@@ -18,34 +18,34 @@ pub struct AddressShown {
     /// For links and QR codes: the realm's name if that works, or else the address of a member. Null if no member listens
     /// on the network.
     pub url: Option<String>,
-    /// The same for clients of S3, if a member serves them on the network.
+    /// The URL for S3 clients, if any member serves S3 on the network.
     pub s3_url: Option<String>,
-    /// The name that the members answer for by mDNS.
+    /// The realm's mDNS name.
     pub name: String,
     /// The name from the router's DNS.
     pub dns_name: Option<String>,
     /// The members that listen on the network, voters first.
     pub members: Vec<AddressMember>,
-    /// The certificate that vouches for all members, in PEM.
+    /// The root CA certificate for all members, in PEM.
     pub authority: Option<String>,
-    /// Its fingerprint, in hexadecimal.
+    /// The CA certificate's SHA-256 fingerprint, in hexadecimal.
     pub authority_sha256: Option<String>,
-    /// The value by which a token names it, in hexadecimal.
+    /// The id that tokens use to pin the CA, in hexadecimal.
     pub authority_id: Option<String>,
-    /// Why this node does not answer for the name.
+    /// Why this node does not respond to mDNS queries.
     pub silence: Option<String>,
 }
 
 /// A member that listens on the network.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AddressMember {
-    /// Its number.
+    /// The member's id.
     pub id: u64,
-    /// Its public key, in hexadecimal.
+    /// The member's public key, in hexadecimal.
     pub node: String,
-    /// Its own address.
+    /// The member's direct URL.
     pub url: String,
-    /// Whether it answers for the name while it runs.
+    /// Whether the member responds to mDNS queries when online.
     pub answers: bool,
 }
 
@@ -53,14 +53,14 @@ pub struct AddressMember {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddressSetInput {
-    /// `WORD` or `WORD.local` replaces the name for mDNS. Any other name is one from the router's DNS.
+    /// `WORD` or `WORD.local` sets the mDNS name. Anything else sets the name used in the router's DNS.
     pub name: String,
     /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
 
-/// The signer of the change.
+/// Selects who signs the change.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddressSignInput {
@@ -142,7 +142,7 @@ async fn unset(
     change(&address, &context, input.sign, |names| Ok(Names { dns: None, ..names })).await
 }
 
-/// The caller only increments the generation. A member that listens on the network then creates the authority.
+/// Requests a new CA by incrementing the generation. A member that listens on the network then creates it.
 async fn new_authority(
     address: Arc<Address>,
     context: Context,

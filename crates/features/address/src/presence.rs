@@ -1,18 +1,18 @@
-//! What each member that listens on the network tells the others.
+//! The record in which each member publishes its network addresses.
 
 use althing_context::records::Record;
 use serde::{Deserialize, Serialize};
 
-/// The name of a record is the member's id.
+/// Prefix for presence records, keyed by member id.
 pub(crate) const PRESENCES: &str = "/.althing/nodes/address/members/";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Presence {
-    /// Its own names and addresses. A page that was opened at one of them may use the other members.
+    /// The member's host names and IP addresses. Other members accept these as web origins.
     pub(crate) hosts: Vec<String>,
     pub(crate) port: u16,
     pub(crate) s3_port: Option<u16>,
-    /// Whether it takes turns in answering for the name while it runs.
+    /// Whether the member responds to mDNS queries when online.
     pub(crate) answers: bool,
 }
 

@@ -1,18 +1,18 @@
-//! Whether this node answers for the realm's name, and if not, why not.
+//! The mDNS responder's status, including why it is inactive.
 
 use std::{fmt, net::Ipv4Addr};
 
-/// This node's role in answering for the name.
+/// The status of this node's mDNS responder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It is finding out whether the name is free.
+    /// Probing whether the name is available.
     Listening,
-    /// It answers in its turn.
+    /// Responding to queries in its time slot.
     Answers {
-        /// A machine outside the realm that answers too.
+        /// A host outside the realm that claims the same name.
         rival: Option<Ipv4Addr>,
     },
-    /// It does not answer.
+    /// Not responding to queries.
     Silent(Silence),
 }
 
@@ -27,23 +27,23 @@ impl Standing {
     }
 }
 
-/// The reason why a node does not answer. It prints as a clause with its remedy.
+/// Why the mDNS responder is inactive. Displays as a clause that includes the fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Silence {
-    /// Only its own machine reaches it.
+    /// The node only listens on loopback.
     Loopback,
     /// `http.announce` is off.
     SwitchedOff,
-    /// It uses a certificate supplied by its owner.
+    /// The node uses a certificate supplied by its owner.
     OwnCertificate,
-    /// It is an observer, or has been removed.
+    /// The node is an observer, or has been removed.
     NoMember,
-    /// It uses a different port from most members, and a name resolves only to addresses.
+    /// The node's port differs from most members', and name resolution cannot convey a port.
     OtherPort {
-        /// The port of most members.
+        /// The port that most members use.
         realm: u16,
     },
-    /// The network does not carry mDNS, for this reason.
+    /// Multicast is unavailable, for the given reason.
     NoMulticast(String),
     /// A machine outside the realm had the name first.
     Taken(Ipv4Addr),

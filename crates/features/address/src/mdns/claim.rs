@@ -5,20 +5,20 @@ use crate::{Silence, Standing};
 use std::{net::Ipv4Addr, time::Duration};
 use tokio::time::Instant;
 
-/// Long enough for the answer of another realm whose first member is dead.
+/// Probe timeout. Long enough for another realm to respond even if its first member is down.
 const LISTEN: Duration = Duration::from_secs(2);
 /// Interval between probes for the name. Without probes, two owners might never notice each other.
 const PROBE_INTERVAL: Duration = Duration::from_secs(60);
 /// The probe interval while there is a problem.
 const FAST_PROBE_INTERVAL: Duration = Duration::from_secs(5);
-/// A rival that has not answered for this long is gone.
+/// A conflicting host is forgotten after this long without a response.
 const RIVAL_TTL: Duration = Duration::from_secs(14);
 
 pub(super) struct Claim {
     next_question: Instant,
     is_listening: bool,
     has_asked: bool,
-    /// A node hears its own questions, unless a firewall drops them all.
+    /// Whether any packet has arrived. A node receives its own queries unless a firewall drops them.
     has_heard: bool,
     is_held: bool,
     rival: Option<(Ipv4Addr, Instant)>,
@@ -36,12 +36,12 @@ impl Claim {
         }
     }
 
-    /// When [`Self::advance`] has work.
+    /// Returns when [`Self::advance`] should next be called.
     pub(super) fn next(&self) -> Instant {
         self.next_question
     }
 
-    /// Returns whether it is time to ask for the name.
+    /// Advances the timers and returns whether a probe is due.
     pub(super) fn advance(&mut self, now: Instant) -> bool {
         if now < self.next_question {
             return false;
@@ -62,13 +62,13 @@ impl Claim {
         self.has_heard = true;
     }
 
-    /// A member has answered, so the realm holds the name.
+    /// Records a response from a member, which proves that the realm owns the name.
     pub(super) fn note_member(&mut self) {
         self.is_held = true;
     }
 
     pub(super) fn note_rival(&mut self, address: Ipv4Addr, now: Instant) {
-        // The first address stays, or the members of another realm would change the report with each turn.
+        // Keep the first address, so the report stays stable when another realm's members respond in turn.
         self.rival = Some((self.rival.map_or(address, |(first, _)| first), now));
         self.next_question = self.next_question.min(now + FAST_PROBE_INTERVAL);
     }
@@ -96,7 +96,7 @@ mod tests {
 
     const RIVAL: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 9);
 
-    /// A claim that has asked once, and has heard that question.
+    /// Returns a claim that has sent one probe and received its echo.
     fn asked() -> Claim {
         let mut claim = Claim::new(Instant::now());
         assert!(claim.advance(claim.next()));
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_yields_until_the_rival_is_gone() {
+    fn new_realm_yields_the_name_until_the_conflict_clears() {
         let mut claim = asked();
         assert_eq!(claim.standing(), Standing::Listening);
         claim.note_rival(RIVAL, Instant::now());

@@ -1,8 +1,8 @@
-//! Answers for the realm's name by multicast DNS (RFC 6762), over IPv4.
+//! IPv4 multicast DNS (RFC 6762) responder for the realm's name.
 //!
-//! The members take turns. Each waits a little longer than the one before it, and keeps quiet if that one has answered. A
-//! dead machine says nothing, so the next one takes over without having to know of the death. And the name leads to one
-//! member at a time, which an unfinished upload needs: it lives on a single node.
+//! Members respond with staggered delays, and each suppresses its response if another has already sent one. This gives
+//! failover without failure detection. It also resolves the name to one member at a time, which matters because a
+//! partial upload exists on only one node.
 //!
 //! ```text
 //!   socket.rs   the shared port, and the networks of this machine
@@ -27,15 +27,15 @@ use turns::{Reply, Turns};
 
 /// Interval for polling this machine's networks, and for retrying after a failure.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// The largest packet of mDNS.
+/// Maximum mDNS packet size.
 const PACKET_BYTES_MAX: usize = 9_000;
-/// After this many packets, the node rests for [`REST`]. The kernel drops the excess of a flood.
+/// The responder sleeps for [`REST`] after this many packets. During a flood, the kernel drops the rest.
 const BURST: u32 = 100;
 const REST: Duration = Duration::from_millis(100);
 /// How long the realm's health is cached.
 const HEALTH_TTL: Duration = Duration::from_secs(1);
 
-/// The name to answer for, and where.
+/// The name to advertise and the interfaces to use.
 #[derive(PartialEq)]
 struct Plan {
     name: String,
@@ -66,7 +66,7 @@ fn obstacle(me: u64, listener: &Listener, directory: &Directory) -> Option<Silen
     }
 }
 
-/// Answers for the name until it is dropped, and restarts whenever the name or the networks change.
+/// Runs the responder until cancelled, restarting it whenever the name or interfaces change.
 pub(crate) async fn run(address: &Address) {
     let Some(listener) = &address.listener else { return };
     let mut directory = address.directory.subscribe();
@@ -84,7 +84,7 @@ pub(crate) async fn run(address: &Address) {
     }
 }
 
-/// Returns after a failure, when it is time to try again.
+/// Runs the responder for one plan. On failure, returns after the retry delay.
 async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
     address.standing.send_replace(Standing::Listening);
     address.standing_for.send_replace(name.clone());
@@ -105,7 +105,7 @@ async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
 #[derive(Clone, Copy)]
 enum Health {
     Ready,
-    /// It has no leader. Its page can still say so, which is better than no answer from anybody.
+    /// No leader. The web page can still report that, which is better than an unresolvable name.
     Waiting,
     Stopped,
 }
@@ -177,7 +177,7 @@ impl<'a> Responder<'a> {
         Ok(())
     }
 
-    /// One network that is down must not silence the others.
+    /// Sends a packet. Errors are only logged, so one failed interface does not affect the others.
     async fn send(&self, link: &Link, bytes: &[u8], to: SocketAddrV4) {
         if let Err(error) = self.socket.send(link, bytes, to).await {
             tracing::debug!(%error, from = %link.address, "cannot send by mDNS");
@@ -199,12 +199,13 @@ impl<'a> Responder<'a> {
             }
             Heard::Answer { .. } if !is_from_responder => {}
             Heard::Answer { mark, address } => {
-                // A router that repeats mDNS between networks may leave out the mark of the realm.
+                // An mDNS reflector may strip the TXT record that identifies the realm.
                 let directory = self.address.directory();
                 let hosts = || directory.members.iter().flat_map(|member| member.hosts());
                 let is_member =
                     address.is_some_and(|it| hosts().any(|host| *host == it.to_string()));
-                // A realm of one that hears itself from elsewhere is an old image, or was restored twice.
+                // If another host responds for a single-member realm, it is a clone: an old disk image or a second
+                // restore.
                 let is_twin = self.links.iter().all(|link| Some(link.address) != address)
                     && self
                         .address
@@ -222,7 +223,7 @@ impl<'a> Responder<'a> {
         }
     }
 
-    /// How many members get their chance first. None if this one must not answer.
+    /// Returns the number of members that may respond before this one, or `None` if it must not respond.
     async fn turn(&mut self, now: Instant) -> Option<usize> {
         let directory = self.claim.is_held().then(|| self.address.directory())?;
         let rank = directory.rank(self.address.node.realm.me());

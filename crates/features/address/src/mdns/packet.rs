@@ -1,4 +1,4 @@
-//! The questions and answers about one name.
+//! Encodes and parses mDNS queries and responses for one name.
 
 use althing_protocol::RealmId;
 use simple_dns::rdata::{NSEC, RData, TXT};
@@ -7,7 +7,7 @@ use simple_dns::{
 };
 use std::{io, net::Ipv4Addr};
 
-/// A resolver keeps the address of a dead machine for this many seconds. The usual 120 would be the length of the outage.
+/// Record TTL. With the usual 120 s, resolvers would cache a dead machine's address for that long.
 const TTL_S: u32 = 5;
 /// The TXT record key that distinguishes a member's answer from another host's.
 const MARK: &str = "althing-realm";
@@ -19,7 +19,7 @@ pub(super) struct Subject {
     realm: String,
 }
 
-/// A question about the name. An answer to a plain resolver repeats it.
+/// A query for the name, saved so that a unicast response can echo it.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Asked {
     id: u16,
@@ -36,7 +36,7 @@ pub(super) enum Heard {
     },
 }
 
-/// The realm that an answer names.
+/// Which realm a response came from.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Mark {
     Ours,
@@ -53,7 +53,7 @@ impl Subject {
         &self.name
     }
 
-    /// None for a packet that is malformed, or about other names.
+    /// Parses a packet. Returns `None` if it is malformed or concerns other names.
     pub(super) fn read(&self, bytes: &[u8]) -> Option<Heard> {
         // Most packets are about printers and speakers, and are not worth parsing.
         let word = self.name.split('.').next()?.as_bytes();
@@ -112,7 +112,7 @@ impl Subject {
         packet.build_bytes_vec().map_err(unwritable)
     }
 
-    /// For a plain resolver, such as Android's, which expects the answer of an ordinary server.
+    /// Builds a conventional DNS response for a legacy unicast resolver, such as Android's.
     pub(super) fn direct_answer(&self, address: Ipv4Addr, asked: Asked) -> io::Result<Vec<u8>> {
         let mut packet = reply(asked.id);
         packet.questions.push(self.question_for(asked.kind));
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_resolver_gets_its_question_back_and_only_the_kind_that_it_asked_for() {
+    fn unicast_response_echoes_the_query_and_matches_its_type() {
         let own = subject("home.local", 1);
         for (kind, count) in [(TYPE::A, 1), (TYPE::AAAA, 0)] {
             let bytes = own.direct_answer(ADDRESS, Asked { id: 77, kind: kind.into() }).unwrap();
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_packets_are_ignored_or_read() {
+    fn malformed_packets_do_not_panic() {
         let own = subject("home.local", 1);
         let mut random = StdRng::seed_from_u64(1);
         let sound = [own.answer(ADDRESS).unwrap(), own.question().unwrap()];
@@ -190,7 +190,7 @@ mod tests {
             ignored += usize::from(own.read(&bytes).is_none());
         }
         assert!((10_000..20_000).contains(&ignored), "{ignored}");
-        // A name that points at itself.
+        // A name with a compression pointer loop.
         let endless = [&[0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4][..], b"home", &[0xc0, 12]].concat();
         assert_eq!(own.read(&endless), None);
     }

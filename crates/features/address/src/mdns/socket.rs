@@ -1,4 +1,4 @@
-//! The port of mDNS, which this node shares with Avahi and with other nodes.
+//! The mDNS socket, whose port is shared with Avahi and other nodes.
 
 use if_addrs::IfAddr;
 use socket2::{Domain, Protocol, SockRef, Type};
@@ -13,7 +13,7 @@ const LINKS_MAX: usize = 20;
 const HOPS: u32 = 255;
 const IFF_MULTICAST: u32 = 0x1000;
 
-/// A network of this machine.
+/// A local network interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Link {
     pub(super) address: Ipv4Addr,
@@ -26,7 +26,7 @@ impl Link {
     }
 }
 
-/// The networks with multicast on which a node that listens at `listening` can be reached, or why there are none.
+/// Lists the multicast interfaces covered by the bind address `listening`. Fails if there are none.
 pub(super) fn links(listening: IpAddr) -> Result<Vec<Link>, String> {
     let interfaces = if_addrs::get_if_addrs()
         .map_err(|error| format!("the networks of this machine are unknown: {error}"))?;

@@ -1,14 +1,14 @@
-//! When this member answers the questions that it has heard.
+//! Schedules this member's mDNS responses.
 
 use super::packet::Asked;
 use std::{net::SocketAddrV4, time::Duration};
 use tokio::time::Instant;
 
-/// The time that each member gets for its answer.
+/// Length of each member's response slot.
 const TURN: Duration = Duration::from_millis(250);
 /// The protocol's minimum interval between multicast answers.
 const GAP: Duration = Duration::from_secs(1);
-/// Plain resolvers get at most this many answers in one [`GAP`]. Their addresses may be forged.
+/// Limit on unicast responses per [`GAP`], since source addresses can be spoofed.
 const DIRECT_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -22,7 +22,7 @@ pub(super) struct Turns {
     waiting: Vec<Waiting>,
     /// For each link, the time of the last multicast answer by a member.
     answered: Vec<Option<Instant>>,
-    /// When the last questions of plain resolvers came.
+    /// Arrival times of recent legacy unicast queries.
     direct: Vec<Instant>,
 }
 
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_questions_gets_few_answers() {
+    fn responses_are_rate_limited() {
         let subject = Subject::new("home.local", &althing_protocol::RealmId([1; 32]));
         let Some(Heard::Question(asked)) = subject.read(&subject.question().unwrap()) else {
             panic!("not a question")

@@ -15,9 +15,9 @@ pub const AI_CLASSIFY_TEXT: Op<ClassifyInput, Classified> = Op::new("query:ai.cl
 /// Computes the embedding of a text.
 pub const AI_GENERATE_EMBEDDING: Op<EmbedInput, Embedding> =
     Op::new("query:ai.generate_embedding.v1");
-/// Says where a prompt would go.
+/// Reports which provider would receive a prompt.
 pub const AI_PROVIDERS: Op<Nothing, Providers> = Op::new("query:ai.providers.v1");
-/// Searches by meaning.
+/// Runs a semantic search.
 pub const VDFS_SEARCH_SIMILAR: Op<SearchInput, Similar> = Op::new("query:vdfs.search_similar.v1");
 /// Computes and stores embeddings for files.
 pub const VDFS_INDEX_ENTRIES: Op<IndexInput, Indexed> = Op::new("action:vdfs.index_entries.v1");

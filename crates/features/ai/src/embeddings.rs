@@ -18,9 +18,9 @@ const RUNNERS: Others = Others {
     topic: "embeddings",
     lack: "no node runs the embedding model; run `althing config set ai.run_models true` on one",
 };
-/// A member may have to fetch and load the model first.
+/// Timeout for remote requests, allowing for the member to download and load the model.
 const ANSWER_WAIT: Duration = Duration::from_secs(300);
-/// The tokenizer sees this much of a text. That is 16 bytes for each token that the model reads.
+/// Maximum tokenizer input: 16 bytes per token of the model's context.
 const BEGINNING_BYTES_MAX: usize = 4 << 10;
 
 pub(crate) struct Embeddings {
@@ -28,7 +28,7 @@ pub(crate) struct Embeddings {
     queue: Queue,
     /// Each executable pins one model, so the text alone is the cache key.
     cache: Cache<Hash>,
-    /// Calls take turns text by text.
+    /// The model worker. Concurrent calls are interleaved one text at a time.
     keeper: Keeper,
 }
 
@@ -99,7 +99,7 @@ impl PeerService for Embeddings {
     }
 }
 
-/// The first words of `text` with one space between them, and whether more follows. The model ignores layout.
+/// Collapses whitespace, which the model ignores, and truncates `text`. Also returns whether it was truncated.
 fn beginning(text: &str) -> (String, bool) {
     let mut words = String::new();
     for word in text.split_whitespace() {

@@ -1,4 +1,4 @@
-//! Classification without a language model: the label that is nearest in meaning wins.
+//! Classifies text by embedding similarity to each label, without a language model.
 
 use crate::{
     embeddings::Embeddings,
@@ -29,7 +29,7 @@ pub struct LabelScore {
     pub score: f64,
 }
 
-/// The member that ran the model, and the result.
+/// Ranks `labels` by similarity to `text`. Also returns the member that ran the model.
 pub(crate) async fn classify(
     embeddings: &Embeddings,
     text: &str,

@@ -1,4 +1,4 @@
-//! AI for texts: labels, answers to prompts, embeddings, and search by meaning.
+//! Text classification, prompts, embeddings and semantic search.
 //!
 //! ```text
 //!   operations/text ──> labels ──> embeddings ───> a worker: the model, in a child process
@@ -10,7 +10,7 @@
 //!
 //! Nothing here is replicated: two nodes may round an embedding differently, and a language model may answer anything.
 //!
-//! Does not know: receipts, extensions, tokens.
+//! Out of scope: receipts, extensions and tokens.
 
 pub mod api;
 mod embeddings;
@@ -43,7 +43,7 @@ use std::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The AI of one node. It starts a worker at the first call.
+/// A node's AI service. Its worker starts on first use.
 pub struct Ai {
     node: NodeContext,
     capsules: Arc<Capsules>,
@@ -55,7 +55,7 @@ pub struct Ai {
 }
 
 impl Ai {
-    /// Opens the peer services at which other members ask this node.
+    /// Creates the service and registers its handlers for peer requests.
     pub fn new(
         node: NodeContext,
         capsules: &Arc<Capsules>,
@@ -116,7 +116,7 @@ impl Feature for Ai {
     }
 }
 
-/// Bounds the calls that wait for one model.
+/// Limits the number of pending calls to one model.
 struct Queue(Arc<Semaphore>);
 
 impl Queue {

@@ -1,32 +1,32 @@
-//! The limits of AI for texts. None of them decides the outcome of an instruction.
+//! Limits for text AI. None of them affects the outcome of an instruction.
 
-/// Bytes of a text.
+/// Maximum size of an input text.
 pub const TEXT_BYTES_MAX: usize = 256 << 10;
-/// Labels of one call.
+/// Maximum number of labels per call.
 pub const LABELS_MAX: usize = 64;
-/// Bytes of a label.
+/// Maximum size of a label.
 pub const LABEL_BYTES_MAX: usize = 256;
-/// Bytes of a prompt.
+/// Maximum size of a prompt.
 pub const PROMPT_BYTES_MAX: usize = 32 << 10;
-/// Bytes of a schema as JSON.
+/// Maximum size of a serialised schema.
 pub const SCHEMA_BYTES_MAX: usize = 32 << 10;
-/// JSON values in a schema, once each `$ref` is replaced by its target.
+/// Maximum number of JSON values in a schema, after expanding each `$ref`.
 pub const SCHEMA_PARTS_MAX: usize = 4_096;
-/// Levels of that schema.
+/// Maximum nesting depth of an expanded schema.
 pub const SCHEMA_DEPTH_MAX: usize = 64;
-/// Bytes of the response of an endpoint, which may include the model's reasoning.
+/// Maximum size of an endpoint's response, which may include the model's reasoning.
 pub const RESPONSE_BYTES_MAX: u64 = 1 << 20;
-/// Bytes of the JSON that a language model answers.
+/// Maximum size of a language model's JSON answer.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// Tokens that a language model may spend on an answer.
 pub const ANSWER_TOKENS_MAX: u32 = 4_096;
-/// Requests that one node has open at its endpoint.
+/// Maximum concurrent requests from one node to its endpoint.
 pub const REQUESTS_MAX: usize = 4;
 /// Running or waiting calls per node, counted separately for embeddings and prompts.
 pub const QUEUE_CALLS_MAX: usize = 64;
 /// Bytes cached in memory per node, counted separately for embeddings and answers.
 pub const CACHE_BYTES_MAX: usize = 16 << 20;
-/// Entries that one call indexes. Each may need OCR.
+/// Maximum entries indexed per call. Each may need OCR.
 pub const INDEX_ENTRIES_MAX: usize = 8;
-/// Bytes that indexing reads of a text or a mail.
+/// Maximum bytes read from a text file or email for indexing.
 pub const INDEX_BYTES_MAX: usize = 64 << 10;

@@ -6,9 +6,9 @@ use althing_protocol::{Error, Result, limits::within};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Any other host counts as another machine.
+/// Hosts treated as local. All others count as remote.
 const OWN_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
-/// A prompt seldom takes more than three requests, and a member waits at most an hour for another member.
+/// Keeps a prompt, which rarely needs more than three requests, within the one-hour peer timeout.
 const TIMEOUT_SECONDS_MAX: u32 = 900;
 /// The lowest priority.
 const NICENESS_MAX: u8 = 19;
@@ -21,19 +21,19 @@ pub struct Settings {
     pub run_models: bool,
     /// The path of the program `althing-models`; empty for the folder of `althing`.
     pub program: String,
-    /// That program ends after this time without work.
+    /// Idle time after which `althing-models` exits.
     pub idle_seconds: u32,
     /// The nice value of OCR: from 0, the priority of other programs, to 19, the lowest.
     pub ocr_niceness: u8,
     /// The base address of an OpenAI-compatible server; empty for none.
     pub endpoint: String,
-    /// The name of the language model at that server.
+    /// The language model to request from the endpoint.
     pub model: String,
-    /// The name of the credential for that server; empty for none.
+    /// The name of the endpoint's credential; empty for none.
     pub credential: String,
-    /// The owner's consent to an endpoint on another machine.
+    /// Whether texts may be sent to an endpoint on another machine.
     pub texts_may_leave: bool,
-    /// The time for one request.
+    /// Timeout for each request.
     pub timeout_seconds: u32,
 }
 
@@ -57,7 +57,7 @@ impl Settings {
     /// Validates the settings.
     ///
     /// # Errors
-    /// `invalid`, with the key and the remedy.
+    /// `invalid`, naming the setting and how to fix it.
     pub fn check(&self) -> Result<()> {
         within("ai.ocr_niceness", self.ocr_niceness, 0..=NICENESS_MAX)?;
         self.to_endpoint().map(drop)
@@ -107,7 +107,7 @@ impl Settings {
     }
 }
 
-/// Manuals of servers give the address with the method, without it, or without any path.
+/// Normalises the base path. Server manuals give URLs with `/chat/completions`, without it, or with no path.
 fn base(path: &str) -> &str {
     let path = path.trim_end_matches('/');
     if path.is_empty() { "/v1" } else { path.strip_suffix("/chat/completions").unwrap_or(path) }
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_may_be_written_in_several_ways() {
+    fn endpoint_urls_are_normalised() {
         for path in ["", "/", "/v1", "/v1/", "/v1/chat/completions"] {
             let endpoint = with(&format!("http://LocalHost:8080{path}")).to_endpoint().unwrap();
             assert_eq!(endpoint.unwrap().url.as_str(), "http://localhost:8080/v1/chat/completions");
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn each_refusal_names_its_key() {
+    fn validation_errors_name_the_setting() {
         for (settings, key) in [
             (with("localhost:8080"), "is not a valid address"),
             (with("http://me:secret@localhost"), "ai.credential"),

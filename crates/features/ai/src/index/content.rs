@@ -1,4 +1,4 @@
-//! The words in the content of an entry, as the caller may read them.
+//! Extracts text from an entry, with the caller's permissions.
 
 use crate::{Ai, limits::INDEX_BYTES_MAX};
 use althing_capsules::{collect, sniff};
@@ -8,7 +8,7 @@ use althing_realm::{blocking, kv};
 use althing_vdfs::Entry;
 use mail_parser::{MessageParser, decoders::html::html_to_text};
 
-/// Empty for content without words, like a film. The caller's grant for the entry has been checked.
+/// Extracts the entry's text, which is empty for content such as video. The caller must already be authorised.
 pub(super) async fn words(ai: &Ai, context: &Context, entry: &Entry) -> Result<String> {
     let capsules = &ai.capsules;
     let path = entry.path.clone();
@@ -45,7 +45,7 @@ fn decode(path: &str, content_type: &str, bytes: &[u8]) -> Result<String> {
     }
 }
 
-/// The other headers would use up the tokens that the model reads.
+/// Extracts the text of an email. Skips most headers, which would waste the model's context.
 fn of_mail(bytes: &[u8]) -> Option<String> {
     let mail = MessageParser::default().parse(bytes)?;
     let sender = mail.from().and_then(|from| from.first()?.name());
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_come_from_texts_pages_and_mails() {
+    fn extracts_text_from_plain_text_html_and_email() {
         let utf16: Vec<u8> = "\u{feff}Käse".encode_utf16().flat_map(u16::to_le_bytes).collect();
         let mail =
             b"Received: by x\r\nFrom: Ann <a@b.c>\r\nSubject: =?utf-8?q?K=C3=A4se?=\r\n\r\nHi";

@@ -1,4 +1,4 @@
-//! The leader indexes files by itself, while the realm has the model and `role:node` has the grants.
+//! Automatic indexing on the leader. Runs if the model is installed and `role:node` has the required grants.
 
 use super::{embed, partial_source};
 use crate::{Ai, limits::INDEX_ENTRIES_MAX};
@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 1 << 20 };
 const PAUSE: Duration = Duration::from_secs(2);
-/// A scan also finds the files that failed, and the files that a new policy or grant concerns.
+/// Interval between full scans, which retry failed files and pick up policy and grant changes.
 const SCAN_EVERY: Duration = Duration::from_secs(3_600);
 
 pub(crate) async fn run(ai: &Ai) {
@@ -25,7 +25,7 @@ pub(crate) async fn run(ai: &Ai) {
     }
 }
 
-/// Scans all files once, and follows the log meanwhile, so that a new file does not wait for the old ones.
+/// Scans all files once while also tailing the log, so new files do not wait behind the backlog.
 async fn round(ai: &Ai, context: &Context) -> Result<()> {
     let realm = &ai.node.realm;
     let begun = Instant::now();
@@ -60,7 +60,7 @@ async fn round(ai: &Ai, context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// Fails only if no member can run the model. The error of one file must not hold up the others.
+/// Indexes `entries`, continuing past per-file errors. Fails only if no member can run the model.
 async fn index(ai: &Ai, context: &Context, entries: Vec<Entry>) -> Result<()> {
     for entry in entries {
         if ai.tree.check_may_embed(context, &entry.path).await.is_ok() {

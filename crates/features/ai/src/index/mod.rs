@@ -15,13 +15,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// Name and metadata leave the model room for the content.
+/// Limit on name and metadata, so that the content still fits in the model's context.
 const DESCRIPTION_BYTES_MAX: usize = 512;
-/// If a grant or a model for the content is missing, an embedding stores only this many bytes of its source. The leader
-/// accepts that, or it would reread each photo endlessly. A run started by a caller retries the entry.
+/// Length to which an embedding's source is truncated when a missing grant or model prevented reading the content.
+/// Automatic indexing treats this as done, to avoid rereading photos forever. Manual indexing retries the entry.
 const PARTIAL_SOURCE_BYTES: usize = 32;
 
-/// One page of indexing.
+/// The result of indexing one page of entries.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Indexed {
     /// Entries that got a new embedding.
@@ -30,7 +30,7 @@ pub struct Indexed {
     pub unchanged: u64,
     /// Entries whose content was not read.
     pub unread: Vec<Unread>,
-    /// If there is another page, its `after`.
+    /// Pass as `after` to index the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -40,7 +40,7 @@ pub struct Indexed {
 pub struct Unread {
     /// The path.
     pub path: String,
-    /// The reason, with the remedy.
+    /// The error and how to fix it.
     pub reason: String,
 }
 
@@ -67,7 +67,8 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
     Ok(Indexed { indexed, unchanged: current + (count - indexed), unread, next: page.next })
 }
 
-/// An unreadable file must not stop a folder, so `note` gets the reason and the rest of the entry is indexed.
+/// Embeds one entry. If its content is unreadable, passes the error to `note` and indexes the rest, so the folder can
+/// continue.
 async fn embed(
     ai: &Ai,
     context: &Context,
@@ -104,7 +105,7 @@ fn partial_source(entry: &Entry) -> String {
     source(entry)[..PARTIAL_SOURCE_BYTES].to_owned()
 }
 
-/// The name, and the texts of the metadata.
+/// Joins the entry's name and metadata strings.
 fn description(entry: &Entry) -> String {
     let mut texts = vec![entry.name.as_str()];
     let fields = entry.metadata.values().flat_map(|fields| fields.values());

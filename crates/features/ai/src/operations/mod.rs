@@ -1,4 +1,4 @@
-//! The operations on texts, and the search by meaning.
+//! Text and semantic search operations.
 
 mod search;
 mod text;
@@ -11,7 +11,7 @@ use althing_operations::Operation;
 use althing_protocol::{Error, Result};
 use std::sync::Arc;
 
-/// The provider of all that runs on the realm's own nodes.
+/// Provider name for models that run on the realm's own nodes.
 const LOCAL: &str = "local";
 
 /// All operations of this crate and of OCR.

@@ -52,7 +52,7 @@ pub struct SearchInput {
     pub path: String,
     /// A description of the entries to find.
     pub text: Option<String>,
-    /// The numbers that `query:ai.generate_embedding.v1` returned.
+    /// A vector returned by `query:ai.generate_embedding.v1`.
     pub embedding: Option<Vec<f32>>,
     /// The UUID or the path of an indexed entry. That entry is not among the results.
     pub like: Option<String>,
@@ -95,7 +95,7 @@ async fn vector(
     }
 }
 
-/// A page of a folder.
+/// Selects the page of entries to index.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IndexInput {
@@ -109,7 +109,7 @@ pub struct IndexInput {
     pub after: Option<String>,
 }
 
-/// Entries with their embeddings. All of them change, or none.
+/// Embeddings to store in one atomic update.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SetInput {
@@ -125,11 +125,11 @@ struct EntryEmbedding {
     entry: String,
     /// The text that searches are matched against.
     text: Option<String>,
-    /// The numbers that `query:ai.generate_embedding.v1` returned.
+    /// A vector returned by `query:ai.generate_embedding.v1`.
     embedding: Option<Vec<f32>>,
 }
 
-/// The effect of new embeddings.
+/// The result of storing embeddings.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Embedded {
     /// Entries that had no embedding or a different one.
@@ -140,7 +140,7 @@ async fn set(ai: Arc<Ai>, context: Context, input: SetInput) -> Result<Embedded>
     within("number of entries", input.entries.len(), 1..=EMBEDDINGS_AT_ONCE_MAX)?;
     let mut embeddings = Vec::new();
     for EntryEmbedding { entry, text, embedding } in input.entries {
-        // A caller without the grants must not keep the model busy.
+        // Check grants first, so unauthorised callers cannot tie up the model.
         ai.tree.check_may_embed(&context, &entry).await?;
         let vector = vector(&ai, &context, text, embedding).await?;
         embeddings.push(NewEmbedding { entry, vector, if_hash: None, source: None });

@@ -1,4 +1,4 @@
-//! Classifying a text, embedding a text, and telling where texts go.
+//! Operations to classify text, embed text and list providers.
 
 use super::{LOCAL, check_text};
 use crate::{Ai, PromptProvider, api, labels, prompts::Question};
@@ -62,7 +62,7 @@ pub struct ClassifyInput {
     pub may_leave: Option<bool>,
 }
 
-/// The answer about a text.
+/// The result of classifying a text.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Classified {
     /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the model's JSON.
@@ -94,7 +94,7 @@ async fn classify(ai: Arc<Ai>, context: Context, input: ClassifyInput) -> Result
     }
 }
 
-/// A text.
+/// The text to embed.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EmbedInput {
@@ -109,7 +109,7 @@ pub struct Embedding {
     pub embedding: Vec<f32>,
     /// Whether the model read only the beginning of the text.
     pub truncated: bool,
-    /// `local`.
+    /// Always `local`.
     pub provider: String,
     /// The name of the model.
     pub model: String,
@@ -128,7 +128,7 @@ async fn embed(ai: Arc<Ai>, context: Context, input: EmbedInput) -> Result<Embed
 /// Where a text with a prompt would be sent.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Providers {
-    /// The node that was asked.
+    /// The member that handled this query.
     pub member: u64,
     /// The endpoint that would get the text now.
     pub prompts: PromptProvider,

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// Returns the JSON in `content`, or an error message that the model can act on.
 ///
-/// JSON inside prose is not taken: the prose may say that the JSON is only an example, or quote the text.
+/// Rejects JSON embedded in prose, since it may be only an example or a quote from the input.
 pub(super) fn read(content: &str, schema: Option<&Value>) -> Result<Value, String> {
     let text = unwrapped(content);
     if text.len() > ANSWER_BYTES_MAX {

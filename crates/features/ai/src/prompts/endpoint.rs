@@ -15,7 +15,7 @@ use std::{sync::Arc, time::Duration};
 
 const TOO_LONG: &str = "send a shorter text, or raise the context: OLLAMA_CONTEXT_LENGTH in Ollama";
 
-/// The server that the node's owner has set.
+/// The configured language model server.
 pub(crate) struct Endpoint {
     pub(crate) url: Url,
     /// Whether the server is on another machine.
@@ -25,7 +25,7 @@ pub(crate) struct Endpoint {
     pub(crate) timeout: Duration,
 }
 
-/// The requests for one text.
+/// A chat session about one input text.
 pub(super) struct Chat<'a> {
     outbound: &'a Arc<Outbound>,
     endpoint: &'a Endpoint,
@@ -34,7 +34,7 @@ pub(super) struct Chat<'a> {
 }
 
 impl Endpoint {
-    /// Scheme, host and port. The rest of an address may be a secret.
+    /// Returns only scheme, host and port, since the rest of the URL may be secret.
     pub(super) fn origin(&self) -> String {
         self.url.origin().ascii_serialization()
     }
@@ -72,7 +72,8 @@ impl<'a> Chat<'a> {
         replied.map_err(|error| error.at(format!("endpoint {}", self.endpoint.origin())))
     }
 
-    /// Ollama drops the part of a prompt that exceeds its context. Only its count of `tokens` shows that.
+    /// Detects whether the prompt was truncated. Ollama does that silently, so the reported `tokens` count is the only
+    /// evidence.
     async fn is_cut(&self, messages: &[Value], tokens: u64) -> Result<bool> {
         let texts = messages.iter().filter_map(|message| message["content"].as_str());
         // Each word takes a token at least.
@@ -108,7 +109,7 @@ impl<'a> Chat<'a> {
     }
 }
 
-/// `denied` or `not-found` would tell the caller that the caller lacks something.
+/// Reports endpoint errors as configuration conflicts, since `denied` or `not-found` would wrongly blame the caller.
 fn blame_setup(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
 }
@@ -138,7 +139,7 @@ fn content(response: &Response) -> Result<(String, u64)> {
     if body["choices"][0]["finish_reason"] == "length" {
         return Err(Error::invalid(format!("truncated the answer; ask for less, {TOO_LONG}")));
     }
-    // A model that refuses has no content.
+    // `content` is absent if the model refused the request.
     let content = message["content"].as_str().unwrap_or_default().to_owned();
     Ok((content, body["usage"]["prompt_tokens"].as_u64().unwrap_or(0)))
 }

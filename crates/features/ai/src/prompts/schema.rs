@@ -1,10 +1,10 @@
-//! The schema that a caller gives. The SDK's validator checks values; this file keeps its work bounded.
+//! Checks caller-supplied schemas, to bound the work done by the SDK's validator.
 
 use crate::limits::{SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SCHEMA_PARTS_MAX};
 use althing_protocol::{Error, MessageParts, Result};
 use serde_json::Value;
 
-/// Refuses a schema that cannot be checked in full, before a text goes anywhere.
+/// Rejects schemas that cannot be fully validated, before any text is sent.
 pub(super) fn check(schema: &Value) -> Result<()> {
     let refused = |reason: &str| Error::invalid(format!("schema: {reason}"));
     if !schema.is_object() || schema.to_string().len() > SCHEMA_BYTES_MAX {
@@ -18,13 +18,14 @@ pub(super) fn check(schema: &Value) -> Result<()> {
         )));
     }
     althing_sdk::schema::check_schema(schema).map_err(|reason| {
-        // The validator's remedy is for authors of contracts.
+        // Drop the validator's hint, which is aimed at contract authors.
         let fault = MessageParts::with_last_clause(&reason).reason;
         refused(&format!("cannot be checked ({fault}); leave that part out"))
     })
 }
 
-/// A few references can stand for billions of parts, and a check visits each of them.
+/// Checks the schema's expanded size. A few `$ref`s can expand to billions of values, all of which validation would
+/// visit.
 fn is_small(root: &Value, part: &Value, depth: usize, parts_left: &mut usize) -> bool {
     if depth == 0 || *parts_left == 0 {
         return false;
@@ -47,7 +48,7 @@ mod tests {
     use serde_json::{Map, json};
 
     #[test]
-    fn a_schema_that_would_take_long_or_go_unchecked_is_refused() {
+    fn expensive_or_unsupported_schemas_are_rejected() {
         let twice = |n| json!({"allOf": vec![json!({"$ref": format!("#/$defs/{}", n + 1)}); 2]});
         let mut doubling: Map<_, _> = (0..15).map(|n| (n.to_string(), twice(n))).collect();
         doubling.insert("15".into(), json!({}));

@@ -4,14 +4,15 @@ use crate::actors::{PROGRAM, UNDER};
 use althing_protocol::{ACTOR, NODE_ROLE, PublicKey, RequiredGrant, v1};
 use althing_realm::Realm;
 
-/// The method of `sys` in the grant to set, try and remove alarms. Its path is the alarm's name.
+/// The `sys` grant method for setting, testing and removing alarms. The grant's path is the alarm's name.
 pub(crate) const MANAGE: &str = "alarm";
 
-/// Each method by which an author can change an actor. Reading stays open to others.
+/// All methods that modify an actor. Read methods are not reserved.
 const RESERVED: &str =
     "spawn|send|request|send_at|send_every|cancel|subscribe|unsubscribe|retry|rollback|stop|remove";
 
-/// The grant of a new realm. It names all programs, because spawning requires `actor/spawn` and `alarm/spawn`.
+/// Returns the default grant for new realms. It covers all programs, because spawning requires `actor/spawn` and
+/// `alarm/spawn`.
 pub fn grants() -> Vec<v1::Grant> {
     vec![v1::Grant {
         subject: format!("role:{NODE_ROLE}"),
@@ -23,10 +24,10 @@ pub fn grants() -> Vec<v1::Grant> {
     }]
 }
 
-/// The command that gives an older realm this grant. Empty if the realm has it.
+/// Returns the command that adds the alarm grant to an older realm, if it is missing.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     let Ok((grants, now_us)) = realm.grants() else { return Vec::new() };
-    // An observer has no such role. A node that has just joined has not applied its membership yet.
+    // Observers lack the node role, as do new nodes that have not applied their membership yet.
     if !grants.roles(node).any(|role| role == NODE_ROLE) {
         return Vec::new();
     }

@@ -18,16 +18,16 @@ use v1::image_info::Kind::Actor;
 
 /// The id of the shipped program.
 pub(crate) const PROGRAM: &str = "alarm";
-/// The description in its manifest. Each machine builds a different image, so no hash identifies the program.
+/// The manifest description, used to identify the program because its image hash varies between build machines.
 pub(crate) const DESCRIPTION: &str = "Keeps the alarms that people set on readings";
 /// The command that deploys the program.
 pub const INSTALL: &str = "althing packages install alarm";
-/// The actor of the alarm NAME has this id, a slash, and NAME.
+/// Prefix of alarm actor ids, followed by `/NAME`.
 pub(crate) const UNDER: &str = ".althing/alarms";
-/// Alarms in a realm, including removed ones that still have a notice to send.
+/// Maximum alarms per realm, including removed ones with a pending notice.
 pub(crate) const ALARMS_MAX: usize = 256;
 
-/// All alarms at one entry of the log.
+/// A snapshot of all alarms at one log index.
 #[derive(Default)]
 pub(crate) struct Roster {
     index: u64,
@@ -40,9 +40,9 @@ pub(crate) struct Roster {
 #[derive(Clone)]
 pub(crate) struct AlarmActor {
     hash: String,
-    /// False if its removal has begun.
+    /// False once the actor is being removed.
     pub(crate) is_running: bool,
-    /// None if the actor does not run, or another program made its state.
+    /// `None` if the actor is stopped or its state was written by another program.
     pub(crate) state: Option<Arc<State>>,
 }
 
@@ -59,7 +59,7 @@ impl Roster {
 pub(crate) struct Actors {
     realm: Arc<Realm>,
     secret: SecretKey,
-    /// The realm shows actors only through its queries.
+    /// The realm's query operations, which are the only way to read actors.
     queries: Vec<Operation>,
     last: Mutex<Option<Arc<Roster>>>,
 }
@@ -69,7 +69,7 @@ impl Actors {
         Self { queries: operations(&realm), realm, secret, last: Mutex::default() }
     }
 
-    /// Why no alarm on a series can work, if none can.
+    /// Returns the setup problem that blocks all series alarms, if any.
     pub(crate) fn blocker(&self, roster: &Roster) -> Option<Blocker> {
         let command = missing_grants(&self.realm, &self.secret.public()).pop();
         let reason = "the realm is missing the grant that lets its nodes manage alarms";
@@ -89,7 +89,7 @@ impl Actors {
         let program = blocking_with(&self.realm, move |it| it.program(&view, PROGRAM)).await?;
         let mut roster =
             Roster { index, program_blocker: check_program(program), alarms: BTreeMap::new() };
-        // Two nodes may each set the last alarm that fits, so the limit can be exceeded.
+        // Concurrent creation on two nodes can exceed the alarm limit, so list more.
         let input = json!({"program": PROGRAM, "under": UNDER, "limit": 2 * ALARMS_MAX});
         for info in self.query(ACTOR_LIST, input).await?.actors {
             let Some(name) = info.actor.strip_prefix(&id("")) else { continue };
@@ -117,7 +117,7 @@ impl Actors {
                 let state = state.and_then(|state| serde_json::from_value(state).ok());
                 Ok(AlarmActor { hash, is_running: true, state: state.map(Arc::new) })
             }
-            // An entry after the list has removed the actor.
+            // The actor was removed after it was listed.
             Err(error) if matches!(error.kind, Kind::NotFound | Kind::Conflict) => {
                 Ok(AlarmActor { hash: String::new(), is_running: false, state: None })
             }
@@ -145,7 +145,7 @@ impl Actors {
         self.submit(vec![actor::spawn(id(name), PROGRAM), request]).await.map(drop)
     }
 
-    /// Makes the realm send `due` at `due_ms`. The timer replaces the timer of an earlier wait.
+    /// Schedules a `due` message for `due_ms`, replacing any earlier timer.
     pub(crate) async fn set_timer(&self, name: &str, due_ms: u64) -> Result<()> {
         let timer = v1::ActorSendAt {
             actor: id(name),
@@ -208,7 +208,7 @@ fn encode(message: &Message) -> Result<Vec<u8>> {
     canonical_value("message to an alarm", &json!(message))
 }
 
-/// A node needs no grant to read the state on its own disk. The operations of alarms check their callers.
+/// Bypasses grant checks for reads of local state. The alarm operations authorise callers themselves.
 struct OwnState;
 
 impl Authority for OwnState {

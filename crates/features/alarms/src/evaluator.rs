@@ -1,8 +1,7 @@
 //! Compares the readings of one series with a rule, and decides which changes are sent to the actor.
 //!
-//! Each message is a step in the actor's history, and may become a notice. So an evaluator holds back a value that flaps,
-//! and a silence that a restart of the realm explains. It forgets everything when the leader changes. That can delay a
-//! message a little, but never repeats one.
+//! Each message adds to the actor's history and may trigger a notice, so the evaluator suppresses flapping and gaps
+//! caused by a realm restart. Its state is lost on a leader change, which may delay a message but never duplicates one.
 
 use crate::data::{Cause, Condition, Message, Notice, Rule, State, Trouble};
 use crate::series::{Assessment, Now, SeriesObserver};
@@ -10,25 +9,25 @@ use althing_operations::text::on_one_line;
 use althing_readings::Reading;
 
 const MINUTE_MS: u64 = 60_000;
-/// Trouble that returns within this time after a cancelled wait must last a while before it is sent to the actor.
+/// A violation that recurs within this time of a cancelled wait is debounced before it is sent to the actor.
 const RELAPSE_MS: u64 = 10 * MINUTE_MS;
-/// Each further firing within this time doubles the calm period.
+/// Each repeat firing within this window doubles the delay before the alarm clears.
 const RECENT_MS: u64 = 6 * 60 * MINUTE_MS;
-/// The doubling stops here.
+/// Upper limit for the doubled clearing delay.
 const CALM_DOUBLED_MS_MAX: u64 = 60 * MINUTE_MS;
-/// Enough for one sentence.
+/// Maximum length of a reason: about one sentence.
 pub(crate) const REASON_CHARS_MAX: usize = 160;
 
-/// Watches the series of one alarm. Its times are by the clock [`Now::watched_ms`].
+/// Evaluates one alarm's series. Timestamps use the [`Now::watched_ms`] clock.
 #[derive(Debug, Default)]
 pub(crate) struct RuleEvaluator {
     /// The condition at the last poll.
     condition: Option<Condition>,
     observer: SeriesObserver,
     streak: Option<Streak>,
-    /// Since when there has been trouble of any cause.
+    /// When the current violation began, regardless of cause.
     trouble_since_ms: Option<u64>,
-    /// When the last wait ended without a firing.
+    /// When a pending alarm was last cancelled before it fired.
     wait_cancelled_ms: Option<u64>,
 }
 
@@ -69,7 +68,7 @@ impl RuleEvaluator {
         Some(Message::Trouble { trouble, after, at_ms })
     }
 
-    /// How long `cause` has lasted. None if the actor already knows it, or if it is too early to report it.
+    /// Returns how long `cause` has lasted, or `None` if it was already reported or is too recent to report.
     fn reportable_ms(
         &mut self,
         state: &State,
@@ -97,7 +96,7 @@ impl RuleEvaluator {
             let calm_ms = calm_ms(state, rule, now);
             if cause.is_some() { calm_ms.max(rule.for_ms) } else { calm_ms }
         } else if state.waiting.is_some() {
-            // The timer must not fire for trouble that is over, so every change is sent at once.
+            // Send every change immediately, so the timer cannot fire after the violation has cleared.
             if cause.is_none() {
                 self.wait_cancelled_ms = Some(now_ms);
             }
@@ -110,7 +109,8 @@ impl RuleEvaluator {
         (lasted_ms >= required_ms).then_some(lasted_ms)
     }
 
-    /// How long new trouble is held back. The wait counts from the start of the trouble, so the alarm fires no later.
+    /// Returns the debounce delay for a new violation. The wait counts from the violation's start, so this does not
+    /// delay firing.
     fn relapse_delay_ms(&self, rule: &Rule, now_ms: u64) -> u64 {
         match self.wait_cancelled_ms {
             Some(cancelled_ms) if now_ms - cancelled_ms < RELAPSE_MS.max(rule.for_ms) => {
@@ -127,7 +127,7 @@ fn calm_ms(state: &State, rule: &Rule, now: Now) -> u64 {
     doubled_calm_ms(ended.map(|off| &off.notice), rule, now)
 }
 
-/// The calm period of `rule`, doubled for each recent notice in `ends`.
+/// Returns the rule's clearing delay, doubled for each recent notice in `ends`.
 pub(crate) fn doubled_calm_ms<'a>(
     ends: impl Iterator<Item = &'a Notice>,
     rule: &Rule,

@@ -1,4 +1,4 @@
-//! Reports alarms that are on, and alarms that cannot reach anyone, as problems.
+//! Reports firing alarms and undeliverable notices as problems.
 //!
 //! Someone who can read the status may lack the grant for a series, so only `althing alarm` shows measured values.
 
@@ -8,7 +8,7 @@ use althing_protocol::Result;
 use althing_realm::{Realm, access::is_private};
 use std::collections::BTreeMap;
 
-/// Everyone who can read the status gets the same text, so it must not name a private series.
+/// Redacts private series names, since all status readers see the same text.
 pub(crate) fn hide_private(list: &mut AlarmList, realm: &Realm) -> Result<()> {
     let (grants, now_us) = realm.grants()?;
     for alarm in &mut list.alarms {
@@ -30,7 +30,7 @@ pub(crate) fn problems(list: &AlarmList, now_us: u64) -> Vec<Problem> {
     {
         problems.push(stalled(blocker));
     }
-    // One problem for each receiver. It names the first alarm that cannot reach it.
+    // Report one problem per unreachable receiver, naming the first affected alarm.
     let mut unreachable = BTreeMap::new();
     for alarm in &list.alarms {
         for delivery in &alarm.failing {
@@ -43,7 +43,7 @@ pub(crate) fn problems(list: &AlarmList, now_us: u64) -> Vec<Problem> {
     problems
 }
 
-/// None for an alarm on problems, which would otherwise report itself.
+/// Converts a firing alarm to a problem. Skips problem alarms, which would trigger themselves.
 fn firing(alarm: &AlarmShown, now_us: u64) -> Option<Problem> {
     if alarm.needs || alarm.state != AlarmState::On {
         return None;

@@ -9,10 +9,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const WEBHOOKS_MAX: usize = 4;
-/// The longest wait, and the longest calm period: 31 days.
+/// Maximum firing and clearing delay: 31 days.
 pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
 const CALM_SECONDS: u64 = 60;
-/// The wait and the calm period for problems. A node restarts within this time, and a notice still arrives within a minute.
+/// Default firing and clearing delay for problem alarms. Outlasts a node restart, yet still notifies within a minute.
 const PROBLEM_SECONDS: u64 = 20;
 
 /// An alarm's rule. It replaces any existing rule with this name.
@@ -27,14 +27,14 @@ pub struct SetInput {
     /// Whether to send a notice for each problem that `althing status` shows. Such an alarm has no series and no limits.
     #[serde(default)]
     pub needs: bool,
-    /// A greater value is trouble. The unit is the current unit of the series.
+    /// Triggers above this value, in the series' current unit.
     pub above: Option<Limit>,
-    /// A smaller value is trouble.
+    /// Triggers below this value.
     pub below: Option<Limit>,
-    /// Whether a series without values is trouble.
+    /// Whether to trigger when the series stops reporting values.
     #[serde(default)]
     pub silent: bool,
-    /// Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`.
+    /// How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`.
     pub for_seconds: Option<u64>,
     /// The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`.
     pub calm_seconds: Option<u64>,
@@ -57,14 +57,14 @@ pub enum Limit {
 }
 
 impl Rule {
-    /// Only an alarm on problems has no series.
+    /// Whether the rule watches problems instead of a series.
     pub(crate) fn watches_problems(&self) -> bool {
         self.condition.series.is_empty()
     }
 }
 
 impl SetInput {
-    /// The rule, still without the unit of its series.
+    /// Validates the input and builds the rule, leaving its unit unset.
     pub(crate) fn rule(self, by: &str) -> Result<Rule> {
         let Self { name, series, silent, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
         let refused = |why: String| Err(Error::invalid(format!("alarm {name}: {why}")));
@@ -158,9 +158,9 @@ mod tests {
     use proptest::{prelude::*, test_runner::RngSeed};
     use std::collections::BTreeMap;
 
-    /// The page's test reads the same table, so both follow one rule.
+    /// The web page tests against the same table, to keep both parsers consistent.
     #[test]
-    fn numbers_as_people_type_them() -> serde_json::Result<()> {
+    fn parses_human_typed_numbers() -> serde_json::Result<()> {
         let table: BTreeMap<String, Option<f64>> =
             serde_json::from_str(include_str!("numbers.json"))?;
         for (text, value) in table {
@@ -180,7 +180,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_a_finite_number_or_refused(text in "[-+−,.e0-9 a-zü]{0,12}") {
+        fn parser_returns_only_finite_numbers(text in "[-+−,.e0-9 a-zü]{0,12}") {
             prop_assert!(number(&text).ok().is_none_or(f64::is_finite));
         }
     }

@@ -10,8 +10,8 @@
 //! The actor (`packages/guests/alarm`) holds everything that must outlive a node: the rule, the wait, and the notices. Only
 //! nodes may send to it. So the operations check the caller's grants, and the node signs.
 //!
-//! `evaluator` decides which changes are sent to the actor, and knows no realm. `actors` reads the actors and sends to them.
-//! `problems` has the alarms on problems, which share the operations and the senders.
+//! `evaluator` decides which changes to send to the actor, independently of the realm. `actors` reads and messages the
+//! actors. `problems` implements problem alarms, which share the operations and senders.
 //!
 //! Other features build on these parts:
 //!
@@ -67,7 +67,7 @@ use problems::{feed::ProblemFeed, record::ProblemAlarm};
 use receivers::WebhooksAndBroker;
 use std::sync::{Arc, OnceLock, Weak};
 
-/// The alarms of a realm, on one node. The node watches them while it leads.
+/// A node's alarm service. Only the leader evaluates alarms.
 pub struct Alarms {
     node: NodeContext,
     actors: Actors,
@@ -75,12 +75,12 @@ pub struct Alarms {
     problem_feed: ProblemFeed,
     running_node: OnceLock<Weak<dyn RunningNode>>,
     receivers: Arc<dyn Receivers>,
-    /// Setting and removing take several entries each, so this node does one at a time.
+    /// Serialises set and remove operations, which each span several log entries.
     changing: tokio::sync::Mutex<()>,
 }
 
 impl Alarms {
-    /// Starts nothing yet.
+    /// Creates the service without starting it.
     pub fn new(node: NodeContext, outbound: &Arc<Outbound>, mqtt: &Arc<Mqtt>) -> Arc<Self> {
         let receivers =
             WebhooksAndBroker { outbound: Arc::clone(outbound), mqtt: Arc::clone(mqtt) };
@@ -105,10 +105,10 @@ impl Alarms {
         node.ok_or_else(|| Error::unavailable("this node is shutting down; try another node"))
     }
 
-    /// All alarms. No grant is checked.
+    /// Lists all alarms without checking grants.
     ///
     /// # Errors
-    /// `unavailable` when the realm cannot be read as fresh as `read`.
+    /// `unavailable` if the freshness `read` cannot be met.
     pub async fn list(&self, read: Freshness) -> Result<AlarmList> {
         let roster = self.actors.roster(read).await?;
         let mut list = AlarmList::of(&roster, self.actors.blocker(&roster));
@@ -120,7 +120,7 @@ impl Alarms {
     async fn unreadable_records(&self) -> Result<Vec<Problem>> {
         let mut problems = Vec::new();
         for name in self.problem_alarms.unreadable(Freshness::Local).await? {
-            // If someone wrote the key by hand, its name can be anything.
+            // Sanitise the name, since a manually written key can contain anything.
             let name = on_one_line(&name, NAME_BYTES_MAX);
             let subject = format!("The alarm {name}");
             problems.push(Problem::unreadable(format!("alarms-unreadable-{name}"), &subject));

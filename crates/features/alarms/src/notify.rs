@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Takes the place of an alarm's name in the grant, the body and the topic.
+/// Placeholder alarm name used in the grant, message body and topic.
 const NAME: &str = "notice";
 const TEXT_CHARS_MAX: usize = 2_000;
 
@@ -25,7 +25,7 @@ pub struct NotifyInput {
     /// Whether to publish the notice at the realm's MQTT broker.
     #[serde(default)]
     pub mqtt: bool,
-    /// The id by which a receiver recognises a repeated notice.
+    /// An id that lets receivers detect duplicate notices.
     pub idempotency_key: Option<String>,
 }
 

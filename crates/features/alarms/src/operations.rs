@@ -22,14 +22,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// The method of `sys` in the grant to see alarms. `althing status` shows their names to the same callers.
+/// The `sys` grant method for viewing alarms. It matches `althing status`, which also shows alarm names.
 const SEE: &str = "status";
 
-/// Names an alarm or an automation.
+/// Identifies an alarm or an automation.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NameInput {
-    /// Its name.
+    /// The alarm's or automation's name.
     pub name: String,
 }
 
@@ -174,7 +174,7 @@ async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Resu
     }
     let roster = actors.roster(Freshness::Linearizable).await?;
     let alarm = roster.alarms.get(&name).ok_or_else(|| not_found(&name))?;
-    // A program that is not ours gets no message.
+    // Never send messages to an unrecognised program.
     if roster.program_blocker.is_some() || alarm.state.as_ref().is_none_or(|state| state.removed) {
         actors.delete(&name, alarm.is_running).await?;
         return Ok(AlarmRemoved { owes: false });
@@ -185,8 +185,8 @@ async fn remove(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Resu
     Ok(AlarmRemoved { owes: roster.alarms.contains_key(&name) })
 }
 
-/// Deletes the actors of finished alarms, and returns the rest. The leader does not do this by itself: stopping an actor
-/// cannot be made conditional, so the leader could stop an alarm that a person has just set again.
+/// Deletes the actors of finished alarms and returns the rest. This is not a background task because stopping an actor
+/// is unconditional, so the leader could race with a user re-creating the alarm.
 async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
     for (name, alarm) in &roster.alarms {
         if !alarm.is_running || alarm.state.as_deref().is_some_and(is_finished) {
@@ -238,7 +238,7 @@ async fn show(alarms: Arc<Alarms>, context: Context, input: NameInput) -> Result
     series::check_readable(&alarms.node.realm, &context, &alarm.series).await?;
     let may_read = series::read_filter(&alarms.node.realm, &context)?;
     let mut history = Vec::new();
-    // An earlier rule may have watched another series.
+    // Check access per firing, since an earlier rule may have watched a different series.
     for firing in state.firings.iter().filter(|firing| may_read(&firing.condition.series)) {
         for notice in firing.notices() {
             history.push(AlarmNotice::of(notice, words::text(&name, firing, notice)));

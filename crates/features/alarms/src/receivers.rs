@@ -1,4 +1,4 @@
-//! Where notices go. The actor knows a receiver as `mqtt` or `webhook:NAME`.
+//! Notice receivers, identified as `mqtt` or `webhook:NAME`.
 
 use althing_mqtt::Mqtt;
 use althing_outbound::Outbound;
@@ -10,15 +10,15 @@ use std::sync::Arc;
 pub(crate) const MQTT: &str = "mqtt";
 const WEBHOOK: &str = "webhook:";
 
-/// Webhooks and the broker. `to` is `mqtt` or `webhook:NAME`. Each call ends within a bounded time.
+/// Delivers notices to webhooks and MQTT. `to` is `mqtt` or `webhook:NAME`. Every call has a timeout.
 pub trait Receivers: Send + Sync {
-    /// Fails, and names the remedy, if the receiver is not configured.
+    /// Checks that the receiver is configured. The error explains how to set it up.
     fn check<'a>(&'a self, to: &'a str) -> BoxFuture<'a, Result<()>>;
     /// Succeeds once the receiver has acknowledged the notice `body`.
     fn send<'a>(&'a self, to: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>>;
 }
 
-/// The receivers of a real node.
+/// The production implementation of [`Receivers`].
 pub(crate) struct WebhooksAndBroker {
     pub(crate) outbound: Arc<Outbound>,
     pub(crate) mqtt: Arc<Mqtt>,
@@ -47,7 +47,7 @@ pub(crate) fn webhook(credential: &str) -> String {
     format!("{WEBHOOK}{credential}")
 }
 
-/// The credential of a webhook. None for the broker.
+/// Returns a webhook receiver's credential name, or `None` for MQTT.
 pub(crate) fn credential(to: &str) -> Option<&str> {
     to.strip_prefix(WEBHOOK)
 }

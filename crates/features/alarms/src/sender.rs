@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 const RETRY_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(300));
 /// After this many failures in a row, the error is stored and reported as a problem.
 const FAILURES_BEFORE_REPORT: u32 = 3;
-/// How long a notice is retried for a receiver that the rule no longer names.
+/// How long to retry a notice after its receiver is removed from the rule.
 const ORPHAN_MS: u64 = 3_600_000;
 
 /// Where an alarm stores its notices.
@@ -26,7 +26,7 @@ pub(crate) enum Outbox {
     Record,
 }
 
-/// The tasks, by alarm and receiver. Dropping this value ends them.
+/// Sender tasks by alarm and receiver. They are aborted on drop.
 #[derive(Default)]
 pub(crate) struct NoticeSenders(BTreeMap<(String, String), AbortOnDropHandle<()>>);
 
@@ -49,7 +49,7 @@ impl NoticeSenders {
     }
 }
 
-/// A notice that one receiver has yet to get.
+/// A notice awaiting delivery to one receiver.
 pub(crate) struct Pending<'a> {
     firing: &'a Firing,
     notice: &'a Notice,
@@ -83,7 +83,7 @@ struct NoticeSender {
 }
 
 impl NoticeSender {
-    /// Ends when nothing is pending for the receiver.
+    /// Delivers the receiver's notices until none are pending.
     async fn run(&self) -> Result<()> {
         let Self { alarms, name, to, .. } = self;
         let mut failures = 0;
@@ -102,7 +102,7 @@ impl NoticeSender {
                 self.record(&notice, Fate::Dropped, Some(reason)).await;
                 continue;
             }
-            // Only once for each notice: a receiver that is down for a month must not fill the history.
+            // Record one failure per notice, so a long outage cannot fill the history.
             let is_unreported =
                 notice.owed().any(|delivery| delivery.to == *to && delivery.reason.is_none());
             if failures >= FAILURES_BEFORE_REPORT && is_unreported {
@@ -122,7 +122,7 @@ impl NoticeSender {
     /// The oldest notice that is pending for the receiver.
     async fn next(&self) -> Result<Option<Outgoing>> {
         let Self { alarms, name, to, outbox } = self;
-        // With a stale state, a deposed leader could send a start after the next leader has sent the end.
+        // With a stale read, a deposed leader could send "on" after its successor sent "off".
         let read = Freshness::Linearizable;
         Ok(match outbox {
             Outbox::Actor => alarms.actors.roster(read).await?.state(name).and_then(|state| {
@@ -144,7 +144,7 @@ impl NoticeSender {
         })
     }
 
-    /// Retries until the result is stored or the alarm is gone. Giving up would send the notice again.
+    /// Stores the delivery result, retrying unless the alarm is deleted. Giving up would cause a duplicate notice.
     async fn record(&self, notice: &Notice, fate: Fate, reason: Option<String>) {
         let Self { alarms, name, to, outbox } = self;
         let delivery = Delivery { to: to.clone(), fate, reason };
@@ -179,14 +179,14 @@ mod tests {
     use crate::tests::rule;
 
     #[test]
-    fn pauses_double_up_to_five_minutes() {
+    fn backoff_doubles_up_to_five_minutes() {
         let mut pauses = RETRY_BACKOFF;
         let seconds = [(); 11].map(|()| pauses.pause().as_secs());
         assert_eq!(seconds, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
     }
 
     #[test]
-    fn only_a_receiver_that_the_rule_no_longer_names_is_given_up() {
+    fn retries_stop_only_for_receivers_removed_from_the_rule() {
         let rule = rule(0);
         let notice = Notice { id: String::new(), at_ms: 0, deliveries: Vec::new() };
         let named = "mqtt".to_owned();

@@ -1,4 +1,4 @@
-//! Following a series, and checking who may read it.
+//! Series monitoring and read permission checks.
 
 use crate::data::{Cause, Condition};
 use althing_operations::{Context, RequiredGrant, text::on_one_line};
@@ -9,43 +9,44 @@ use std::sync::Arc;
 
 pub use crate::words::amount;
 
-/// After a power cut, machines boot and plugins load within this time.
+/// Grace period for machines to boot and plugins to load after a power cut.
 const STARTUP_MS: u64 = 120_000;
-/// A silence counts after two intervals, so that one failed read or a clock step does not. This caps that delay.
+/// Cap on the delay before a series counts as silent. The delay is two intervals, to tolerate a failed read or clock
+/// step.
 const SILENCE_DELAY_MS_MAX: u64 = 60_000;
-/// Anybody with a grant may write a reading with any unit.
+/// Length limit for units, which are arbitrary text from a reading's writer.
 pub(crate) const UNIT_CHARS_MAX: usize = 32;
 /// How many series an error suggests for a misspelt one.
 const SUGGESTIONS_MAX: usize = 3;
 /// A series is suggested if it shares at least this fraction of its letters.
 const SIMILARITY_MIN: f64 = 0.5;
 
-/// The current time by two clocks.
+/// The current monotonic time and log time.
 #[derive(Clone, Copy, Debug)]
 pub struct Now {
-    /// Since this node started watching. Durations use this clock, because it never jumps.
+    /// Monotonic time since monitoring started. Used for durations.
     pub watched_ms: u64,
-    /// By the log's clock.
+    /// The replicated log's time.
     pub log_ms: u64,
 }
 
 /// What is known about a series at one moment.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Observation {
-    /// Its current value.
+    /// The current value.
     Value(f64),
-    /// It has stopped delivering values.
+    /// The series has stopped reporting values.
     Silent,
     /// The series is a button, and this is the value of one press.
     Pressed(f64),
-    /// The series is a button, and no press is waiting.
+    /// The series is a button with no pending press.
     Released,
     /// There is no value, but a restart or a single failed read may explain that.
     Unknown,
 }
 
 impl Observation {
-    /// For something that is not measured but either exists or not, such as a problem: it exists.
+    /// Represents "true" for a boolean input, such as whether a problem exists.
     pub const PRESENT: Self = Self::Value(1.0);
     /// The opposite of [`Self::PRESENT`].
     pub const ABSENT: Self = Self::Value(0.0);
@@ -56,7 +57,7 @@ impl Observation {
 pub(crate) enum Assessment {
     Within(f64),
     Beyond(Cause, f64),
-    /// There is no value, perhaps for a known reason.
+    /// No value is available. Holds the reason, if known.
     Missing(Option<String>),
     /// The value has a unit that cannot be compared with the limits.
     WrongUnit(String),
@@ -91,21 +92,21 @@ impl Assessment {
     }
 }
 
-/// Follows one series, and tells a real silence from a brief lack of values.
+/// Monitors one series, distinguishing outages from brief gaps.
 #[derive(Debug, Default)]
 pub struct SeriesObserver {
-    /// The time of the reading that was already there at the first poll.
+    /// Timestamp of the reading found by the first poll.
     initial_reading_us: Option<u64>,
-    /// Whether a new value has arrived since. Until then, a restart may explain a silence.
+    /// Whether a value has arrived since the first poll. Until then, a gap may be due to a restart.
     has_received_value: bool,
-    /// Since when there has been no value to compare.
+    /// When the current gap in usable values began.
     missing_since_ms: Option<u64>,
 }
 
 impl SeriesObserver {
     /// Call this at every poll. The value is converted to `unit`; one that cannot be converted counts as silence.
     pub fn observe(&mut self, unit: &str, reading: Option<&Reading>, now: Now) -> Observation {
-        // No value exceeds this limit, but having one makes the unit matter.
+        // Use an unreachable limit, since units are only checked when a limit is set.
         let any_value = Condition {
             series: String::new(),
             unit: unit.into(),
@@ -120,7 +121,7 @@ impl SeriesObserver {
         }
     }
 
-    /// None while the lack of a value says nothing about the series.
+    /// Compares `reading` with `condition`. Returns `None` while a missing value is inconclusive.
     pub(crate) fn assess(
         &mut self,
         condition: &Condition,
@@ -146,7 +147,7 @@ impl SeriesObserver {
                 let is_past_startup = now.watched_ms >= STARTUP_MS + interval_ms;
                 condition.silent && (self.has_received_value || is_past_startup)
             }
-            // Otherwise the alarm could never fire, and nobody would know.
+            // Always report a wrong unit, which would otherwise silently disable the alarm.
             Assessment::WrongUnit(_) => true,
         };
         let missing_ms = now.watched_ms - *self.missing_since_ms.get_or_insert(now.watched_ms);
@@ -168,7 +169,7 @@ pub async fn check_readable(realm: &Arc<Realm>, context: &Context, series: &str)
     if read_filter(realm, context)?(series) {
         return Ok(());
     }
-    // This denial names the method that is reserved for others.
+    // Check `get`, so that the error names the reserved method.
     context.allow(&RequiredGrant::new(SYS, "get").at(required.path)).await
 }
 
@@ -198,7 +199,7 @@ pub async fn current_unit(realm: &Arc<Realm>, context: &Context, series: Series)
     .await
 }
 
-/// The most similar first. Blocks.
+/// Finds readable series with similar names, best match first. Blocking.
 fn similar_series(
     view: &View,
     wanted: &str,

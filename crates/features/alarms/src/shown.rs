@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub struct AlarmList {
     /// The alarms, sorted by name.
     pub alarms: Vec<AlarmShown>,
-    /// Present while no alarm on a series can be set or can fire.
+    /// A setup problem that prevents series alarms from being set or firing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hindrance: Option<Blocker>,
     /// The number of alarms that cannot fire because of `hindrance`.
@@ -20,7 +20,7 @@ pub struct AlarmList {
 
 /// The reason why alarms do not work.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-// The clients' released name of this type.
+// Keep the schema name that released clients use.
 #[schemars(rename = "Hindrance")]
 pub struct Blocker {
     /// What is missing.
@@ -32,7 +32,7 @@ pub struct Blocker {
 /// An alarm.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmShown {
-    /// Its name.
+    /// The alarm's name.
     pub name: String,
     /// Whether it sends a notice for each problem that `althing status` shows.
     #[serde(default)]
@@ -41,29 +41,29 @@ pub struct AlarmShown {
     pub series: String,
     /// The unit of both limits.
     pub unit: String,
-    /// A greater value is trouble.
+    /// Triggers above this value.
     pub above: Option<f64>,
-    /// A smaller value is trouble.
+    /// Triggers below this value.
     pub below: Option<f64>,
-    /// Whether a series without values is trouble.
+    /// Whether the alarm triggers when the series stops reporting values.
     pub silent: bool,
-    /// Trouble must last this long before the alarm fires.
+    /// How long the condition must hold before the alarm fires.
     pub for_seconds: u64,
     /// The series must be back to normal for this long before the alarm ends.
     pub calm_seconds: u64,
-    /// The credentials of the webhooks that get its notices.
+    /// Credential names of the webhooks to notify.
     pub webhooks: Vec<String>,
-    /// Whether the MQTT broker gets its notices.
+    /// Whether notices are published to the MQTT broker.
     pub mqtt: bool,
-    /// The rule in words.
+    /// A human-readable description of the rule.
     pub rule: String,
     /// The caller that set the rule.
     pub set_by: String,
     /// Its current state.
     pub state: AlarmState,
-    /// While it is waiting or on: the trouble in words, such as `above -15 °C`.
+    /// What triggered the alarm, such as `above -15 °C`. Set while it is waiting or on.
     pub trouble: Option<String>,
-    /// When that trouble started, in microseconds since the Unix epoch.
+    /// When the condition began, in microseconds since the Unix epoch.
     pub since_us: Option<u64>,
     /// Deliveries that have failed several times. The leader keeps trying.
     pub failing: Vec<DeliveryShown>,
@@ -73,12 +73,12 @@ pub struct AlarmShown {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum AlarmState {
-    /// There is no trouble.
+    /// The condition is not met.
     #[default]
     Quiet,
-    /// There is trouble, which has not lasted long enough.
+    /// The condition is met, but the firing delay has not elapsed.
     Waiting,
-    /// The trouble has lasted long enough.
+    /// The alarm is firing.
     On,
     /// A person removed the alarm, and a notice is still pending.
     Removed,
@@ -91,11 +91,11 @@ pub struct AlarmDetails {
     pub alarm: AlarmShown,
     /// The notices of its last firings, newest first.
     pub history: Vec<AlarmNotice>,
-    /// The number of notices that were dropped for newer ones before every receiver had them.
+    /// The number of notices evicted before they were fully delivered.
     pub lost: u64,
 }
 
-/// The start or the end of a firing.
+/// A notice that an alarm fired or cleared.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmNotice {
     /// The id that receivers get.
@@ -124,7 +124,7 @@ pub struct DeliveryShown {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum DeliveryState {
-    /// The leader keeps trying.
+    /// Pending. The leader keeps retrying.
     Owed,
     /// The receiver has acknowledged the notice.
     Sent,
@@ -142,7 +142,7 @@ pub struct AlarmTrial {
 /// The result of a removal.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AlarmRemoved {
-    /// If true, the alarm stays in the list until its receivers have its last notices.
+    /// Whether notices are still pending. The alarm remains listed until they are delivered.
     pub owes: bool,
 }
 

@@ -1,4 +1,4 @@
-//! While this node leads: sends the changes of each series to its actor, sets the actors' timers, and starts senders.
+//! The leader's alarm loop: forwards series changes to actors, sets their timers and starts senders.
 
 use crate::Alarms;
 use crate::actors::Roster;
@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// With polling, the cost grows with the number of alarms and not with the number of readings.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// A leader hears from a majority within this time.
+/// Timeout for confirming leadership with a quorum.
 const MAJORITY_TIMEOUT: Duration = Duration::from_secs(5);
 /// A timer that is this late is set again, because a deposed leader may have replaced it.
 const OVERDUE_MS: u64 = 30_000;
@@ -26,7 +26,7 @@ pub(crate) async fn run(alarms: Arc<Alarms>) {
         loop {
             if let Err(error) = watcher.poll(&alarms, &mut senders).await {
                 althing_context::note_error(&error);
-                // A realm that accepts no writes accepts no readings either, so their silence means nothing.
+                // Reset the watcher: while writes fail, readings cannot be stored, so gaps are not sensor outages.
                 watcher = Watcher::new();
             }
             sleep(POLL_INTERVAL).await;
@@ -35,11 +35,11 @@ pub(crate) async fn run(alarms: Arc<Alarms>) {
     alarms.node.while_leader(watch).await;
 }
 
-/// What this node remembers during one unbroken period of watching.
+/// In-memory state for one uninterrupted period of monitoring.
 struct Watcher {
     started: Instant,
     evaluators: BTreeMap<String, RuleEvaluator>,
-    /// For each waiting alarm.
+    /// Timers of waiting alarms, by name.
     timers: BTreeMap<String, Timer>,
     /// For each series: the time of its newest reading at the last poll.
     newest_us: BTreeMap<String, u64>,
@@ -102,7 +102,7 @@ impl Watcher {
         }
 
         if !messages.is_empty() {
-            // Without a majority, the messages would wait in the log and arrive when they are no longer true.
+            // Confirm quorum first, or the messages could commit late, when they are stale.
             let confirmed =
                 timeout(MAJORITY_TIMEOUT, alarms.node.realm.view(Freshness::Linearizable)).await;
             confirmed.map_err(|_| Error::unavailable("realm: no majority answers"))??;
@@ -115,7 +115,7 @@ impl Watcher {
         self.set_timers(alarms, now).await
     }
 
-    /// A new leader sets each timer again, because the last leader may have died before it did.
+    /// Sets timers for waiting alarms. A new leader sets them all again, in case its predecessor crashed first.
     async fn set_timers(&mut self, alarms: &Alarms, now: Now) -> Result<()> {
         let roster = alarms.actors.roster(Freshness::Local).await?;
         self.timers.retain(|name, timer| {
@@ -136,7 +136,7 @@ impl Watcher {
     }
 }
 
-/// `previous_us` has the time of each series' newest reading at the last poll. Blocks.
+/// Reads all watched series. `previous_us` holds their latest timestamps from the previous poll. Blocking.
 fn sample(view: &View, roster: &Roster, previous_us: &BTreeMap<String, u64>) -> Result<Sample> {
     let mut sample = Sample::default();
     for (name, state) in roster.states() {
@@ -147,7 +147,7 @@ fn sample(view: &View, roster: &Roster, previous_us: &BTreeMap<String, u64>) -> 
         let is_beyond = |past: &Reading| {
             matches!(Assessment::of(Some(past), &rule.condition), Assessment::Beyond(..))
         };
-        // Without a wait, a value counts even if a newer one replaced it before this poll.
+        // Rules without a delay also trigger on values overwritten between polls.
         let brief = match previous_us.get(&newest.series) {
             Some(&after_us) if rule.for_ms == 0 && after_us < newest.time_us => {
                 newest.values_since(view, after_us)?.into_iter().rfind(is_beyond)
@@ -159,7 +159,7 @@ fn sample(view: &View, roster: &Roster, previous_us: &BTreeMap<String, u64>) -> 
     Ok(sample)
 }
 
-/// An actor rejects a message if a person has just changed its rule. That must not disturb the other alarms.
+/// Ignores an actor's rejection, which happens if its rule just changed, so that other alarms are unaffected.
 fn ignore_rejection(result: Result<()>) -> Result<()> {
     match result {
         Err(error) if !matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {

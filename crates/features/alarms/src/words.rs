@@ -1,13 +1,13 @@
-//! Rules and notices as people read them, and the JSON that a receiver gets.
+//! Formats rules and notices as text and JSON.
 
 use crate::data::{Cause, Condition, End, Firing, Notice, Rule, Trouble};
 use serde_json::{Value, json};
 use std::time::{Duration, UNIX_EPOCH};
 
-/// The last time that RFC 3339 can write.
+/// The latest time representable in RFC 3339.
 const TIME_MS_MAX: u64 = 253_402_300_799_000;
 
-/// `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
+/// Describes a rule, as in `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
 pub(crate) fn rule(rule: &Rule) -> String {
     let Rule { condition, for_ms, .. } = rule;
     let trouble = if rule.watches_problems() {
@@ -35,7 +35,7 @@ fn causes(condition: &Condition) -> Vec<String> {
     causes
 }
 
-/// `above -15 °C`, or `silent`.
+/// Describes a cause, as in `above -15 °C` or `silent`.
 pub(crate) fn cause(condition: &Condition, cause: Cause) -> String {
     match limit(condition, cause) {
         Some(limit) if cause == Cause::Above => format!("above {}", amount(limit, &condition.unit)),
@@ -61,7 +61,7 @@ pub fn amount(value: f64, unit: &str) -> String {
     format!("{number} {unit}").trim_end().to_owned()
 }
 
-/// The end of `firing`, if `notice` announces that end.
+/// Returns why `firing` ended, if `notice` is its clearing notice.
 fn end<'a>(firing: &'a Firing, notice: &Notice) -> Option<&'a End> {
     firing.off.as_ref().filter(|off| off.notice.id == notice.id).map(|off| &off.why)
 }
@@ -85,7 +85,7 @@ pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
     format!("Alarm {name} is over: {over}.")
 }
 
-/// The notice for a receiver. It depends on the state alone, so every leader sends the same one.
+/// Builds the notice's JSON body. It depends only on the state, so it is identical on every leader.
 pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
     let Firing { id, condition, trouble, .. } = firing;
     let (event, end, value) = match end(firing, notice) {
@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_short() {
+    fn amounts_are_rounded_for_display() {
         for (value, shown) in [
             (-12.300_000_190_734_863, "-12.3 °C"),
             (0.000_25, "0.00025 °C"),

@@ -1,4 +1,4 @@
-//! Hours of made-up readings, one every five seconds.
+//! Tests the evaluator with hours of synthetic readings at five-second intervals.
 
 use super::*;
 use crate::data::{End, Firing, Notice, Off};
@@ -9,12 +9,12 @@ const SECOND_MS: u64 = 1_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 const INTERVAL_MS: u64 = 5 * SECOND_MS;
 
-/// An evaluator, and as much of an actor as it needs.
+/// An evaluator with a minimal fake actor.
 struct Watch {
     evaluator: RuleEvaluator,
     state: State,
     now_ms: u64,
-    /// The second of each message, and its cause.
+    /// Time in seconds and cause of each sent message.
     sent: Vec<(u64, Option<Cause>)>,
 }
 
@@ -141,7 +141,7 @@ fn a_day_of_flapping_floods_neither_history_nor_receiver() {
 }
 
 #[test]
-fn trouble_that_was_held_back_fires_no_later() {
+fn debouncing_does_not_delay_firing() {
     let mut watch = Watch::new(rule(10 * MINUTE_MS));
     watch.gives(value(0.0), MINUTE_MS).gives(value(-18.0), MINUTE_MS).gives(value(0.0), HOUR_MS);
     assert_eq!(watch.sent, [(0, Some(Cause::Above)), (60, None), (420, Some(Cause::Above))]);
@@ -149,7 +149,7 @@ fn trouble_that_was_held_back_fires_no_later() {
 }
 
 #[test]
-fn after_a_power_cut_a_sensor_has_time_to_come_back() {
+fn sensors_get_a_grace_period_after_a_power_cut() {
     let mut watch = Watch::new(rule(0));
     watch.gives(stale(), MINUTE_MS).gives(bad(), MINUTE_MS).gives(value(-18.0), HOUR_MS);
     assert_eq!(watch.sent, []);
@@ -172,7 +172,7 @@ fn only_repeated_failed_reads_count_as_silence() {
 }
 
 #[test]
-fn without_silent_a_silence_neither_begins_nor_ends_an_alarm() {
+fn missing_readings_are_ignored_unless_silent_is_set() {
     let mut rule = rule(0);
     rule.condition.silent = false;
     let mut watch = Watch::new(rule);
@@ -181,7 +181,7 @@ fn without_silent_a_silence_neither_begins_nor_ends_an_alarm() {
 }
 
 #[test]
-fn another_unit_is_converted_or_is_trouble() {
+fn changed_unit_is_converted_or_triggers_the_alarm() {
     let mut rule = rule(0);
     rule.condition.silent = false;
     let mut watch = Watch::new(rule);

@@ -1,4 +1,4 @@
-//! Passes the problem reports that the leader collects on to other features.
+//! Broadcasts the leader's collected problem reports to other features.
 
 use super::record::Reports;
 use crate::series::Observation;
@@ -32,7 +32,7 @@ impl ProblemFeed {
     }
 }
 
-/// The problems that the members report to this node while it leads. Subscribe again for each term as leader.
+/// A subscription to members' problem reports, valid for one term as leader.
 pub struct ProblemSubscription {
     reports: watch::Receiver<Reports>,
 }

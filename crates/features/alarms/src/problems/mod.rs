@@ -5,8 +5,8 @@
 //!                                                         └─> feed ──> other features
 //! ```
 //!
-//! Such an alarm is a record and not an actor. The actor that realms have deployed handles one trouble at a time, and a
-//! missing program is itself a problem.
+//! These alarms are stored as records instead of actors, because the deployed actor tracks only one condition at a
+//! time, and a missing actor program must itself be reportable.
 
 pub(crate) mod feed;
 pub(crate) mod record;

@@ -1,4 +1,4 @@
-//! The stored state of an alarm on problems, and how reports change it. Knows no realm.
+//! Stored state and transitions of a problem alarm, independent of the realm.
 //!
 //! The serialized names are version 1 of the stored format.
 
@@ -12,47 +12,47 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Each alarm is stored at this prefix followed by its name.
 pub(crate) const PREFIX: &str = "/.althing/nodes/alarms/";
-/// Alarms on problems in a realm.
+/// Maximum number of problem alarms per realm.
 pub(crate) const RECORDS_MAX: usize = 8;
-/// Open problems of one alarm. Further ones wait until there is room.
+/// Maximum open problems per alarm. Further problems wait for a free slot.
 pub(super) const PROBLEMS_MAX: usize = 64;
-/// Enough for every problem to start and end while a receiver is down.
+/// Event queue capacity: a start and an end for every problem while a receiver is down.
 pub(super) const EVENTS_MAX: usize = 2 * PROBLEMS_MAX;
 /// This many of the newest events are kept even after they are delivered.
 const HISTORY_MAX: usize = 20;
-/// With this limit for each text of a problem, a full record fits into one value.
+/// Limit on each problem text, so that a full record stays within the value size limit.
 const TEXT_BYTES_MAX: usize = 600;
 
 /// The report of each member. None if the member did not answer.
 pub(crate) type Reports = BTreeMap<u64, Option<ProblemReport>>;
-/// Since when each problem has been gone, by the leader's own clock.
+/// When each problem stopped being reported, on the leader's local clock.
 pub(super) type Absences = BTreeMap<String, u64>;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ProblemAlarm {
-    /// Its condition is empty.
+    /// The alarm's rule, with an empty series condition.
     pub(crate) rule: Rule,
-    /// A removed alarm stays only to send its last notices.
+    /// Whether the alarm was removed and is only kept to deliver pending notices.
     pub(crate) removed: bool,
     pub(super) open: Vec<OpenProblem>,
     /// Oldest first.
     pub(crate) events: Vec<Event>,
-    /// Counts the firings, for their ids.
+    /// Counter used to generate firing ids.
     firings: u64,
-    /// Events that were dropped for newer ones before every receiver had them.
+    /// Number of events evicted before they were fully delivered.
     pub(super) lost: u64,
 }
 
-/// A problem that has not ended.
+/// An unresolved problem.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct OpenProblem {
-    /// Keeps the wording that the receivers got.
+    /// The problem as originally worded in the notice.
     #[serde(rename = "need")]
     pub(super) problem: ReportedProblem,
     pub(super) since_ms: u64,
-    /// The members that have reported it. Another member may be unable to see it, and so cannot end it.
+    /// Members that reported the problem. Only they can resolve it, since others may be unable to detect it.
     seen_by: BTreeSet<u64>,
-    /// None until the problem has lasted long enough.
+    /// The firing id, or `None` until the firing delay has elapsed.
     pub(super) firing: Option<String>,
     /// The receivers that were notified of the start, and will be notified of the end.
     #[serde(rename = "told")]
@@ -67,7 +67,7 @@ pub(crate) struct Event {
     #[serde(rename = "need")]
     pub(super) problem: ReportedProblem,
     pub(super) since_ms: u64,
-    /// None for a start.
+    /// How the problem ended, or `None` for a start event.
     pub(super) end: Option<End>,
 }
 
@@ -92,7 +92,7 @@ impl Record for ProblemAlarm {
 }
 
 impl ProblemAlarm {
-    /// A new rule keeps the problems that the receivers already know about.
+    /// Creates an alarm or replaces its rule, preserving open problems.
     pub(crate) fn with_rule(old: Option<Self>, rule: Rule) -> Self {
         match old {
             Some(old) => Self { rule, removed: false, ..old },
@@ -133,7 +133,7 @@ impl ProblemAlarm {
         }
     }
 
-    /// Starts and ends problems. As long as the same problems last, the record stays the same.
+    /// Opens and resolves problems from `reports`. Leaves the record unchanged if the set of problems is the same.
     pub(super) fn evaluate(&mut self, reports: &Reports, absences: &mut Absences, now: Now) {
         if self.removed {
             return;
@@ -157,7 +157,7 @@ impl ProblemAlarm {
         }
     }
 
-    /// Returns all reported problems by their ids.
+    /// Opens newly reported problems. Returns all reported problems by id.
     fn open_new_problems(
         &mut self,
         reports: &Reports,
@@ -210,7 +210,7 @@ impl ProblemAlarm {
         doubled_calm_ms(ends.map(|event| &event.notice), &self.rule, now)
     }
 
-    /// Does nothing for a problem that never fired.
+    /// Queues a start or end notice, unless the problem never fired.
     fn add_event(
         &mut self,
         open: &OpenProblem,
@@ -240,7 +240,7 @@ impl ProblemAlarm {
 }
 
 impl OpenProblem {
-    /// For a problem that no member reports: whether a member that saw it can rule it out, or all such members have left.
+    /// Whether an unreported problem is resolved: one of its reporters rules it out, or all have left the realm.
     fn is_gone(&self, reports: &Reports) -> bool {
         let witnesses: Vec<_> =
             self.seen_by.iter().filter_map(|member| reports.get(member)).collect();

@@ -1,4 +1,4 @@
-//! An alarm on problems as people and receivers see it.
+//! Formats problem alarms for API responses and notices.
 
 use super::record::{End, Event, ProblemAlarm};
 use crate::shown::{AlarmDetails, AlarmNotice, AlarmShown, AlarmState};
@@ -52,7 +52,7 @@ impl Event {
         }
     }
 
-    /// The notice for a receiver. It depends on the record alone, so every leader sends the same one.
+    /// Builds the notice's JSON body. It depends only on the record, so it is identical on every leader.
     pub(crate) fn body(&self, alarm: &str) -> Value {
         json!({
             "id": self.notice.id, "alarm": alarm, "event": if self.end.is_some() { "off" } else { "on" },

@@ -1,10 +1,10 @@
-//! Reports, and the events that they cause.
+//! Tests the events generated from problem reports.
 
 use super::record::{Absences, EVENTS_MAX, PROBLEMS_MAX, ProblemAlarm};
 use crate::{data::Rule, series::Now, tests::rule};
 use althing_context::{ProblemReport, ReportedProblem};
 
-/// Polls once a minute, which is the calm period.
+/// A simulated leader that polls once a minute, matching the clearing delay.
 struct Leader {
     record: ProblemAlarm,
     absences: Absences,
@@ -20,7 +20,8 @@ impl Leader {
         }
     }
 
-    /// Each member lists ids, `?ID` for unknown ones, or `-` for no report. Returns the new events.
+    /// Runs one poll and returns the new events. Each member's string lists problem ids, `?ID` for unknown status, or
+    /// `-` for no report.
     fn poll(&mut self, members: &[&str]) -> String {
         self.ms += 60_000;
         let ms = self.ms;
@@ -62,7 +63,7 @@ fn a_problem_with_unknown_status_stays_open() {
 }
 
 #[test]
-fn only_a_member_that_saw_a_problem_ends_it_unless_it_has_left() {
+fn only_reporters_can_resolve_a_problem_unless_they_have_left() {
     let mut leader = Leader::new(0);
     assert_eq!(leader.poll(&["shared", "shared own"]), "+shared+own");
     assert_eq!([(); 3].map(|()| leader.poll(&["", "-"])), ["", "-shared", ""]);
@@ -70,7 +71,7 @@ fn only_a_member_that_saw_a_problem_ends_it_unless_it_has_left() {
 }
 
 #[test]
-fn a_brief_problem_is_not_sent_and_a_recurring_one_doubles_the_calm_period() {
+fn brief_problems_are_ignored_and_recurring_ones_clear_slower() {
     let mut leader = Leader::new(60_000);
     let events = ["a", "", "a", "a", "", "", "a", "a", "", "", ""].map(|ids| leader.poll(&[ids]));
     assert_eq!(events, ["", "", "", "+a", "", "-a", "", "+a", "", "", "-a"]);
@@ -89,7 +90,7 @@ fn a_changed_rule_notifies_only_its_new_receiver() {
 }
 
 #[test]
-fn a_full_record_fits_into_a_value() {
+fn full_record_is_within_the_value_size_limit() {
     let mut leader = Leader::new(0);
     let all = (0..=PROBLEMS_MAX).map(|n| n.to_string()).collect::<Vec<_>>().join(" ");
     for ids in [&all, "", "", &all] {

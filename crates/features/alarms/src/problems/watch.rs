@@ -11,11 +11,11 @@ use prost::bytes::Bytes;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
-/// The request is a log index, and the answer a `ProblemReport`. Both are JSON. Released nodes know the topic by
-/// this name.
+/// Peer RPC topic, fixed for compatibility with released nodes. Takes a log index and returns a `ProblemReport`, both
+/// as JSON.
 pub(crate) const TOPIC: &str = "needs";
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// For this long, a new leader cannot tell a dead member from a live one.
+/// Time a new leader needs to detect which members are offline.
 const SETTLE_TIME: Duration = Duration::from_secs(4);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -45,7 +45,7 @@ async fn poll(
     absences: &mut BTreeMap<String, Absences>,
     time_as_leader: Duration,
 ) -> Result<()> {
-    // A poll that ends early has not seen that a problem is still gone, so its absence counts from the next poll.
+    // If this poll exits early, it has not confirmed any absences, so their timers restart.
     let mut earlier_absences = std::mem::take(absences);
     // Both reads below fail if the realm has stopped or lacks a majority. That is reported elsewhere.
     let problem_alarms = alarms.problem_alarms.all(Freshness::Local).await.unwrap_or_default();
@@ -94,7 +94,7 @@ async fn collect_reports(realm: &Arc<Realm>) -> Result<Reports> {
     let mut requests = Vec::new();
     for member in realm.members_now().await?.members {
         reports.insert(member.id, None);
-        // Asking a silent member would delay every poll by the timeout.
+        // Skip offline members, which would make every poll time out.
         let is_silent = member.live.is_some_and(|live| live.silent_ms.is_some());
         if !is_silent {
             requests.push(ask(member.id));

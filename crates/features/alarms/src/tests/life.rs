@@ -1,4 +1,4 @@
-//! From the rule to the last notice.
+//! Tests the alarm lifecycle, from creation to the final notice.
 
 use super::*;
 use crate::data::{Cause, Delivery, FIRINGS_MAX, Fate, Message, Trouble};
@@ -46,7 +46,7 @@ async fn an_idle_realm_with_alarms_writes_nothing() {
 }
 
 #[tokio::test]
-async fn a_receiver_that_is_down_holds_up_no_other_and_gets_all_in_order() {
+async fn offline_receiver_does_not_block_others_and_catches_up_in_order() {
     let world = World::new().await;
     world.inbox.down.lock().unwrap().insert("pager");
     world.set(json!({"webhooks": ["pager", "phone"]})).await.unwrap();
@@ -63,7 +63,7 @@ async fn a_receiver_that_is_down_holds_up_no_other_and_gets_all_in_order() {
 }
 
 #[tokio::test]
-async fn a_change_and_a_removal_end_an_alarm_that_is_on() {
+async fn changing_or_removing_a_firing_alarm_clears_it() {
     let world = World::new().await;
     world.set(json!({})).await.unwrap();
     world.measure(0.0).await;
@@ -93,7 +93,7 @@ async fn a_second_removal_drops_undeliverable_notices() {
 }
 
 #[tokio::test]
-async fn a_series_that_stops_is_silent_and_comes_back_with_any_number() {
+async fn silence_fires_the_alarm_and_any_value_clears_it() {
     let world = World::new().await;
     world.set(json!({"above": null, "silent": true})).await.unwrap();
     until("silence", async || {
@@ -128,7 +128,7 @@ async fn the_largest_state_fits_the_limits_of_the_manifest() {
         actors.send(&name, &Message::Trouble { trouble, after, at_ms }).await.unwrap();
         actors.send(&name, &Message::Back { value: 0.1, after: after + 1, at_ms }).await.unwrap();
     }
-    // Only the oldest notice of a receiver is tried, and gets a reason.
+    // Only a receiver's oldest notice is attempted, so only it has a failure reason.
     let oldest = state().await.firings[0].on.clone();
     for owed in oldest.deliveries {
         let delivery = Delivery { to: owed.to, fate: Fate::Owed, reason: reason.clone() };
@@ -142,7 +142,7 @@ async fn the_largest_state_fits_the_limits_of_the_manifest() {
 }
 
 #[tokio::test]
-async fn a_value_that_was_there_for_a_moment_fires_only_an_alarm_without_a_wait() {
+async fn transient_value_fires_only_alarms_without_a_delay() {
     use althing_readings::{Measurement, Quality, Recorder};
     let world = World::new().await;
     world.set(json!({})).await.unwrap();

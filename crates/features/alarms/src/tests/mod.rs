@@ -1,4 +1,4 @@
-//! Alarms with the real actor, in a realm of one node. Webhooks and broker are a list in memory.
+//! Tests alarms with the real actor in a single-node realm, using mock receivers.
 
 mod life;
 mod records;
@@ -22,7 +22,7 @@ use std::{
 const SERIES: &str = "kitchen/dht22/temperature";
 const NODE: u8 = 200;
 
-/// Above -15, below -30, or silent.
+/// Returns a rule that triggers above -15, below -30, or on silence.
 pub(crate) fn rule(for_ms: u64) -> Rule {
     let series = SERIES.into();
     let unit = "°C".into();
@@ -33,7 +33,7 @@ pub(crate) fn rule(for_ms: u64) -> Rule {
     Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
 }
 
-/// Every webhook exists except `nowhere`.
+/// Mock receivers. Accepts every webhook name except `nowhere`.
 #[derive(Default)]
 struct Inbox {
     got: Mutex<Vec<(String, Value)>>,
@@ -85,7 +85,7 @@ struct World {
 }
 
 impl World {
-    /// A realm with grant and program, and a cold freezer.
+    /// Creates a realm with the alarm grant, the alarm program and a normal freezer reading.
     async fn new() -> Self {
         let world = Self::bare(crate::grants()).await;
         world.deploy(DESCRIPTION).await;
@@ -112,7 +112,7 @@ impl World {
         node.add(|context| Alarms::sending_to(context, Arc::<Inbox>::clone(inbox)))
     }
 
-    /// As a new leader: it knows only the state.
+    /// Restarts the feature, losing in-memory state as a leader change would.
     async fn restart(&mut self) {
         self.node.stop(&self.alarms).await;
         self.alarms = Self::start(&self.node, &self.inbox);

@@ -1,4 +1,4 @@
-//! Bad input, missing grants, and a program that is not ours.
+//! Tests invalid input, missing grants and an unrecognised alarm program.
 
 use super::*;
 use crate::actors::{ALARMS_MAX, INSTALL};
@@ -26,7 +26,7 @@ fn grant(n: u8, method: &str, prefix: &str) -> v1::Instruction {
 }
 
 #[tokio::test]
-async fn bad_input_is_named_and_sets_nothing() {
+async fn invalid_input_is_rejected_without_creating_an_alarm() {
     let world = World::new().await;
     *world.inbox.lacks_broker.lock().unwrap() = true;
     for (fields, reason) in [
@@ -93,7 +93,7 @@ async fn errors_in_an_older_realm_name_each_setup_command() {
 }
 
 #[tokio::test]
-async fn another_program_of_the_same_name_gets_no_message() {
+async fn unrelated_program_named_alarm_is_never_messaged() {
     assert!(
         include_str!("../../../../../packages/guests/alarm/althing.toml").contains(DESCRIPTION)
     );
@@ -111,7 +111,7 @@ async fn another_program_of_the_same_name_gets_no_message() {
 }
 
 #[tokio::test]
-async fn all_alarms_that_a_realm_may_have_fire_at_once() {
+async fn maximum_number_of_alarms_can_fire_together() {
     let world = World::new().await;
     let spawn = async |n: usize| {
         let rule = Rule { name: n.to_string(), receivers: vec!["webhook:phone".into()], ..rule(0) };

@@ -1,7 +1,7 @@
-//! The rights of an automation. Every check uses the grants of its author.
+//! Authorisation for automations. All checks use the author's grants.
 //!
-//! No node has the author's secret key. So an automation signs with a key of its own, which the nodes derive from the
-//! realm keys. That key has grants only for the instructions of its actions.
+//! Nodes do not have the author's secret key, so each automation signs with its own key, derived from the realm keys.
+//! That key is granted only what its actions need.
 
 use crate::automation::{Author, Automation};
 use crate::{Automations, api::SWITCH_TURN, rule::Action};
@@ -16,10 +16,10 @@ use futures::future::BoxFuture;
 use serde_json::json;
 use std::sync::Arc;
 
-/// The method of `sys` in the grant to set, pause and remove automations. Its path is the automation's name.
+/// The `sys` grant method for setting, pausing and removing automations. The grant's path is the automation's name.
 pub(crate) const MANAGE: &str = "automation";
 
-/// Checks the grants of the author, and signs with the key of the automation.
+/// Checks the author's grants, but signs with the automation's key.
 struct AutomationAuthority {
     automations: Arc<Automations>,
     name: String,
@@ -56,11 +56,11 @@ pub fn managing(name: &str) -> RequiredGrant {
     RequiredGrant::new(SYS, MANAGE).at(name)
 }
 
-/// The key of the author, unless its token has ended.
+/// Returns the author's key. Fails if their token has expired or been revoked.
 fn living_author(automations: &Automations, author: &Author) -> Result<PublicKey> {
     let key = author.key.parse()?;
     let (grants, now_us) = automations.node.realm.grants()?;
-    // Grants for everybody outlast a token, so no other check would notice that it has ended.
+    // Grants for everyone still match an expired or revoked token, so check it explicitly.
     let can_end = author.name.starts_with(TOKEN_ROLE) || author.name.starts_with("key:");
     if can_end && !grants.names(&key, now_us) {
         return Err(Error::denied(format!(
@@ -71,7 +71,7 @@ fn living_author(automations: &Automations, author: &Author) -> Result<PublicKey
     Ok(key)
 }
 
-/// Why the author may no longer run the automation, by the grants that this node knows now.
+/// Returns an error if the author may no longer run the automation, according to this node's current grants.
 pub(crate) fn denial(automations: &Automations, automation: &Automation) -> Option<Error> {
     let Automation { rule, author, .. } = automation;
     let check = || -> Result<()> {
@@ -83,7 +83,7 @@ pub(crate) fn denial(automations: &Automations, automation: &Automation) -> Opti
             let required = althing_readings::need(series);
             realm.allow(&key, &required)?;
             if !is_shown(&grants, &key, &required, now_us) {
-                // This denial names the method that is reserved for others.
+                // Check `get`, so that the error names the reserved method.
                 realm.allow(&key, &RequiredGrant::new(SYS, "get").at(required.path))?;
             }
         }
@@ -112,14 +112,14 @@ impl ActionGrants {
     }
 }
 
-/// The context in which the actions run. Fails unless the author could still set this automation.
+/// Builds the context for running actions. Fails if the author is no longer allowed to set this automation.
 pub(crate) async fn context(
     automations: &Arc<Automations>,
     automation: &Automation,
 ) -> Result<Context> {
     let Automation { rule, author, .. } = automation;
     let key = living_author(automations, author)?;
-    // The author's name is not used, because a name like `local` has rights of its own on each node.
+    // Avoid the author's name, since names like `local` carry extra privileges on each node.
     let caller = Caller { key, name: format!("automation {}", rule.name) };
     let authority =
         AutomationAuthority { automations: Arc::clone(automations), name: rule.name.clone() };
@@ -131,7 +131,7 @@ pub(crate) async fn context(
     Ok(context)
 }
 
-/// Checks the inputs of the actions, and the author's rights. Returns the grants that the automation's key requires.
+/// Validates action inputs and the author's permissions. Returns the grants that the automation's key needs.
 pub(crate) async fn check(
     automations: &Arc<Automations>,
     automation: &Automation,
@@ -143,7 +143,7 @@ pub(crate) async fn check(
         let ActionGrants { operation: for_operation, instructions: for_instructions } =
             ActionGrants::of(automations, action)?;
         let kind = node.registry().resolve(&action.operation)?.descriptor().kind;
-        // A rule that posed as a person would overrule the other rules.
+        // Rules may not use the manual switch operation, which would override other rules.
         let is_by_hand =
             node.registry().resolve(&action.operation)?.descriptor().name == SWITCH_TURN.name();
         if is_by_hand {
@@ -167,12 +167,12 @@ pub(crate) async fn check(
     Ok(for_key)
 }
 
-/// Such an operation builds its instructions as it runs, so their grants cannot be given in advance.
+/// Whether the operation builds its instructions at run time, so their grants cannot be issued in advance.
 fn has_unplanned_instructions(grant: &RequiredGrant) -> bool {
     grant.program == SYS && (is_write(grant) || grant.method == MANAGE)
 }
 
-/// The key of an automation never gets a grant that could change the rules of the realm.
+/// Whether an automation's key may hold `grant`. Grants that could reconfigure the realm are excluded.
 fn may_be_granted(grant: &RequiredGrant) -> bool {
     let is_plain_write = is_write(grant) && !is_prefix(RESERVED.as_bytes(), &grant.path);
     grant.program != SYS
@@ -185,7 +185,7 @@ fn is_write(grant: &RequiredGrant) -> bool {
     ["put", "put_raw", "delete"].contains(&grant.method.as_str())
 }
 
-/// Leaves the automation's key with exactly the `required` grants. The caller of `context` grants and revokes.
+/// Sets the automation key's grants to exactly `required`, acting as the caller of `context`.
 pub(crate) async fn set_grants(
     automations: &Automations,
     context: &Context,
@@ -219,11 +219,11 @@ pub(crate) async fn set_grants(
             instructions.push(sys::revoke(*id));
         }
     }
-    // One at a time: a caller that may not grant must leave the old grants in place.
+    // Submit sequentially, so the old grants survive if the caller may not issue new ones.
     context.submit_each(instructions).await
 }
 
-/// One key for each realm key, the newest first.
+/// Derives the automation's signing keys, one per realm key, newest first.
 pub(crate) async fn keys(automations: &Automations, name: &str) -> Result<Vec<SecretKey>> {
     let signer = format!("{MANAGE}-{name}");
     let capsules = Arc::clone(&automations.capsules);

@@ -26,15 +26,15 @@ pub const AUTOMATION_REMOVE: Op<NameInput, NameInput> = Op::new("action:automati
 pub const AUTOMATION_LIST: Op<Nothing, AutomationList> = Op::new("query:automation.list.v1");
 /// Shows an automation with its history.
 pub const AUTOMATION_SHOW: Op<NameInput, AutomationShown> = Op::new("query:automation.show.v1");
-/// Runs a rule over the past.
+/// Simulates a rule against historical readings.
 pub const AUTOMATION_TRY: Op<TryInput, AutomationTrial> = Op::new("query:automation.try.v1");
-/// Lists the devices. `query:device.list.v1` is taken: it lists the hardware of a board.
+/// Lists switchable devices. The name `query:device.list.v1` is already used for board hardware.
 pub const SWITCH_LIST: Op<Nothing, DeviceList> = Op::new("query:switch.list.v1");
 /// Shows a device with its history.
 pub const SWITCH_SHOW: Op<DeviceInput, DeviceShown> = Op::new("query:switch.show.v1");
-/// Names the safe state of a device.
+/// Sets a device's safe state.
 pub const SWITCH_CONFIGURE: Op<DeviceSetInput, DeviceShown> = Op::new("action:switch.configure.v1");
-/// Switches a device by hand.
+/// Switches a device manually.
 pub const SWITCH_TURN: Op<DeviceSwitchInput, DeviceShown> = Op::new("action:switch.turn.v1");
-/// Hands a device back to its rules.
+/// Returns a device to automatic control.
 pub const SWITCH_RELEASE: Op<DeviceInput, DeviceShown> = Op::new("action:switch.release.v1");

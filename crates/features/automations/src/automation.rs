@@ -1,4 +1,4 @@
-//! The working state of an automation, and the changes to it. Knows no realm and no clock.
+//! An automation's state and transitions, independent of the realm and clock.
 
 use crate::decision::{Decision, Memory, Situation, Step};
 use crate::evidence::{Evidence, Samples, Trust};
@@ -21,17 +21,17 @@ pub(crate) struct Automation {
     pub(crate) zone: String,
     /// The units that the series had when the rule was set.
     pub(crate) units: Units,
-    /// The names with a `*` from which the series of its trigger came.
+    /// The wildcard patterns that the trigger's series were expanded from.
     pub(crate) patterns: Vec<String>,
-    /// The recorded switches that its actions command, by `DEVICE/NAME`, with the commands that those had last.
+    /// Last known commands of the switches that this automation controls, by `DEVICE/NAME`.
     pub(crate) switches: BTreeMap<String, Command>,
-    /// The paths at which its key has grants. Empty if no action needs an instruction.
+    /// Paths granted to the automation's key. Empty if no action submits instructions.
     pub(crate) granted_paths: Vec<String>,
     pub(crate) is_paused: bool,
     pub(crate) state: State,
 }
 
-/// By series. All series of a trigger are compared in the unit of the first.
+/// Units by series. All of a trigger's series are compared in the first one's unit.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Units(pub(crate) BTreeMap<String, String>);
 
@@ -41,7 +41,7 @@ impl Units {
     }
 }
 
-/// The caller that set the rule. The actions run with this caller's rights.
+/// The caller who set the rule, and whose permissions its actions use.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Author {
     /// The public key, in hexadecimal.
@@ -54,11 +54,11 @@ pub(crate) struct State {
     pub(crate) is_on: bool,
     /// The reason for the last decision, in words. Empty before the first one.
     pub(crate) explanation: String,
-    /// The last switch that has an action.
+    /// The most recent on/off transition that had an action.
     pub(crate) last_switch: Option<Switch>,
-    /// Whether one of its actions has yet to succeed.
+    /// Whether any action has yet to succeed.
     pub(crate) is_pending: bool,
-    /// While it is pending: the places of the actions that need not run again.
+    /// Indices of the pending transition's actions that need no retry.
     pub(crate) done: BTreeSet<usize>,
     /// The error, while the action keeps failing.
     pub(crate) failure: Option<String>,
@@ -70,14 +70,13 @@ pub(crate) struct State {
     pub(crate) memory: Memory,
 }
 
-/// One occasion on which the automation turned on or off.
+/// An on/off transition of the automation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Switch {
-    /// Identifies the switch: a later one always has a greater time.
+    /// Strictly increasing timestamp, which also identifies the transition.
     pub(crate) at_ms: u64,
     pub(crate) turns_on: bool,
-    /// Grows when the action of an older switch may have overtaken this one. An attempt that is under way then no longer
-    /// counts.
+    /// Incremented to invalidate in-flight attempts when an older transition's action may have arrived after them.
     pub(crate) round: u32,
 }
 
@@ -113,14 +112,14 @@ impl Automation {
             return state;
         }
         if old_rule.all_series() != new_rule.all_series() {
-            // The history has values of the old series, which the readers of the new one may not see.
+            // Clear the history, which could leak the old series' values to readers of the new one.
             old.history = History::default();
         }
 
         let is_on = old.is_on && !new_rule.is_momentary();
         let has_run = old_rule.actions_for(is_on);
         let is_changed = |action: &&Action| !has_run.contains(action);
-        // Nothing has ended, so there is no all-clear to give.
+        // Skip "off" notices, which would be a false all-clear.
         let is_due = |action: &&Action| is_changed(action) && (is_on || !action.is_notice());
         let actions = new_rule.actions_for(is_on);
         old.done.clear();
@@ -137,7 +136,7 @@ impl Automation {
         old
     }
 
-    /// Keeps the state, its evidence and the history, and forgets everything else. Earlier values no longer count.
+    /// Resets everything except the on/off state, its evidence and the history. Earlier readings are then ignored.
     pub(crate) fn restart(&mut self, now_ms: u64) {
         let State { is_on, last_switch, is_pending, done, history, memory, .. } =
             std::mem::take(&mut self.state);
@@ -153,8 +152,8 @@ impl Automation {
             State { is_on, last_switch, is_pending, done, history, memory, ..State::default() };
     }
 
-    /// Decides, and applies the decision. As long as the decision and its reason stay the same, nothing changes, so
-    /// nothing has to be written.
+    /// Evaluates the rule and applies the result. An unchanged decision and reason leave the state untouched, avoiding
+    /// a write.
     pub(crate) fn evaluate(&mut self, samples: &Samples, situation: Situation<'_>) {
         self.note_silence(samples);
         let evidence = if situation.is_safe_when_on.is_some() || !self.rule.also_series.is_empty() {
@@ -205,7 +204,7 @@ impl Automation {
             }
             Decision::Hold(reason) => {
                 let explanation = words::reason(&reason, self);
-                // The history explains a switch that a person might have expected, and does so once.
+                // Log once why an expected transition did not happen.
                 let was_expected = reason.blocker.is_some() || was_waiting;
                 if was_expected && explanation != self.state.explanation {
                     self.state.history.add(EventKind::Held, words::held(&explanation), now_ms);
@@ -240,7 +239,7 @@ impl State {
     pub(crate) fn record_attempt(&mut self, switch: Switch, attempt: Attempt, now_ms: u64) {
         let Some(last) = &mut self.last_switch else { return };
         if last.turns_on != switch.turns_on {
-            // Even a failed attempt may have reached the device, and undone the last switch.
+            // Retry the latest transition: even a failed older attempt may have reached the device and undone it.
             last.round = last.round.wrapping_add(1);
             self.done.clear();
             self.is_pending = true;

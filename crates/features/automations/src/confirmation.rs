@@ -1,5 +1,5 @@
-//! A broker takes a command even if the device is unplugged. So a command to a switch whose state is recorded counts as
-//! done only when the switch reports that state. Once it has a safe state, `device` takes over.
+//! Waits for a switch to report the commanded state, since a broker accepts commands even for unplugged devices.
+//! Applies to switches whose state is recorded. `device` handles those with a safe state.
 
 use crate::Automations;
 use crate::automation::{Automation, Switch};
@@ -9,11 +9,11 @@ use althing_realm::{Freshness, View};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// After this time, the command is sent again.
+/// Confirmation timeout, after which the command is resent.
 const PATIENCE: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Waits until the device has followed the action of `switch`, or a newer switch has made that pointless.
+/// Waits until the device confirms `switch`, or a newer transition supersedes it.
 pub(crate) async fn wait(
     automations: &Automations,
     automation: &Automation,

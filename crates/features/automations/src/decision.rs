@@ -1,4 +1,4 @@
-//! Decides whether an automation switches. Changes nothing, and produces no words.
+//! Pure logic that decides whether an automation switches. Text formatting lives elsewhere.
 
 use crate::automation::Automation;
 use crate::echoes::Echoes;
@@ -15,7 +15,7 @@ pub(crate) type LastActions = BTreeMap<String, u64>;
 pub(crate) enum Decision {
     /// Turn on or off, and run the action for that if the rule has one.
     Switch { turns_on: bool, reason: Reason },
-    /// Stay as it is.
+    /// Keep the current state.
     Hold(Reason),
     /// The automation is part of a loop, and stays stopped until a person resumes it.
     Stop,
@@ -33,7 +33,7 @@ struct Verdict {
     finding: Finding,
 }
 
-/// A fact about the trigger.
+/// The result of evaluating a trigger.
 #[derive(Debug)]
 pub(crate) enum Finding {
     Compared(Comparison),
@@ -53,7 +53,7 @@ pub(crate) struct Comparison {
     pub(crate) holds: bool,
 }
 
-/// What keeps an automation from following its trigger.
+/// Why an automation's state does not match its trigger.
 #[derive(Debug)]
 pub(crate) enum Blocker {
     OutsideWindow(Window),
@@ -78,47 +78,48 @@ pub(crate) enum Blocker {
     },
 }
 
-/// What one decision has to remember for the next.
+/// State carried from one evaluation to the next.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Memory {
-    /// Since when the trigger has been met, if the rule has a wait.
+    /// When the trigger became true, for rules with a delay.
     pub(crate) met_since_ms: Option<u64>,
     /// For a trigger on changes: the last value.
     pub(crate) last_value: Option<f64>,
-    /// For each series of the trigger: its values up to this time have been dealt with. A new leader looks at the later ones.
+    /// Last processed timestamp for each trigger series. A new leader resumes from here.
     pub(crate) seen_us: BTreeMap<String, u64>,
     /// Kept only if the rule has several series, or a device with a safe state.
     pub(crate) evidence: Evidence,
-    /// For a rule that stays on: when its trigger ended.
+    /// When the trigger cleared, for rules with `stay_seconds`.
     pub(crate) ended_ms: Option<u64>,
-    /// For a rule that needs a crossing: whether the value has been on the other side.
+    /// For `crossing` rules, whether the value has been on the non-triggering side of the limit.
     pub(crate) is_armed: bool,
     /// For a trigger on a time of day: its next occurrence.
     pub(crate) next_due_ms: Option<u64>,
-    /// Whether a switch is waiting for the gap to end.
+    /// Whether a transition is deferred by the minimum interval between actions.
     pub(crate) is_deferred: bool,
     pub(crate) echoes: Echoes,
 }
 
-/// A decision, and the memory that replaces the automation's.
+/// A decision and the automation's updated [`Memory`].
 pub(crate) struct Step {
     pub(crate) decision: Decision,
     pub(crate) memory: Memory,
-    /// The observation of the trigger that led to it.
+    /// The trigger observation behind the decision.
     pub(crate) observed: Observation,
 }
 
-/// What a decision needs to know beside the automation and its series.
+/// External inputs to a decision, besides the automation and its series.
 #[derive(Clone, Copy)]
 pub(crate) struct Situation<'a> {
     pub(crate) last_actions: &'a LastActions,
-    /// If the rule switches a device that has a safe state: whether that is where it takes the device when it is on.
+    /// Whether the rule's "on" puts its device in the safe state. `None` if there is no safe state.
     pub(crate) is_safe_when_on: Option<bool>,
     pub(crate) now_ms: u64,
 }
 
 impl Automation {
-    /// None if the automation is not active, or nothing is known about its trigger. `evidence` includes the `samples`.
+    /// Decides the next step, or returns `None` if the automation is inactive or its trigger is unknown. `evidence`
+    /// must already include `samples`.
     pub(crate) fn decide(
         &self,
         samples: &Samples,
@@ -138,7 +139,7 @@ impl Automation {
         let (series, observed) = self.decisive(&samples.trigger, evidence, newcomer);
         let Verdict { is_met, finding } =
             self.check_trigger(series, observed, &mut memory, now_ms)?;
-        // The wait does not apply to silence: the rule's choice for a silent sensor takes effect at once.
+        // Skip the delay for a silent sensor, so the rule's fallback applies immediately.
         let is_silent = observed == Observation::Silent;
         if is_met && self.rule.for_seconds > 0 && !is_silent {
             memory.met_since_ms.get_or_insert(now_ms);
@@ -160,13 +161,13 @@ impl Automation {
             && let Some(finding) = doubt(evidence)
             && !(is_safe_when_on && should_be_on)
         {
-            // The device goes to its safe state either way. Switching on for that would also send a false alarm.
+            // Do not turn on: the device enters its safe state anyway, and it would send a false alarm.
             should_be_on = is_safe_when_on && self.state.is_on;
             reason = Reason { finding, blocker: None };
         }
         let decision =
             if newcomer.is_some() && self.state.is_on && should_be_on && self.may_repeat(now_ms) {
-                // The second flat battery is worth a notice too.
+                // Fire again when another series triggers, such as a second flat battery.
                 Decision::Switch { turns_on: true, reason }
             } else {
                 self.reach(should_be_on, reason, &mut memory, last_actions, now_ms)
@@ -174,7 +175,7 @@ impl Automation {
         Some(Step { decision, memory, observed })
     }
 
-    /// The series that settles "any of" or "all of", with its observation.
+    /// Returns the series that determines an any/all trigger's result, with its observation.
     fn decisive(
         &self,
         samples: &[Sample],
@@ -197,7 +198,7 @@ impl Automation {
         observed.min_by_key(rank).unwrap_or(("", Observation::Unknown))
     }
 
-    /// The rule's time to stay on, while it is running.
+    /// Returns `stay_seconds` while the off delay is running.
     fn stay(&self, has_ended: bool, memory: &mut Memory, now_ms: u64) -> Option<u64> {
         let ended_ms = memory.ended_ms.take().unwrap_or(now_ms);
         let seconds = self.rule.stay_seconds.filter(|_| has_ended && self.state.is_on)?;
@@ -213,7 +214,8 @@ impl Automation {
         has_rested && self.rule.actions_for(true).iter().any(|action| action.is_notice())
     }
 
-    /// Decides how to get to the desired state. Only a switch with an action is subject to the gap and to loop detection.
+    /// Decides how to reach the desired state. Rate limiting and loop detection only apply to transitions with an
+    /// action.
     fn reach(
         &self,
         should_be_on: bool,
@@ -226,7 +228,7 @@ impl Automation {
         let is_change = should_be_on != self.state.is_on;
         let has_action = is_change && !self.rule.actions_for(should_be_on).is_empty();
         if was_deferred && !has_action {
-            // The trigger has moved without any action, so no loop is driving it.
+            // The trigger changed without an action, so this is not a feedback loop.
             memory.echoes.reset();
         }
         if !is_change {
@@ -251,7 +253,7 @@ impl Automation {
         Decision::Switch { turns_on: should_be_on, reason }
     }
 
-    /// Whether a past `value` of `series` would have made a difference at once.
+    /// Whether a past `value` of `series` would have caused an immediate transition.
     pub(crate) fn would_react_to(
         &self,
         series: &str,
@@ -262,13 +264,13 @@ impl Automation {
             return true;
         }
         let was_met = self.state.memory.evidence.is_met(series).unwrap_or(self.state.is_on);
-        // A floor that was dry for a moment opens no valve.
+        // A transient value must not take a device out of its safe state.
         self.rule.for_seconds == 0
             && self.rule.is_met_by(value, was_met) == Some(!was_met)
             && is_safe_when_on != Some(was_met)
     }
 
-    /// A momentary trigger stays met while its switch is deferred, so the gap never swallows it.
+    /// Evaluates the trigger. A momentary trigger stays latched while deferred, so rate limiting cannot drop it.
     fn check_trigger(
         &self,
         series: &str,
@@ -284,7 +286,7 @@ impl Automation {
             }
             (When::Time { at, until: None }, _) => {
                 let is_due = memory.next_due_ms.is_some_and(|due_ms| due_ms <= now_ms);
-                // The next time never moves back, even if the clock does.
+                // Keep the due time monotonic even if the clock steps back.
                 memory.next_due_ms =
                     self.schedule().next_due_ms(at, now_ms).max(memory.next_due_ms);
                 let is_met = is_due || memory.is_deferred;
@@ -300,7 +302,7 @@ impl Automation {
             }
             (When::Change { series }, Observation::Pressed(_)) => {
                 if memory.is_deferred {
-                    // The button was pressed without any action, so no loop is driving it.
+                    // The button was pressed without an action, so this is not a feedback loop.
                     memory.echoes.reset();
                 }
                 let finding = Finding::Press { series: series.clone(), is_pressed: true };
@@ -318,7 +320,7 @@ impl Automation {
             (When::Change { series }, Observation::Value(value)) => {
                 let is_new = memory.last_value.replace(value).is_some_and(|last| last != value);
                 if is_new && memory.is_deferred {
-                    // The value has moved without any action, so no loop is driving it.
+                    // The value changed without an action, so this is not a feedback loop.
                     memory.echoes.reset();
                 }
                 let is_met = is_new || memory.is_deferred;
@@ -339,7 +341,7 @@ impl Automation {
         }
     }
 
-    /// None if the trigger is not a limit.
+    /// Compares `value` with the trigger's limit. Returns `None` for other trigger kinds.
     fn check_limit(&self, series: &str, value: f64) -> Option<Verdict> {
         let When::Limit { above, below, release, .. } = &self.rule.when else { return None };
         let limits = Limits { above: *above, below: *below };
@@ -373,7 +375,7 @@ impl Automation {
                         return Some(Blocker::ConditionFails(comparison));
                     }
                 }
-                // A brief lack of values turns nothing off, but turns nothing on either.
+                // A brief gap in readings preserves the current state.
                 Observation::Unknown if self.state.is_on => {}
                 Observation::Unknown | Observation::Silent | Observation::Released => {
                     return Some(Blocker::ConditionSilent { series: condition.series.clone() });
@@ -396,14 +398,14 @@ impl Automation {
             Some(window) if !all_days.is_inside(window, now_ms) => {
                 Some(Blocker::OutsideWindow(window.clone()))
             }
-            // Such a trigger has checked the day itself.
+            // Time triggers already check the weekday.
             _ if matches!(self.rule.when, When::Time { .. }) => None,
             Some(window) => (!schedule.is_inside(window, now_ms)).then_some(Blocker::OtherDay),
             None => (!schedule.is_on_a_day(now_ms)).then_some(Blocker::OtherDay),
         }
     }
 
-    /// Whether it is the rule's time of day and week. None if the rule applies at all times.
+    /// Whether `now_ms` is within the rule's schedule. `None` if it has no schedule.
     pub(crate) fn is_in_hours(&self, now_ms: u64) -> Option<bool> {
         let is_inside = match &self.rule.when {
             When::Time { at, until: Some(until) } => {
@@ -420,7 +422,7 @@ impl Automation {
     }
 }
 
-/// Why a sensor of the rule cannot be relied on.
+/// Returns why one of the rule's sensors is unreliable, if any is.
 pub(crate) fn doubt(evidence: &Evidence) -> Option<Finding> {
     let silent =
         evidence.with(Trust::Silent).map(|series| Finding::Silent { series: series.clone() });

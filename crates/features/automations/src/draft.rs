@@ -1,4 +1,4 @@
-//! Completes and checks a rule as a caller has given it, so that all routes get the same automation.
+//! Normalises and validates submitted rules, so all interfaces produce the same automation.
 
 use crate::Automations;
 use crate::automation::{Author, Automation, State, Units};
@@ -82,8 +82,8 @@ fn check_wiring(automation: &Automation, wiring: &Wiring) -> Result<()> {
     Ok(())
 }
 
-/// Until a device has a safe state, silence must not switch it on: released commands promise that. A stored rule keeps
-/// its meaning when it is saved again.
+/// Whether a silent sensor would turn on a device without a safe state, which released commands guarantee not to do.
+/// Existing rules keep their behaviour when saved again.
 fn would_switch_on_in_silence(automation: &Automation, house: &House) -> bool {
     let rule = &automation.rule;
     let is_stored = house
@@ -107,7 +107,7 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    /// Saving a stored rule again keeps its patterns.
+    /// Returns the rule's wildcard patterns, preserving them when an existing rule is saved again.
     fn patterns(&self, rule: &AutomationRule) -> Vec<String> {
         match self.house.rules.get(&rule.name) {
             Some(old) if old.rule.trigger_series() == rule.trigger_series() => old.patterns.clone(),
@@ -120,7 +120,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Replaces short names and patterns with whole names.
+    /// Expands short names and wildcards to full series names.
     async fn resolve_series(&self, rule: &mut AutomationRule) -> Result<()> {
         for condition in rule.only_if.iter_mut().chain(&mut rule.also_if) {
             condition.series = Self::whole_name(&condition.series);
@@ -142,12 +142,12 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// `althing mqtt` shows its inputs without the first part of their series.
+    /// Adds the series prefix that `althing mqtt` omits when displaying inputs.
     fn whole_name(typed: &str) -> String {
         if typed.matches('/').count() == 1 { series_of(typed) } else { typed.to_owned() }
     }
 
-    /// Never empty.
+    /// Returns the readable series that match `pattern`. Fails if there are none.
     async fn matching(&self, pattern: String) -> Result<BTreeSet<String>> {
         let may_read = series::read_filter(&self.automations.node.realm, self.context)?;
         let inputs: Vec<_> = self.house.wiring.inputs.keys().map(|name| series_of(name)).collect();
@@ -207,7 +207,7 @@ impl Draft<'_> {
         let realm = &self.automations.node.realm;
         series::check_readable(realm, self.context, name).await?;
         match series::current_unit(realm, self.context, name.parse()?).await {
-            // A leak sensor or a button may have had nothing to say yet.
+            // A leak sensor or button may not have reported yet.
             Err(error) if error.kind == Kind::NotFound => {
                 Ok(self.house.wiring.input_of(name).ok_or(error)?.unit.clone())
             }
@@ -216,7 +216,7 @@ impl Draft<'_> {
     }
 }
 
-/// Each of the three parts of `pattern` may have one `*`.
+/// Matches `series` against `pattern`, whose three segments may each contain one `*`.
 pub(crate) fn matches(pattern: &str, series: &str) -> bool {
     let fits = |(wanted, part): (&str, &str)| match wanted.split_once('*') {
         Some((start, end)) => part.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),

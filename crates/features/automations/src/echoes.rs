@@ -1,22 +1,22 @@
 //! Detects automations that keep triggering each other.
 //!
-//! An action is an echo if another automation acted shortly after our last action, and shortly before this one. A
-//! flapping sensor causes the same pattern, so many echoes in a row first lead to a probe: the next action is delayed. A
-//! flapping sensor moves on in the meantime, which resets the count. A loop stands still, and continues afterwards.
+//! An action counts as an echo if another automation acted shortly after our previous action and shortly before this
+//! one. A flapping sensor looks the same, so after many consecutive echoes the next action is delayed as a probe. A
+//! flapping sensor keeps changing during the delay, which resets the count. A real loop pauses and then resumes.
 
 use crate::decision::LastActions;
 
-/// An action within this time after another one may be its echo.
+/// Window in which one action may count as a reaction to another.
 const ECHO_MS: u64 = 5_000;
 const ECHOES_BEFORE_PROBE: u32 = 10;
-/// The delay of the probe.
+/// How long an action is delayed to test for a loop.
 const PROBE_MS: u64 = 20_000;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Echoes {
-    /// The number of echoes in a row.
+    /// Number of consecutive suspected loop iterations.
     pub(crate) count: u32,
-    /// The automations that took part in every one of them.
+    /// The automations involved in every iteration.
     pub(crate) partners: Vec<String>,
 }
 
@@ -25,7 +25,7 @@ impl Echoes {
         self.count = 0;
     }
 
-    /// The rule's gap, or the delay of the probe if that is due and longer.
+    /// Returns the minimum interval between actions, extended while probing for a loop.
     pub(crate) fn extend_gap(&self, gap_ms: u64) -> u64 {
         if self.is_probing() { gap_ms.max(PROBE_MS) } else { gap_ms }
     }
@@ -38,7 +38,7 @@ impl Echoes {
         was_deferred: bool,
         now_ms: u64,
     ) {
-        // The probe itself has delayed this action, so its timing says nothing about the partners.
+        // Ignore this action's timing if the loop probe delayed it.
         let ends_probe = self.is_probing() && was_deferred;
         if !ends_probe {
             let mut partners = Vec::new();
@@ -55,7 +55,7 @@ impl Echoes {
         self.count = if self.partners.is_empty() { 0 } else { self.count + 1 };
     }
 
-    /// Whether another echo has followed the action that the probe delayed.
+    /// Whether the pattern resumed after the probe delay, confirming a loop.
     pub(crate) fn is_loop(&self) -> bool {
         self.count > ECHOES_BEFORE_PROBE + 1
     }

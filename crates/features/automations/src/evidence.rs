@@ -1,11 +1,11 @@
-//! What an automation has seen of each of its series, and how far it can rely on that.
+//! Tracks the last known state and reliability of an automation's series.
 
 use crate::rule::{AutomationRule, Inputs};
 use althing_alarms::series::Observation;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// One series at one poll.
+/// One poll's observation of a series.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Sample {
     pub(crate) observation: Observation,
@@ -19,16 +19,16 @@ impl From<Observation> for Sample {
     }
 }
 
-/// In the order of the rule's series. A trigger on problems has one sample.
+/// Samples in the order of the rule's series. A problem trigger has exactly one.
 pub(crate) type Samples = Inputs<Vec<Sample>>;
 
-/// The serialized names are stored, so they must not change.
+/// How reliable a series' state is. Variant names are persisted and must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Trust {
-    /// A fresh value has shown on which side of its limit the series is.
+    /// Confirmed by a fresh reading.
     Fresh,
-    /// There have only been values of unknown age, all on one side.
+    /// Based only on readings of unknown age, all on the same side of the limit.
     Unverified,
     /// A value of unknown age has crossed the limit, or has ended a silence.
     Doubted,
@@ -41,7 +41,7 @@ pub(crate) struct Side {
     pub(crate) trust: Trust,
 }
 
-/// By series. One that has never had a value is missing.
+/// Last known state by series. Omits series that have never reported.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Evidence(Inputs<BTreeMap<String, Side>>);
 
@@ -50,11 +50,11 @@ impl Evidence {
         self.all().next().is_none()
     }
 
-    /// Takes in one poll. `is_on` is the state of the automation before it.
+    /// Returns the evidence updated with `samples`. `is_on` is the automation's previous state.
     pub(crate) fn updated(&self, rule: &AutomationRule, samples: &Samples, is_on: bool) -> Self {
         let mut new = Self::default();
         for (series, sample) in rule.trigger_series().into_iter().zip(&samples.trigger) {
-            // An older release, or a rule for a device without a safe state, keeps only the state.
+            // Infer evidence from `is_on` if none is stored, as with older releases and devices without a safe state.
             let implied = (is_on && self.0.trigger.is_empty())
                 .then_some(Side { is_met: true, trust: Trust::Unverified });
             let old = self
@@ -107,7 +107,7 @@ impl Evidence {
         let Inputs { trigger, condition } = &self.0;
         let is_fresh = |side: &Side| side.trust == Trust::Fresh;
         let is_triggered = trigger.is_empty() || self.met().next().is_some();
-        // Sensors that send only changes may have nothing to say for months, so one fresh series is enough.
+        // One fresh series is enough, since sensors that only report changes may be quiet for months.
         let is_proof = |side: &Side| is_fresh(side) && (side.is_met || !(is_on && is_triggered));
         if let Some(first) = rule.trigger_series().first()
             && !trigger.values().any(is_proof)
@@ -126,7 +126,7 @@ impl Evidence {
     }
 }
 
-/// `meets` gives None for a series without a limit, of which each value is an event.
+/// Updates a series' state from `sample`. `meets` returns `None` if there is no limit and every value is an event.
 fn next(old: Option<Side>, sample: Sample, meets: impl Fn(f64) -> Option<bool>) -> Option<Side> {
     let value = match sample.observation {
         Observation::Value(value) => value,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 pub(crate) const EVENTS_MAX: usize = 60;
-/// A value that hovers around its limit must not push the on and off events out of the history.
+/// Limit on `Held` events, so a value hovering at its limit cannot evict on and off events.
 const HELD_EVENTS_MAX: usize = 20;
 
 /// The kind of an event. The serialized names are stored, so they must not change.

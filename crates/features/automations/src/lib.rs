@@ -6,12 +6,12 @@
 //!   on any node:     past readings ──────────────> trial ──> decision
 //! ```
 //!
-//! Start at `decision`, which has the rule for switching. `automation` applies a decision, `words` describes it, and
-//! `stored` is the format in the realm. `acting` limits each action to the rights of the automation's author.
-//! `sensor` finds the values that a decision must not miss, and `evidence` says how far they can be trusted. `wiring` turns
-//! the state of a rule into demands, from which `device` decides once for each device.
+//! Start with `decision`, the switching logic. `automation` applies a decision, `words` describes it, and `stored`
+//! defines the storage format. `acting` restricts actions to the author's permissions. `sensor` catches values between
+//! polls, and `evidence` tracks their reliability. `wiring` turns rule states into demands, which `device` resolves per
+//! device.
 //!
-//! Does not know: the source of a reading, the address of a webhook.
+//! Out of scope: reading sources and webhook URLs.
 
 mod acting;
 pub mod api;
@@ -54,7 +54,7 @@ use automation::Automation;
 use futures::future::BoxFuture;
 use std::sync::{Arc, OnceLock, Weak};
 
-/// The automations of a realm, on one node. The node evaluates them while it leads.
+/// A node's automation service. Only the leader evaluates rules.
 pub struct Automations {
     node: NodeContext,
     records: Records<Automation>,
@@ -64,19 +64,19 @@ pub struct Automations {
     capsules: Arc<Capsules>,
     alarms: Arc<Alarms>,
     running_node: OnceLock<Weak<dyn RunningNode>>,
-    /// Setting and removing take several entries each, so this node does one at a time.
+    /// Serialises set and remove operations, which each span several log entries.
     changing: tokio::sync::Mutex<()>,
 }
 
 impl Automations {
-    /// Starts nothing yet.
+    /// Creates the service without starting it.
     pub fn new(
         node: NodeContext,
         capsules: &Arc<Capsules>,
         alarms: &Arc<Alarms>,
         mqtt: &Arc<Mqtt>,
     ) -> Arc<Self> {
-        // Any automation may be waiting for an MQTT input.
+        // Use a short MQTT lease whenever automations exist, since they may depend on MQTT inputs.
         mqtt.prefer_short_lease(|view| Ok(!records::names(view, stored::PREFIX, 1)?.is_empty()));
         let automations = Arc::new(Self {
             devices: node.records(device::PREFIX),
@@ -150,7 +150,7 @@ impl Feature for Automations {
             let node = althing_readings::node_name(&self.node.realm, &key, "").await?;
             for (name, automation) in automations {
                 if automation.reads_from(&node) {
-                    // No other machine can stand in for a sensor, so the id names this one.
+                    // Include the node in the id, since a sensor cannot fail over to another machine.
                     let loss = format!("the automation {name} gets no readings");
                     duties.push(Duty::new(format!("automation/{name}/{node}"), loss));
                 }

@@ -90,7 +90,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     ]
 }
 
-/// The automations as a caller sees them.
+/// Converts automations to API responses.
 async fn present(automations: &Automations, all: Vec<Automation>) -> Result<Vec<AutomationShown>> {
     let house = Arc::new(House::read(automations, Freshness::Local).await?);
     let mut deaf = problems::deaf_rules(automations, &house).await?;

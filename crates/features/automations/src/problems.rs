@@ -1,4 +1,4 @@
-//! The automations that need a person.
+//! Reports automation faults as problems.
 
 use crate::automation::Automation;
 use crate::evidence::Trust;
@@ -12,7 +12,7 @@ use althing_protocol::Result;
 use althing_realm::{Freshness, View, access::is_private, now_us};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Those of the devices come first.
+/// Collects device problems, followed by automation problems.
 pub(crate) async fn all(automations: &Automations) -> Result<Vec<Problem>> {
     let house = Arc::new(House::read(automations, Freshness::Local).await?);
     let deaf = deaf_rules(automations, &house).await?;
@@ -34,7 +34,7 @@ pub(crate) async fn all(automations: &Automations) -> Result<Vec<Problem>> {
     };
     let mut problems = automations.node.read(Freshness::Local, read).await?;
     for name in automations.records.unreadable(Freshness::Local).await? {
-        // If someone wrote the key by hand, its name can be anything.
+        // Sanitise the name, since a manually written key can contain anything.
         let name = on_one_line(&name, NAME_BYTES_MAX);
         problems.push(Problem::unreadable(
             format!("automation-{name}"),
@@ -47,7 +47,7 @@ pub(crate) async fn all(automations: &Automations) -> Result<Vec<Problem>> {
     Ok(problems)
 }
 
-/// For each automation that may not be hearing a series: which one, why, and the remedy.
+/// Finds automations that may be missing readings. Each message gives the series, cause and fix.
 pub(crate) async fn deaf_rules(
     automations: &Automations,
     house: &Arc<House>,
@@ -71,7 +71,7 @@ pub(crate) async fn deaf_rules(
                     series,
                     now_us(),
                 )?);
-                // Each restart leaves a gap, which is worth a problem only if something dangerous depends on it.
+                // Every restart causes a gap, so only report it for rules that control a device with a safe state.
                 let cause = cause.filter(|cause| {
                     *cause != Deafness::Gap || house.wiring.is_safe_when_on(automation).is_some()
                 });
@@ -102,7 +102,7 @@ pub(crate) async fn deaf_rules(
 }
 
 impl Automation {
-    /// What keeps it from working well, although it runs.
+    /// Returns a fault that degrades the automation without stopping it.
     fn weakness(&self, wiring: &Wiring) -> Option<Fault> {
         if self.is_paused || wiring.is_one_off(self) {
             return None;
@@ -120,7 +120,7 @@ impl Automation {
         (has_unknown_device && is_left_to_default).then_some(Fault::NoSafeState)
     }
 
-    /// What keeps it from working, unless a person has paused it.
+    /// Returns the fault that stops the automation from working, unless it is paused.
     pub(crate) fn fault(&self, is_denied: bool) -> Option<Fault> {
         if self.is_paused {
             None
@@ -148,7 +148,7 @@ pub(crate) enum Fault {
 }
 
 impl Fault {
-    /// Everyone who can read the status gets the same text, so it names nothing but the automation.
+    /// Builds the problem. It only names the automation, since all status readers see the same text.
     pub(crate) fn problem(self, name: &str, title: Option<&str>) -> Problem {
         const FIND_OUT: &str = "Find out why, then fix the cause or set the automation again.";
         let (fault, reason, remedy) = match self {

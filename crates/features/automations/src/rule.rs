@@ -12,11 +12,11 @@ use serde_json::{Map, Value};
 
 /// The maximum size of a rule as JSON.
 const RULE_BYTES_MAX: usize = 8 << 10;
-/// The longest duration in a rule or a switch by hand: 31 days.
+/// Maximum duration in a rule or manual override: 31 days.
 pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
-/// For the trigger and the conditions together.
+/// Maximum number of series across the trigger and conditions.
 pub(crate) const SERIES_MAX: usize = 64;
-/// For `on` and `off` together.
+/// Maximum number of `on` and `off` actions combined.
 const ACTIONS_MAX: usize = 32;
 
 /// The rule of an automation. It replaces any existing rule with this name.
@@ -32,7 +32,7 @@ pub struct AutomationRule {
     pub for_seconds: u64,
     /// Outside this daily window, the automation is off.
     pub only_between: Option<Window>,
-    /// Unless this holds, the automation is off.
+    /// A condition that must hold for the automation to be on.
     pub only_if: Option<Condition>,
     /// The time zone of the rule, like `Europe/Berlin`. Default: UTC.
     pub zone: Option<String>,
@@ -41,36 +41,37 @@ pub struct AutomationRule {
     /// Runs when the automation switches off.
     pub off: Option<Action>,
     /// What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    /// notice, otherwise `keep`. A device that has a safe state goes there in any case.
+    /// notice, otherwise `keep`. A device with a safe state enters it regardless.
     pub silent: Option<Silent>,
     /// The minimum time between two actions.
     #[serde(default)]
     pub gap_seconds: u64,
-    /// More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set.
+    /// Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
+    /// set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also_series: Vec<String>,
-    /// Whether all of these series must be beyond the limit. By default, any one is enough.
+    /// Whether all trigger series must be beyond the limit. By default, one is enough.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub all: bool,
     /// More conditions. All must hold.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also_if: Vec<Condition>,
-    /// More actions for switching on. No action waits for another.
+    /// Additional actions for switching on. All actions run concurrently.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also_on: Vec<Action>,
     /// More actions for switching off.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also_off: Vec<Action>,
-    /// The automation is off on other days. A time window belongs to the day on which it starts. Default: all days.
+    /// The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub days: Vec<Weekday>,
-    /// Where the sun rises and sets. Default: the place of another rule.
+    /// The location for sunrise and sunset times. Default: copied from another rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
     /// The automation stays on for this long after its trigger or a condition has ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stay_seconds: Option<u64>,
-    /// The limit counts only once the value has been on its other side, so setting the rule runs nothing.
+    /// Trigger only when the value crosses the limit, so that setting the rule does not fire it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub crossing: bool,
 }
@@ -92,13 +93,13 @@ pub enum When {
     Problem { id: Option<String> },
 }
 
-/// A part of each day.
+/// A daily time window.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Window {
-    /// Like `22:00`.
+    /// Start time, such as `22:00`.
     pub from: String,
-    /// Like `06:00`.
+    /// End time, such as `06:00`.
     pub to: String,
 }
 
@@ -120,7 +121,7 @@ pub struct Condition {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Action {
-    /// Like `action:mqtt.publish.v1`.
+    /// The operation's name, such as `action:mqtt.publish.v1`.
     pub operation: String,
     /// The input of the operation.
     pub input: Map<String, Value>,
@@ -138,7 +139,7 @@ pub enum Silent {
     Off,
 }
 
-/// One value for each of the two things that a rule watches.
+/// A pair of values: one for a rule's trigger and one for its conditions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Inputs<T> {
     /// For `when`.
@@ -185,14 +186,14 @@ impl AutomationRule {
         self.only_if.iter().chain(&self.also_if)
     }
 
-    /// Those of the trigger, and then those of the conditions.
+    /// Returns the trigger's series, followed by the conditions' series.
     pub fn all_series(&self) -> Vec<&String> {
         let of_conditions = self.conditions().map(|condition| &condition.series);
         self.trigger_series().into_iter().chain(of_conditions).collect()
     }
 
-    /// Whether `value` meets the limit. If it `was_met`, it stays so until the value passes the release value. None if
-    /// the trigger is no limit.
+    /// Whether `value` meets the limit, applying the release value as hysteresis if `was_met`. `None` for other trigger
+    /// kinds.
     pub(crate) fn is_met_by(&self, value: f64, was_met: bool) -> Option<bool> {
         let When::Limit { above, below, release, .. } = self.when else { return None };
         let limits = Limits { above, below };
@@ -206,7 +207,7 @@ impl AutomationRule {
         matches!(self.when, When::Problem { .. })
     }
 
-    /// Whether the trigger is a single moment. Such an automation never stays on.
+    /// Whether the trigger is one-shot, so the automation never stays on.
     pub(crate) fn is_momentary(&self) -> bool {
         matches!(self.when, When::Change { .. } | When::Time { until: None, .. })
     }
@@ -231,14 +232,14 @@ impl AutomationRule {
             .chain(&mut self.also_off)
     }
 
-    /// Released rules rely on this default. If `off` only sends a notice, the state is kept: that notice would be a false
-    /// all-clear.
+    /// Returns the behaviour for a silent sensor. Existing rules rely on the default, which keeps the state if `off`
+    /// only sends a notice, to avoid a false all-clear.
     pub(crate) fn when_silent(&self) -> Silent {
         let switches_device = self.actions_for(false).iter().any(|off| !off.is_notice());
         self.silent.unwrap_or(if switches_device { Silent::Off } else { Silent::Keep })
     }
 
-    /// The start of each window comes right before its end.
+    /// Returns the rule's times of day, with each window's start followed by its end.
     pub(crate) fn times_of_day(&self) -> Vec<&String> {
         let mut times = Vec::new();
         if let Some(Window { from, to }) = &self.only_between {
@@ -336,7 +337,7 @@ impl Action {
         self.operation == MQTT_PUBLISH.name()
     }
 
-    /// The position to which this action takes the switch of `command`. None if it is no such command.
+    /// Returns the position that this action sets, or `None` if it does not match `command`.
     pub(crate) fn position(&self, command: &Command) -> Option<Position> {
         let text = |field| self.input.get(field)?.as_str().filter(|_| self.is_message());
         command.position(text("topic")?, text("payload")?).map(Position::from)

@@ -1,5 +1,4 @@
-//! Runs the pending actions of an automation until they succeed. Each automation has its own task, so one that hangs
-//! holds up no other.
+//! Retries pending actions until they succeed. Each automation has its own task, so a hang does not block the others.
 
 use crate::automation::{Attempt, Automation, Switch};
 use crate::{Automations, acting, confirmation, watch::POLL_INTERVAL};
@@ -15,14 +14,14 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-/// For one attempt.
+/// Timeout for a single attempt.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(15);
 const RETRY_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
 /// After this many failures in a row, the error is stored and reported as a problem.
 const FAILURES_BEFORE_REPORT: u32 = 3;
 /// Slow failures are reported after this time.
 const TIME_BEFORE_REPORT: Duration = Duration::from_secs(6);
-/// Enough for a denial and the command that fixes it.
+/// Length limit for stored errors. Fits a permission error and the command that fixes it.
 const FAILURE_CHARS_MAX: usize = 400;
 
 type Task = JoinHandle<Option<Result<()>>>;
@@ -45,7 +44,7 @@ impl Runners {
     }
 }
 
-/// Ends when nothing is pending, or this node no longer leads.
+/// Runs actions until none are pending or this node loses leadership.
 async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
     let mut failures = 0;
     let mut begun = Instant::now();
@@ -75,20 +74,20 @@ async fn run(automations: Arc<Automations>, name: String) -> Result<()> {
     Ok(())
 }
 
-/// How an action has ended, if it need not run again.
+/// The final outcome of an action that needs no retry.
 #[derive(Clone)]
 enum Outcome {
     Done,
-    /// Running it later would move a device when nobody expects that.
+    /// Abandoned, because a late retry would switch a device unexpectedly.
     Dropped {
         reason: String,
     },
 }
 
-/// By the place of the action.
+/// Outcomes by action index.
 type Outcomes = BTreeMap<usize, Result<Outcome>>;
 
-/// Runs all pending actions side by side, so that a dead webhook delays no command.
+/// Runs all pending actions concurrently, so an unresponsive webhook cannot delay commands.
 async fn attempt(
     automations: &Arc<Automations>,
     mut automation: Automation,
@@ -143,7 +142,7 @@ impl Run<'_> {
         if let Some(denial) = acting::denial(automations, automation) {
             return Err(denial);
         }
-        // Otherwise the state of the rule is its demand, and the controller has seen that already.
+        // Only one-shot rules need an override. The controller derives other demands from rule state.
         if wiring.is_one_off(automation) {
             device::hold_for_rule(automations, automation, switching).await?;
         }
@@ -202,8 +201,8 @@ async fn record(
     Ok(())
 }
 
-/// Waits before the next attempt. A newer switch ends the wait early, and so does a person who sets or resumes the
-/// automation, which also clears a reported failure.
+/// Waits before retrying. Returns early on a newer transition, or if a user sets or resumes the automation, which also
+/// clears the reported failure.
 async fn pause(
     automations: &Automations,
     attempted: &Automation,

@@ -1,7 +1,7 @@
-//! Follows the series of one automation.
+//! Reads the series that an automation watches.
 //!
-//! The leader looks twice a second, and a new leader may start seconds late. So the newest reading is not enough: a
-//! leak may have dried and a button may have been pressed twice. The history has the values in between.
+//! The leader polls twice a second, and failover can take seconds, so the latest reading alone could miss a brief leak
+//! or a double press. Intermediate values are read from the history.
 
 use crate::automation::Automation;
 use crate::evidence::{Sample, Samples};
@@ -16,10 +16,10 @@ use std::collections::BTreeMap;
 
 /// If more presses than this are waiting, the oldest are skipped. A faulty button must not queue hours of actions.
 const PRESSES_MAX: usize = 16;
-/// A stored time that is further ahead came from a wrong clock.
+/// Stored timestamps further in the future than this are treated as clock errors.
 const AHEAD_MS_MAX: u64 = 60_000;
 
-/// The realm at one poll.
+/// The realm state used for one poll.
 pub(crate) struct Scene<'a> {
     pub(crate) view: &'a View,
     pub(crate) wiring: &'a Wiring,
@@ -27,20 +27,20 @@ pub(crate) struct Scene<'a> {
     pub(crate) now: Now,
 }
 
-/// By series.
+/// An automation's sensor state, by series.
 #[derive(Default)]
 pub(crate) struct Sensors(Inputs<BTreeMap<String, Sensor>>);
 
-/// What the series of an automation have to say.
+/// One poll's samples for an automation.
 #[derive(Default)]
 pub(crate) struct Sights {
     pub(crate) samples: Samples,
-    /// Once these samples are dealt with, so are all values of each series up to its time.
+    /// Per-series cursors to store once these samples are processed.
     pub(crate) seen_us: BTreeMap<String, u64>,
 }
 
 impl Sensors {
-    /// Observes the newest values of the conditions, and those of the trigger that have to be dealt with next. Blocks.
+    /// Samples the latest condition values and the next unprocessed trigger values. Blocking.
     pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> Sights {
         let rule = &automation.rule;
         let Inputs { trigger, condition } = &mut self.0;
@@ -73,7 +73,8 @@ impl Sensors {
 #[derive(Default)]
 struct Sensor {
     observer: SeriesObserver,
-    /// As `Memory::seen_us`. It also moves with the values that change nothing, and those are not worth a write.
+    /// In-memory version of `Memory::seen_us`. It also advances past values with no effect, which are not worth a
+    /// write.
     seen_us: Option<u64>,
 }
 
@@ -83,7 +84,7 @@ struct Sight {
 }
 
 impl Sight {
-    /// Leaves the unseen values for a later poll.
+    /// Creates a sample that leaves unprocessed values for a later poll.
     fn pending(observation: Observation) -> Self {
         Self { sample: observation.into(), seen_us: None }
     }
@@ -151,9 +152,9 @@ impl Sensor {
         let observation = match scene.wiring.kind_of(series) {
             _ if is_cut_off => Observation::Silent,
             Some(InputKind::Measurement) if is_guarded && reading.is_none() => Observation::Silent,
-            // A device that sends only changes may have had nothing to say yet.
+            // A device that only reports changes may not have reported yet.
             Some(_) if reading.is_none() => Observation::Unknown,
-            // A heater must not wait to see whether the lack of values lasts.
+            // Skip the grace period for safety-critical devices such as heaters.
             _ if is_guarded && observed == Observation::Unknown => Observation::Silent,
             _ => observed,
         };
@@ -161,14 +162,14 @@ impl Sensor {
     }
 }
 
-/// One press at a time: the next one waits until the last has had its actions, or those keep failing.
+/// Returns the next button press, once the previous one's actions have finished or keep failing.
 fn press(automation: &Automation, next: Option<&Reading>) -> Option<Sight> {
     let state = &automation.state;
     if state.is_pending && state.failure.is_none() {
         return Some(Sight::pending(Observation::Unknown));
     }
     let next = next?;
-    // For a rule that stays on, another press only starts that time again.
+    // With `stay_seconds`, another press only restarts the timer.
     if state.is_on && automation.rule.stay_seconds.is_none() {
         return Some(Sight::pending(Observation::Released));
     }

@@ -1,4 +1,4 @@
-//! Automations as callers see them.
+//! API response types for automations.
 
 use crate::{automation::Automation, history::Event, rule::AutomationRule, words};
 use crate::{device::SafeState, wiring::House};
@@ -7,19 +7,19 @@ use serde::{Deserialize, Serialize};
 
 /// An automation with its current state.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-// The clients' released name of this type.
+// Keep the schema name that released clients use.
 #[schemars(rename = "Automation")]
 pub struct AutomationShown {
     /// Its rule.
     pub rule: AutomationRule,
-    /// The rule in words.
+    /// A human-readable description of the rule.
     pub sentence: String,
     /// The name of its author.
     pub by: String,
     /// The public key of its author, in hexadecimal.
     #[serde(default)] // An older node lacks the field.
     pub author: String,
-    /// If its author may no longer run it, the reason. Whoever sets the rule again becomes its author.
+    /// Why the author is no longer allowed to run it, if so. Whoever sets the rule again becomes the author.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub denied: Option<String>,
     /// `off`, `on`, `paused`, or `stopped` after a loop.
@@ -30,12 +30,12 @@ pub struct AutomationShown {
     pub owes: bool,
     /// The reason, if its actions keep failing.
     pub failure: Option<String>,
-    /// Oldest first. Empty in a list.
+    /// Recent events, oldest first. Empty in list responses.
     pub history: Vec<AutomationEvent>,
-    /// If it cannot rely on one of its series: which one, why, and the remedy.
+    /// A warning about an unreliable series, with the cause and fix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deaf: Option<String>,
-    /// The recorded switches that it commands.
+    /// The switches that the automation controls.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub devices: Vec<AutomationDevice>,
 }
@@ -45,7 +45,7 @@ pub struct AutomationShown {
 pub struct AutomationDevice {
     /// `DEVICE/NAME`.
     pub name: String,
-    /// Null until its owner has named it.
+    /// The device's safe state, or null if not configured.
     pub safe: Option<SafeState>,
     /// The other automations that switch it.
     pub other_rules: Vec<String>,
@@ -58,7 +58,7 @@ pub struct AutomationEvent {
     pub time_ms: u64,
     /// `on`, `off`, `held`, `failed` or `note`.
     pub kind: String,
-    /// One sentence.
+    /// A one-sentence description.
     pub text: String,
 }
 
@@ -76,7 +76,7 @@ impl From<Event> for AutomationEvent {
 }
 
 impl Automation {
-    /// Completes "It is on, because ...".
+    /// Returns the reason for the current state, worded to follow "because".
     pub(crate) fn explanation(&self) -> &str {
         match self.state.explanation.as_str() {
             _ if self.is_paused => "someone paused it",

@@ -1,8 +1,8 @@
-//! The stored form of an automation, version 1. A released node ignores the optional fields, and drops them when it
-//! writes. That loses nothing for good.
+//! Storage format for automations, version 1. Older releases drop the optional fields when writing, which causes no
+//! permanent loss.
 //!
-//! The rule is stored as `action:automation.set.v1` takes it, and unused fields are left out. A released node rejects
-//! unknown fields, so it reports a rule that it would misread, and leaves it alone.
+//! The rule is stored in the input format of `action:automation.set.v1`, omitting unused fields. Older releases reject
+//! unknown rule fields, so they report a newer rule and leave it untouched instead of misreading it.
 
 use crate::automation::{Author, Automation, State, Switch, Units};
 use crate::decision::Memory;
@@ -35,9 +35,9 @@ pub(crate) struct AutomationV1 {
     author: String,
     by: String,
     zone: String,
-    /// Of the trigger, and of the condition.
+    /// Units of the trigger and the condition.
     units: [String; 2],
-    /// Of `also_if`.
+    /// Units of the `also_if` conditions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     also_units: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -68,7 +68,7 @@ struct StateV1 {
     seen_us: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_silent: bool,
-    /// For `also_series`.
+    /// Last processed timestamps for `also_series`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     also_seen_us: BTreeMap<String, u64>,
     #[serde(default, skip_serializing_if = "Evidence::is_empty")]

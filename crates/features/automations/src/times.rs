@@ -1,4 +1,4 @@
-//! The times of a rule: the clock, the sun and the days of the week.
+//! Rule schedules: clock times, sunrise and sunset, and weekdays.
 
 use crate::rule::Window;
 use althing_context::words::quoted;
@@ -38,14 +38,14 @@ impl Weekday {
     pub const ALL: [Self; 7] =
         [Self::Mon, Self::Tue, Self::Wed, Self::Thu, Self::Fri, Self::Sat, Self::Sun];
 
-    /// Like `Monday`.
+    /// Returns the full name, such as `Monday`.
     pub fn name(self) -> &'static str {
         ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"]
             [self as usize]
     }
 }
 
-/// A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house.
+/// A geographic location, rounded to 0.1°. That is accurate enough for solar times without revealing the address.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "AutomationPlace")]
@@ -119,7 +119,7 @@ pub(crate) struct Schedule<'a> {
     /// A POSIX time zone rule.
     pub(crate) zone: &'a str,
     pub(crate) place: Option<Place>,
-    /// Empty for all days.
+    /// Active weekdays. Empty means every day.
     pub(crate) days: &'a [Weekday],
 }
 
@@ -128,13 +128,13 @@ impl Schedule<'_> {
         Calendar::parse("0 0 * * *", zone).map(drop)
     }
 
-    /// The next occurrence of `time` on one of the days.
+    /// Returns the next occurrence of `time` on an active weekday.
     pub(crate) fn next_due_ms(self, time: &str, after_ms: u64) -> Option<u64> {
         self.occurrences(time.parse().ok()?, after_ms).take(15).find(|ms| self.is_on_a_day(*ms))
     }
 
     pub(crate) fn is_on_a_day(self, ms: u64) -> bool {
-        // A day ends with the first midnight of the following one, and cron counts from Sunday.
+        // A day ends at 00:00 on the next day. Cron numbers weekdays from Sunday.
         let end_of =
             |day: &Weekday| self.next_firing(&format!("0 0 * * {}", (*day as u8 + 2) % 7), ms);
         self.days.is_empty()
@@ -143,7 +143,7 @@ impl Schedule<'_> {
 
     pub(crate) fn is_inside(self, window: &Window, now_ms: u64) -> bool {
         let (Ok(from), Ok(to)) = (window.from.parse(), window.to.parse()) else { return false };
-        // The longest day has 25 hours.
+        // A day can last 25 hours when DST ends.
         let recent = self.occurrences(from, now_ms.saturating_sub(DAY_MS + 2 * HOUR_MS));
         let start_ms = recent.take_while(|ms| *ms <= now_ms).last();
         let is_open = match (from, to) {
@@ -163,11 +163,12 @@ impl Schedule<'_> {
         is_open && self.is_on_a_day(start_ms.unwrap_or(now_ms))
     }
 
-    /// Inside a window, its end comes before its next start. That also holds across midnight and changes of summer time.
+    /// Whether the window's next end precedes its next start, meaning it is open now. Works across midnight and DST
+    /// changes.
     fn ends_before_it_starts(self, from: TimeOfDay, to: TimeOfDay, now_ms: u64) -> bool {
         let [start, end] = [from, to].map(|time| self.next_ms(time, now_ms));
         match (from, to) {
-            // The clock will skip both times, and both then count right after the gap. They keep their order.
+            // DST skips both times, mapping them to the same instant. Use their nominal order.
             (TimeOfDay::Clock { minutes: from }, TimeOfDay::Clock { minutes: to })
                 if start == end =>
             {
@@ -177,7 +178,7 @@ impl Schedule<'_> {
         }
     }
 
-    /// In summer, a window from 06:30 to sunrise is empty, and does not last until the next morning.
+    /// Returns the window's end. In summer, 06:30 to sunrise is empty instead of lasting until the next morning.
     fn end_ms(self, from: TimeOfDay, to: TimeOfDay, start_ms: u64) -> u64 {
         let longest_ms =
             if from.is_before_noon() == to.is_before_noon() { 12 * HOUR_MS } else { 22 * HOUR_MS };

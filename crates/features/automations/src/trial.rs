@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 const DAYS_DEFAULT: u64 = 7;
 const DAYS_MAX: u64 = 31;
-/// For all series of a rule together.
+/// Limit on days of history, summed over all of a rule's series.
 const SERIES_DAYS_MAX: u64 = 128;
 const EVENTS_MAX: usize = 500;
 const MINUTE_MS: u64 = 60_000;
@@ -124,7 +124,7 @@ async fn read_past(
     Ok(past)
 }
 
-/// The past of a button, whose values other than 0 are presses.
+/// Converts a button's history to press events. Non-zero values are presses.
 fn presses(values: &Past) -> Past {
     let mut presses = Past::new();
     for (&time_ms, &observed) in values {

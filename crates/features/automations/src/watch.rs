@@ -1,5 +1,4 @@
-//! While this node leads: evaluates the automations twice a second, starts their pending actions, and controls the
-//! devices.
+//! The leader's automation loop: evaluates rules twice a second, starts pending actions and controls devices.
 
 use crate::Automations;
 use crate::automation::Automation;
@@ -36,13 +35,13 @@ pub(crate) async fn run(automations: Arc<Automations>) {
     automations.node.while_leader(lead).await;
 }
 
-/// What this node remembers during one term as leader.
+/// In-memory state for one term as leader.
 struct Term<'a> {
     automations: &'a Arc<Automations>,
     runners: &'a Runners,
     started: Instant,
     changes: Changes<'a, Automation>,
-    /// By the name of the automation.
+    /// Sensor state by automation name.
     sensors: BTreeMap<String, Sensors>,
     device_changes: Changes<'a, Device>,
     controller: Controller,
@@ -96,7 +95,7 @@ impl<'a> Term<'a> {
         result.and(self.controller.poll(self.automations, &house, reports, now_ms).await)
     }
 
-    /// The automations, once there is an automation or a device.
+    /// Waits until any automation or device exists, then returns the automations.
     async fn wait_for_work(&mut self) -> Result<BTreeMap<String, Automation>> {
         let Automations { records, devices, .. } = &**self.automations;
         loop {
@@ -113,7 +112,7 @@ impl<'a> Term<'a> {
         }
     }
 
-    /// Reads all series at one entry of the log.
+    /// Reads all series at the same log index.
     async fn observe(
         &mut self,
         mut rules: BTreeMap<String, Automation>,
@@ -175,7 +174,7 @@ impl<'a> Term<'a> {
 /// The inputs of one poll.
 struct Observed {
     house: House,
-    /// By the name of each active automation.
+    /// Samples for each active automation, by name.
     sights: BTreeMap<String, Sights>,
     reports: Reports,
 }

@@ -1,7 +1,7 @@
 //! Connects rules to the devices that they switch.
 //!
-//! A rule stores the topic and the payload of a command, as in released versions. So it also remembers whose command
-//! that is, and follows the switch when its topic changes.
+//! For compatibility, a rule stores each command's topic and payload. It also records which switch the command targets,
+//! so that it can follow topic changes.
 
 use crate::automation::Automation;
 use crate::device::{Demand, Device, Ground, Position};
@@ -12,7 +12,7 @@ use althing_protocol::Result;
 use althing_realm::Freshness;
 use std::collections::BTreeMap;
 
-/// The recorded inputs, and the switches among them that the node controls. Both by `DEVICE/NAME`.
+/// MQTT inputs and node-controlled switches, both keyed by `DEVICE/NAME`.
 #[derive(Clone, Default)]
 pub(crate) struct Wiring {
     pub(crate) inputs: Inputs,
@@ -60,14 +60,15 @@ impl Wiring {
         self.devices.get(switch)?.safe.position()
     }
 
-    /// Notes which switches `automation` commands, and gives its actions their present commands.
+    /// Resolves which switches `automation` targets, and updates its actions to their current commands.
     pub(crate) fn connect(&self, automation: &mut Automation) {
         let known = std::mem::take(&mut automation.switches);
         let is_controlled = |switch: &String| self.devices.contains_key(switch);
         for action in automation.rule.actions_mut() {
             let candidates =
                 known.iter().chain(self.switches()).filter(|(_, it)| action.position(it).is_some());
-            // A switch that has moved comes before one that has taken its topic. Of twins, the controlled one counts.
+            // Prefer a switch whose topic changed over one that reused the topic. Among duplicates, prefer the
+            // controlled one.
             let rank = |(switch, old): &(&String, &Command)| match self.command_of(switch) {
                 Some(now) if now != *old => 0,
                 Some(_) if is_controlled(switch) => 1,
@@ -95,13 +96,13 @@ impl Wiring {
             .any(|series| self.kind_of(series) == Some(InputKind::Button))
     }
 
-    /// Whether the rule switches at single moments, and so makes no standing demand.
+    /// Whether the rule is one-shot, and so makes no ongoing demand.
     pub(crate) fn is_one_off(&self, automation: &Automation) -> bool {
         automation.rule.is_momentary()
             || (automation.rule.off.is_none() && self.watches_button(automation))
     }
 
-    /// Whether the rule is on when it wants a safe state. None if none of its devices has one.
+    /// Whether the rule's "on" selects the safe state. `None` if none of its devices has one.
     pub(crate) fn is_safe_when_on(&self, automation: &Automation) -> Option<bool> {
         let side = |switch: &String| {
             let safe = self.safe_position(switch)?;
@@ -111,7 +112,7 @@ impl Wiring {
         automation.switches.keys().filter_map(side).max()
     }
 
-    /// What `automation` wants of `switch` now.
+    /// Returns the automation's current demand on `switch`.
     pub(crate) fn demand(
         &self,
         automation: &Automation,
@@ -142,7 +143,7 @@ impl Wiring {
         {
             (wanted?, Ground::Unverified)
         } else if safe.is_some() && wanted != safe && is_about_to_switch {
-            // A wait or a gap may delay the way to safety, but must not lead away from it.
+            // Delays may postpone entering the safe state, but must never cause leaving it.
             let is_there = self.devices.get(switch)?.position() == safe;
             (
                 safe.filter(|_| is_there && automation.position_of(switch, !state.is_on) == safe)?,
@@ -150,10 +151,10 @@ impl Wiring {
             )
         } else if safe.is_none() && state.has_silent_series && !state.is_on && rule.silent.is_none()
         {
-            // Nobody has said what silence means here, and "off" may unlock a door.
+            // No fallback is configured for a silent sensor, and "off" could unlock a door.
             return None;
         } else if state.explanation.is_empty() && wanted != safe {
-            // It has not been checked yet.
+            // The rule has not been evaluated yet.
             return None;
         } else {
             (wanted?, if state.is_on { Ground::Trigger } else { Ground::Rest })
@@ -172,14 +173,14 @@ impl Wiring {
 }
 
 impl Automation {
-    /// Call [`Wiring::connect`] first.
+    /// Returns the switch and position that `action` sets. Call [`Wiring::connect`] first.
     pub(crate) fn switching(&self, action: &Action) -> Option<Switching<'_>> {
         self.switches.iter().find_map(|(switch, command)| {
             Some(Switching { switch, position: action.position(command)? })
         })
     }
 
-    /// Where the rule takes `switch` when it turns on, or off.
+    /// Returns the position that the rule sets `switch` to when turning on or off.
     pub(crate) fn position_of(&self, switch: &str, turns_on: bool) -> Option<Position> {
         let command = self.switches.get(switch)?;
         self.rule.actions_for(turns_on).iter().find_map(|action| action.position(command))
@@ -216,7 +217,7 @@ impl House {
         self.rules_of(switch).filter_map(demand).collect()
     }
 
-    /// A switch whose input was removed is still commanded for as long as a rule uses it.
+    /// Returns the switch's command, falling back to a rule's copy if its input was removed.
     pub(crate) fn command_of(&self, switch: &str) -> Option<&Command> {
         self.wiring
             .command_of(switch)

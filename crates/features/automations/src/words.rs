@@ -1,4 +1,4 @@
-//! Rules, decisions and events as people read them.
+//! Human-readable descriptions of rules, decisions and events.
 
 use crate::automation::{Automation, Units};
 use crate::decision::{Blocker, Comparison, Finding, Reason};
@@ -12,7 +12,7 @@ use althing_operations::text::on_one_line;
 use serde_json::json;
 use std::time::Duration;
 
-/// The description of an operation that has no wording of its own.
+/// Length limit for the generic description of an operation.
 const ACTION_CHARS_MAX: usize = 160;
 
 pub(crate) const DEVICE_LEFT_ON: &str =
@@ -22,7 +22,7 @@ pub(crate) const ACTION_CHANGED: &str =
     "The action for its present state has changed, and is run now.";
 pub(crate) const RECOVERED: &str = "The action has now succeeded.";
 
-/// Completes "because ...".
+/// Describes `reason`, worded to follow "because".
 pub(crate) fn reason(reason: &Reason, automation: &Automation) -> String {
     let finding = finding(&reason.finding, automation);
     match &reason.blocker {
@@ -70,7 +70,7 @@ fn blocker(blocker: &Blocker, units: &Units) -> String {
     }
 }
 
-/// The event for a switch. The automation already has its new explanation.
+/// Describes a transition for the history. The automation's explanation must already be updated.
 pub(crate) fn switched(automation: &Automation, turns_on: bool, trigger: Observation) -> String {
     let position = position(turns_on);
     let explanation = &automation.state.explanation;
@@ -107,7 +107,7 @@ pub(crate) fn dropped(reason: &str) -> String {
     format!("An action was left out: {reason}.")
 }
 
-/// The end of a notice, which says which of several series have triggered it.
+/// Returns a notice suffix listing the series that triggered the rule.
 pub(crate) fn culprits(automation: &Automation) -> String {
     let met: Vec<_> = automation.state.memory.evidence.met().map(String::as_str).collect();
     let is_any = !automation.rule.also_series.is_empty() && !automation.rule.all;
@@ -118,7 +118,7 @@ pub(crate) fn culprits(automation: &Automation) -> String {
     }
 }
 
-/// The whole rule.
+/// Describes the entire rule.
 pub(crate) fn sentence(automation: &Automation, wiring: &Wiring) -> String {
     let Automation { rule, units, .. } = automation;
     let unit = rule.trigger_series().first().map_or("", |series| units.of(series));
@@ -161,7 +161,7 @@ fn in_silence(automation: &Automation, wiring: &Wiring) -> Option<String> {
     if !guarded.is_empty() && !rule.all_series().is_empty() && !wiring.is_one_off(automation) {
         return Some(format!(" If a sensor is silent, {}.", guarded.join(" and ")));
     }
-    // "Switch off" would mislead here: the second action of a leak sensor turns the water on.
+    // "Switch off" would mislead here, since a leak rule's `off` action turns the water on.
     let is_controlled = |action: &&Action| {
         automation.switching(action).is_some_and(|it| wiring.devices.contains_key(it.switch))
     };
@@ -182,7 +182,7 @@ fn in_silence(automation: &Automation, wiring: &Wiring) -> Option<String> {
     matches!(rule.when, When::Limit { .. }).then(|| format!(" If the sensor is silent, {what}."))
 }
 
-/// Starts with a space. Empty for all days.
+/// Formats `days` with a leading space. Returns an empty string for every day.
 fn on_days(days: &[Weekday]) -> String {
     match days {
         [] => String::new(),
@@ -203,10 +203,10 @@ fn actions(automation: &Automation, turns_on: bool) -> String {
     all.collect::<Vec<_>>().join(" and ")
 }
 
-/// Says "is on" in place of "is above 0.5" for a series that is only ever on or off. The stored texts have the number,
-/// because the kind of a series can change.
+/// Replaces "is above 0.5" with "is on" for boolean series. Stored texts keep the number, since a series' kind can
+/// change.
 pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, wiring: &Wiring) -> String {
-    // A comparison may end the text.
+    // Pad the text so that a trailing comparison matches too.
     text.push(' ');
     for series in rule.all_series() {
         if wiring.kind_of(series) != Some(InputKind::State) {
@@ -215,7 +215,7 @@ pub(crate) fn with_positions(mut text: String, rule: &AutomationRule, wiring: &W
         for (comparison, position) in
             [("above", "on"), ("not above", "off"), ("below", "off"), ("not below", "on")]
         {
-            // The end tells 0.5 from 0.55.
+            // Match a terminator to distinguish 0.5 from 0.55.
             for end in [" (now 0)", " (now 1)", " ", ",", ";", "."] {
                 let kept = if end.len() == 1 { end } else { "" };
                 let number = format!("{series} is {comparison} 0.5{end}");
@@ -294,7 +294,7 @@ fn comparison(comparison: &Comparison, units: &Units) -> String {
     )
 }
 
-/// Like `above 5 °C and below 9 °C`.
+/// Formats limits, as in `above 5 °C and below 9 °C`.
 fn limits(limits: Limits, unit: &str) -> String {
     let mut parts = Vec::new();
     if let Some(above) = limits.above {

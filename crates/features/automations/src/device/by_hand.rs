@@ -1,4 +1,4 @@
-//! Single changes of a device: by a person on any route, and by a rule at one moment.
+//! Device overrides: manual changes through any interface, and one-shot rules.
 
 use super::decide::veto;
 use super::{Cause, Desired, Device, Hold, Period, Position};
@@ -11,7 +11,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 
-/// Fails if a rule holds `switch` in its safe state, and `position` is any other, or unknown.
+/// Rejects an unsafe or unknown `position` while a rule holds `switch` in its safe state.
 fn check(
     automations: &Automations,
     house: &House,
@@ -27,7 +27,7 @@ fn check(
     )))
 }
 
-/// Does nothing unless the node controls `switch`.
+/// Records an override for `switch`, if the node controls it.
 pub(super) async fn hold(
     automations: &Automations,
     house: &House,
@@ -41,7 +41,7 @@ pub(super) async fn hold(
     automations.devices.update(switch, change).await
 }
 
-/// Asks for the position that a rule wants at one moment.
+/// Records an override on behalf of a one-shot rule.
 ///
 /// # Errors
 /// `conflict` if the device must stay in its safe state.
@@ -82,7 +82,8 @@ pub(crate) async fn hold_for_rule(
     hold(automations, &house, switch, Desired { position, cause }, None).await
 }
 
-/// The switches that a message may move, each with its new position. That is unknown for a word like `TOGGLE`.
+/// Returns the switches that an MQTT message may affect and their new positions, which are unknown for payloads like
+/// `TOGGLE`.
 fn addressees<'a>(
     house: &'a House,
     topic: &str,
@@ -128,7 +129,8 @@ impl CommandGuard for Automations {
             }
             Ok(())
         };
-        // The message is out. Without the note, the leader takes the change for one at the device.
+        // The message is already sent, so only log errors. The leader will then assume the change was made at the
+        // device.
         Box::pin(
             async move { note.await.unwrap_or_else(|error| althing_context::note_error(&error)) },
         )

@@ -1,4 +1,4 @@
-//! While this node leads: takes a step for each device, and sends the commands that are owed.
+//! The leader's device loop: reconciles each device and sends pending commands.
 
 use super::step::{Progress, Report, START_UP_US};
 use super::{Cause, Device, Leftover, Position};
@@ -15,15 +15,15 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 const RESEND_BACKOFF: Backoff = Backoff::new(Duration::from_secs(3), Duration::from_secs(30));
-/// The pause after the broker has not taken a command, and between two markers.
+/// Delay after a failed publish, and between marker messages.
 const RETRY: Duration = Duration::from_secs(1);
 const LATE_REPORT: Duration = Duration::from_secs(30);
 
-/// What one term remembers about the devices.
+/// Device control state for one term as leader.
 pub(crate) struct Controller {
-    /// By `DEVICE/NAME`.
+    /// Reconciliation progress, by `DEVICE/NAME`.
     efforts: BTreeMap<String, Effort>,
-    /// The time of the last report of each device that has been dealt with.
+    /// Timestamp of each device's last processed report.
     pub(crate) seen_us: BTreeMap<String, u64>,
     /// The last position that each device has reported.
     positions: BTreeMap<String, Position>,
@@ -31,7 +31,7 @@ pub(crate) struct Controller {
     marking: Option<Sending>,
 }
 
-/// The work towards one desired state.
+/// Progress in driving a device to its desired state.
 struct Effort {
     position: Position,
     differs_since: Option<Instant>,
@@ -39,33 +39,33 @@ struct Effort {
     sending: Option<Sending>,
     next_try: Instant,
     backoff: Backoff,
-    /// The command waits for this marker, or a later one.
+    /// The marker message, or any later one, that must return from the broker before the command is sent.
     awaited_marker: Option<u64>,
-    /// Until then, the device may still be following the opposite command, so its old report confirms nothing.
+    /// Until this time, an earlier opposite command may still take effect, so old reports do not count as confirmation.
     overtakes_until: Option<Instant>,
 }
 
-/// A message on its way to the broker.
+/// An in-flight MQTT publish.
 struct Sending {
     begun: Instant,
-    /// Gives whether the broker has taken it.
+    /// Resolves to whether the broker accepted the message.
     task: AbortOnDropHandle<bool>,
 }
 
-/// The devices' reports, and the last marker, at the entry on which the rules are evaluated.
+/// Device reports and the last marker message, read at the same log index as the rules' inputs.
 pub(crate) struct Reports {
     by_switch: BTreeMap<String, Report>,
     seen_us: BTreeMap<String, u64>,
     marker: Option<u64>,
 }
 
-/// None while the switch is moving, or has no value.
+/// Converts a reading to a position. Returns `None` if the switch is moving or has no value.
 pub(super) fn position_of(reading: &Reading) -> Option<Position> {
     reading.value.filter(|value| *value != MOVING).map(|value| Position::from(value != 0.0))
 }
 
 impl Reports {
-    /// Blocks.
+    /// Reads the latest report of each device. Blocking.
     pub(crate) fn read(scene: &Scene<'_>, seen_us: &BTreeMap<String, u64>) -> Result<Self> {
         let Scene { view, wiring, reception, .. } = scene;
         let mut reports = Self {
@@ -74,7 +74,7 @@ impl Reports {
             marker: reception.marker(),
         };
         for switch in wiring.devices.keys() {
-            // Anybody with a grant may have written a record under any name.
+            // Skip invalid names, which anyone with a grant could have written.
             let Ok(series) = series_of(switch).parse() else { continue };
             let online_us = reception.returned_us(switch);
             let mut report = Report {
@@ -91,7 +91,7 @@ impl Reports {
                 report.position = position_of(&reading);
                 report.is_offline = reading.offline;
                 report.is_moving = reading.value == Some(MOVING);
-                // Once it has reported another state, its start is over.
+                // A state change also shows that the device has finished starting up.
                 let has_started = reading.time_us > online_us + START_UP_US
                     || reading
                         .values_since(view, online_us)?
@@ -108,7 +108,7 @@ impl Reports {
 
 impl Controller {
     pub(crate) fn new() -> Self {
-        // The markers of earlier leaders must not be taken for ours.
+        // Marker numbers must not collide with those of earlier leaders.
         Self {
             efforts: BTreeMap::new(),
             seen_us: BTreeMap::new(),
@@ -118,7 +118,7 @@ impl Controller {
         }
     }
 
-    /// Whether a command has only just begun to wait for its marker, so that the next poll should come early.
+    /// Whether to poll early because a command has just started waiting for its marker message.
     pub(crate) fn is_eager(&self) -> bool {
         self.efforts.values().any(|it| it.awaited_marker.is_some() && it.next_try.elapsed() < RETRY)
     }
@@ -179,8 +179,8 @@ impl Controller {
         result
     }
 
-    /// The news of a leak may be waiting at the broker, as after a restart or a takeover. So a device leaves its safe
-    /// state only if its rules still want that after a marker has come through.
+    /// Whether the command may be sent. After a restart or failover, a leak report could still be queued at the broker,
+    /// so leaving the safe state requires that the rules still demand it after a marker message has made a round trip.
     fn may_send(&self, device: &Device, effort: &mut Effort, marker: Option<u64>) -> bool {
         let Some(marker) = marker.filter(|_| device.safe.position() == Some(!effort.position))
         else {
@@ -223,7 +223,7 @@ impl Effort {
         }
     }
 
-    /// Continues the `last` effort, unless the desired state of `device` has changed.
+    /// Reuses `last`, unless the device's desired state has changed.
     fn towards(device: &Device, last: Option<Self>, now_ms: u64) -> Option<Self> {
         let position = device.position()?;
         let mut effort = Self::new(position);
@@ -234,7 +234,7 @@ impl Effort {
             }
             _ => {}
         }
-        // The node that a person called has sent the command already.
+        // For a manual change, the node that handled the request has already sent the command.
         let just_by_hand = device
             .hold
             .as_ref()
@@ -280,14 +280,14 @@ impl Sending {
     }
 }
 
-/// Returns whether the command has gone out.
+/// Publishes the command and returns whether it was sent.
 async fn send(
     automations: Arc<Automations>,
     switch: String,
     command: Command,
     position: Position,
 ) -> Result<bool> {
-    // With a stale state, a deposed leader could undo the command of the next one.
+    // With a stale read, a deposed leader could undo its successor's command.
     let device = automations.devices.get(&switch, Freshness::Linearizable).await?;
     if device.and_then(|device| device.position()) != Some(position)
         || !automations.node.realm.leads()

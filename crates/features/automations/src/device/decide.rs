@@ -1,14 +1,14 @@
-//! Decides the state of one device from everything that has a say in it.
+//! Resolves rule demands and overrides into a device's desired state.
 
 use super::{Cause, Desired, Hold, Position};
 
-/// What one automation wants of one device.
+/// An automation's requested position for a device.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Demand {
     pub(crate) automation: String,
     pub(crate) position: Position,
     pub(crate) ground: Ground,
-    /// Whether it is the rule's time of day and week. None if the rule applies at all times.
+    /// Whether the rule's schedule is active. `None` if it has no schedule.
     pub(crate) is_in_hours: Option<bool>,
     /// Whether the rule watches a sensor, and not only the clock or a button.
     pub(crate) is_measured: bool,
@@ -17,20 +17,20 @@ pub(crate) struct Demand {
     pub(crate) since_ms: u64,
 }
 
-/// The weakest comes first.
+/// The reason for a demand, in ascending priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Ground {
     /// The rule has no fresh value, so it may not take the device out of its safe state.
     Unverified,
     /// The rule is off.
     Rest,
-    /// The rule cannot do its work, and wants the safe state for that reason.
+    /// The rule cannot operate, so it falls back to the safe state.
     Caution,
     /// The rule is on.
     Trigger,
 }
 
-/// None if nobody wants anything.
+/// Picks the desired state, or `None` if no demand or override applies.
 pub(super) fn decide(
     safe: Option<Position>,
     demands: &[Demand],
@@ -46,14 +46,14 @@ pub(super) fn decide(
     Some(Desired { position: winner.position, cause: Cause::Demand(winner.automation.clone()) })
 }
 
-/// A demand for the safe state that no change by hand can overrule. A schedule that is merely off is none.
+/// Returns a safe-state demand that manual changes cannot override. Inactive schedules do not count.
 pub(super) fn veto(safe: Option<Position>, demands: &[Demand]) -> Option<&Demand> {
     let is_veto =
         |it: &&Demand| Some(it.position) == safe && (it.is_measured || it.ground != Ground::Rest);
     in_force(demands).filter(is_veto).max_by_key(|it| it.ground)
 }
 
-/// Two rules that are both on, and want opposite states. A cut-out on another sensor is meant to do that.
+/// Finds two active rules with opposite demands. Ignores safety cut-outs on another sensor, where that is intended.
 pub(super) fn contradiction(safe: Option<Position>, demands: &[Demand]) -> Option<[&Demand; 2]> {
     let wanting = |position| {
         demands.iter().filter(move |it| it.ground == Ground::Trigger && it.position == position)
@@ -63,7 +63,8 @@ pub(super) fn contradiction(safe: Option<Position>, demands: &[Demand]) -> Optio
     pairs.find(|[on, off]| safe.is_none() || on.series == off.series)
 }
 
-/// Rules with hours take turns. Otherwise the morning's schedule would keep the heating off in the evening.
+/// Returns the demands that apply. Inactive schedules yield to active ones, or a morning schedule would keep the
+/// heating off in the evening.
 fn in_force(demands: &[Demand]) -> impl Iterator<Item = &Demand> {
     // While a thermostat has no fresh value, the clock alone must not start the heater.
     let unverified =

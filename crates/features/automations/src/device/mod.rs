@@ -1,5 +1,5 @@
-//! A device is a recorded switch whose owner has named its safe state, or said that it has none. Rules and people no
-//! longer send it messages: they make demands, and the leader keeps it where these lead.
+//! Desired-state control of devices: recorded switches with a configured safe state, which may be `none`. Rules and
+//! users submit demands instead of sending commands, and the leader keeps the device in the resulting state.
 //!
 //! ```text
 //!   rules ── demands ──┐
@@ -8,7 +8,7 @@
 //!                                       reported state ───┘
 //! ```
 //!
-//! `decide` and `step` are pure. `by_hand` is the way in for people, `shown` and `problems` are the ways out.
+//! `decide` and `step` are pure. `by_hand` handles manual changes, and `shown` and `problems` report status.
 
 mod by_hand;
 mod control;
@@ -92,19 +92,19 @@ impl SafeState {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Device {
     pub(crate) safe: SafeState,
-    /// How long a change by hand stands.
+    /// How long a manual override lasts.
     by_hand_seconds: u64,
     hold: Option<Hold>,
     desired: Option<Desired>,
-    /// When the device was seen to follow. None while the command is still owed.
+    /// When the device confirmed the desired state. `None` while the command is pending.
     confirmed_ms: Option<u64>,
-    /// The last return of the device or the node that has been dealt with.
+    /// Time of the last processed device or node reconnection.
     returned_us: u64,
-    /// When the device has left its desired state and had to be corrected, within the last hour.
+    /// Times in the last hour when the device drifted from its desired state and was corrected.
     relapses_ms: Vec<u64>,
-    /// When rules have switched it, within the last minutes.
+    /// Times in the last few minutes when rules switched the device.
     switchings_ms: Vec<u64>,
-    /// Until then its rules are ignored, because they kept switching it.
+    /// End of the cooldown during which flapping rules are ignored.
     rests_until_ms: Option<u64>,
     leftover: Option<Leftover>,
     fault: Option<Fault>,
@@ -121,7 +121,7 @@ impl Record for Device {
 }
 
 impl Device {
-    /// Whether it has yet to confirm what the automation `name` wants.
+    /// Whether a command from the automation `name` is still unconfirmed.
     pub(crate) fn owes_to(&self, name: &str) -> bool {
         let cause = self.desired.as_ref().map(|desired| &desired.cause);
         self.confirmed_ms.is_none()
@@ -152,45 +152,45 @@ struct Desired {
     cause: Cause,
 }
 
-/// Who wants a device in a position.
+/// The origin of a device's desired position.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Cause {
-    /// The standing demand of this automation.
+    /// An ongoing demand from the named automation.
     Demand(String),
-    /// This automation, at a single moment that is over.
+    /// A past one-shot command from the named automation.
     Moment(String),
-    /// This caller.
+    /// A manual change by the named caller.
     Person(String),
-    /// Somebody at the button of this automation.
+    /// A button press handled by the named automation.
     Button(String),
-    /// Somebody at the device, or another system.
+    /// A change made at the device, or by another system.
     Outside,
     /// The device itself, which undid a command at once.
     Itself,
-    /// The end of a change for a given time.
+    /// A timed override expired.
     Timer,
-    /// The node, because the rules kept switching it.
+    /// The node's cooldown for flapping rules.
     Restlessness,
 }
 
-/// A single change that stands against the rules for a while.
+/// A temporary override of the rules.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Hold {
     position: Position,
     cause: Cause,
     since_ms: u64,
-    /// None if only the rules end it.
+    /// Expiry time, or `None` if only the rules can end the override.
     until_ms: Option<u64>,
-    /// Whether a person chose that time. The hold then outlasts changes of the rules' decision.
+    /// Whether the user chose the duration. If so, the override survives changes in the rules' decision.
     is_timed: bool,
-    /// Whether its end restores the earlier position, if the rules want nothing then.
+    /// Whether to restore the previous position on expiry, if no rule has a demand.
     switches_back: bool,
-    /// The rules' decision when it began.
+    /// The position that the rules would choose without this override.
     overrules: Option<Position>,
 }
 
-/// A time that a person has chosen for a change.
+/// A user-specified override duration.
 #[derive(Clone, Copy)]
 struct Period {
     seconds: u64,
@@ -198,36 +198,36 @@ struct Period {
     is_change: bool,
 }
 
-/// A state that a rule has caused, and that perhaps nothing will undo.
+/// A state caused by a rule that may never be reverted automatically.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Leftover {
-    /// This automation took the device out of its safe state, and now demands nothing.
+    /// The named automation took the device out of its safe state and no longer controls it.
     Running(String),
     /// The device was taken to its safe state, because a sensor could not be relied on.
     Stopped,
-    /// A command for a single moment did not arrive in time.
+    /// A one-shot command was not delivered in time.
     Missed(Position),
 }
 
-/// Why a device is not where it should be.
+/// Why a device is not in its expected state.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Fault {
     Offline,
     Unconfirmed,
-    /// The command is held back, because messages of sensors may be waiting at the broker.
+    /// The command is delayed because sensor messages may be queued at the broker.
     Unheard,
     FightsBack,
     Restless,
     Contradiction,
-    /// Somebody took it to its safe state at the device, and its rules have wanted it back for long.
+    /// The device was physically switched to its safe state, and has been overriding its rules for a long time.
     LeftByHand,
-    /// Its rules have only values of unknown age.
+    /// The device's rules only have readings of unknown age.
     Unverified,
     /// The rule that took it out of its safe state is paused or gone.
     Abandoned,
-    /// The reason for caution is over, but no rule takes it out of its safe state.
+    /// The fail-safe condition has cleared, but no rule takes the device out of its safe state.
     StillStopped,
     Missed,
 }

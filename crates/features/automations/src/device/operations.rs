@@ -1,4 +1,4 @@
-//! The operations on devices: list, show, name the safe state, switch by hand, and hand back to the rules.
+//! Device operations: list, show, configure, switch manually and release.
 
 use super::shown::{DeviceList, DeviceShown, Facts};
 use super::{Cause, Desired, Device, Period, Position, SafeState, by_hand};
@@ -21,10 +21,10 @@ use serde_json::json;
 use std::{collections::BTreeSet, sync::Arc};
 
 const PUBLISH: &str = "mqtt.publish";
-/// A device keeps its safe state while its input is removed. Beyond this number of records, it no longer does.
+/// Record count at which devices with a removed input are pruned. Below it, they keep their safe state.
 const RECORDS_MAX: usize = 512;
 
-/// A recorded switch.
+/// Identifies a switch.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceInput {
@@ -38,13 +38,13 @@ pub struct DeviceInput {
 pub struct DeviceSetInput {
     /// `DEVICE/NAME`.
     pub name: String,
-    /// The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on.
+    /// The state to enter when any rule demands it, or a rule's sensor is unreliable.
     pub safe: SafeState,
-    /// How long a change by hand stands, up to 31 days. Default: as before, and at first an hour.
+    /// How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour.
     pub by_hand_seconds: Option<u64>,
 }
 
-/// A change by hand.
+/// A manual switch request.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceSwitchInput {
@@ -52,13 +52,13 @@ pub struct DeviceSwitchInput {
     pub name: String,
     /// The new state.
     pub state: Position,
-    /// Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing.
+    /// Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies.
     pub for_seconds: Option<u64>,
 }
 
 pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     let see = || RequiredGrant::new(SYS, SEE);
-    // The topic is known only from the device, so `open` checks that grant.
+    // The topic depends on the device, so `open` checks the per-topic grant.
     let to_switch = || Requirement::of(Quantifier::All, SYS, &[SEE, PUBLISH]);
     vec![
         Operation::needing(
@@ -96,7 +96,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     ]
 }
 
-/// Those of `switches` whose series the caller may read.
+/// Builds responses for the `switches` whose series the caller may read.
 async fn present(
     automations: &Automations,
     context: &Context,
@@ -159,7 +159,7 @@ async fn find(
     })
 }
 
-/// The house and the device, for a caller who may switch it.
+/// Loads the rules and the device, checking that the caller may switch it.
 async fn open(
     automations: &Automations,
     context: &Context,
@@ -178,7 +178,7 @@ async fn open(
     Ok((house, device))
 }
 
-/// An older leader would ignore the safe state, while the other nodes went on showing it.
+/// Fails if a voter predates safe states. As leader it would ignore them, while other nodes still displayed them.
 async fn check_voters_are_upgraded(automations: &Automations, name: &str) -> Result<()> {
     let members = automations.node.realm.semantics_of_members().await?;
     let older = members
@@ -192,7 +192,7 @@ async fn check_voters_are_upgraded(automations: &Automations, name: &str) -> Res
     })
 }
 
-/// The commit may follow the `version` after a plus sign.
+/// Whether `version` predates safe states. Ignores a `+COMMIT` suffix.
 pub(super) fn ignores_safe_states(version: &str) -> bool {
     matches!(version.split('+').next(), Some("0.1.0" | "0.1.1"))
 }
@@ -248,7 +248,7 @@ async fn switch(
     }
     let payload = device.command.payload(position.is_on());
     automations.admit(&device.command.topic, payload).await?;
-    // In this order, a command that the broker refuses does not take effect later.
+    // Send before recording the override, so a rejected command cannot take effect later.
     automations.mqtt.send(&device.command.topic, payload, false).await?;
     let wanted = Desired { position, cause: Cause::Person(caller_name(&context.caller)) };
     let is_change = device.reported == (!position).to_string();

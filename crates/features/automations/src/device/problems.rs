@@ -1,4 +1,4 @@
-//! The devices that need a person.
+//! Reports device faults as problems.
 
 use super::words::{FaultWords, of_fault};
 use crate::wiring::{House, series_of};
@@ -13,7 +13,7 @@ const UNNAMED: FaultWords = FaultWords {
     remedy: "Name the state in which it can do no harm: off for a heater or a water valve, none for a lamp.",
 };
 
-/// Blocks.
+/// Collects the problems of all devices. Blocking.
 pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Problem>> {
     let (grants, now_us) = realm.grants()?;
     let commanded =
@@ -34,7 +34,7 @@ pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Probl
         } else {
             format!("{reason} Its automations: {}.", rules.join(", "))
         };
-        // Everyone who can read the status gets the same text.
+        // Redact private devices, since all status readers see the same text.
         problems.push(
             if is_private(&grants, &althing_readings::need(&series_of(switch)).path, now_us) {
                 let id = format!("device-private-{}", problems.len());
@@ -50,7 +50,7 @@ pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Probl
     Ok(problems)
 }
 
-/// Like `Heater (plug/power)`.
+/// Returns a display name such as `Heater (plug/power)`.
 fn name(view: &View, switch: &str) -> Result<String> {
     let device = switch.split('/').next().unwrap_or(switch);
     let title = TitleKind::Series

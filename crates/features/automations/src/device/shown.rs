@@ -1,4 +1,4 @@
-//! Devices as callers see them.
+//! API response types for devices.
 
 use super::{
     Cause, Demand, Device, Fault, Ground, Position, SafeState, control::position_of, words,
@@ -12,48 +12,48 @@ use althing_readings::Reading;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A recorded switch, with the state that it should have, and the reason.
+/// A switch, with its desired state and the reason for it.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "SwitchedDevice")]
 pub struct DeviceShown {
     /// `DEVICE/NAME`.
     pub name: String,
-    /// The series of its state.
+    /// The series that records the switch's state.
     pub series: String,
-    /// The messages that switch it.
+    /// The MQTT messages that control the switch.
     pub command: Command,
-    /// Null until its owner has named it. Only then does the node control the device.
+    /// The safe state. Null if not configured, in which case the node does not control the device.
     pub safe: Option<SafeState>,
-    /// How long a change by hand stands, if the node controls the device.
+    /// How long a manual override lasts, if the node controls the device.
     pub by_hand_seconds: Option<u64>,
     /// `on`, `off`, `moving`, `offline` or `unknown`.
     pub reported: String,
-    /// Null if nothing asks for a state.
+    /// The desired state. Null if no rule or override applies.
     pub desired: Option<Position>,
-    /// Explains its state.
+    /// An explanation of the current state.
     pub why: String,
-    /// If a change by hand stands: its end, in milliseconds since the Unix epoch.
+    /// When the manual override expires, if any, in milliseconds since the Unix epoch.
     pub by_hand_until_ms: Option<u64>,
-    /// What happens at that time, as a sentence.
+    /// A sentence describing what happens when the override expires.
     pub afterwards: Option<String>,
     /// Whether `action:switch.release.v1` would change anything.
     pub releasable: bool,
-    /// What is wrong, with the remedy.
+    /// The current fault and how to fix it.
     pub problem: Option<String>,
     /// The automations that switch it.
     pub rules: Vec<DeviceRule>,
-    /// Oldest first. Empty in a list.
+    /// Recent events, oldest first. Empty in list responses.
     pub history: Vec<AutomationEvent>,
 }
 
-/// What one automation wants of a device.
+/// An automation's demand on a device.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct DeviceRule {
     /// The automation's name.
     pub automation: String,
-    /// Null if it asks for nothing now.
+    /// The requested position, or null if there is none.
     pub wants: Option<Position>,
-    /// Completes "because ...".
+    /// The reason, worded to follow "because".
     pub why: String,
 }
 
@@ -65,7 +65,7 @@ pub struct DeviceList {
     pub devices: Vec<DeviceShown>,
 }
 
-/// One switch, and all that is known about it.
+/// The inputs needed to describe one switch.
 pub(super) struct Facts<'a> {
     pub(super) house: &'a House,
     pub(super) switch: &'a str,
@@ -78,7 +78,8 @@ impl Facts<'_> {
     /// None if there is no such switch.
     pub(super) fn shown(&self) -> Option<DeviceShown> {
         let device = self.house.wiring.devices.get(self.switch);
-        // What a private rule wants tells something about its series. Only the deciding one shows in the device anyway.
+        // Hide private rules, whose demands leak their series. The deciding rule is already evident from the device's
+        // state.
         let cause = device.and_then(|device| Some(&device.desired.as_ref()?.cause));
         let is_shown = |it: &&Automation| {
             (self.is_visible)(it) || cause == Some(&Cause::Demand(it.rule.name.clone()))

@@ -1,4 +1,4 @@
-//! One step of the loop that keeps a device in its desired state. Knows no realm and no clock.
+//! One step of the device reconciliation loop, independent of the realm and clock.
 
 use super::decide::{contradiction, decide, veto};
 use super::{
@@ -8,55 +8,55 @@ use crate::history::EventKind;
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
-/// After this time, a difference is a problem.
+/// How long reported and desired state may differ before a fault is raised.
 const PATIENCE_MS: u64 = 6_000;
-/// The same for a motor that says that it is running.
+/// Like [`PATIENCE_MS`], but for a device that reports it is moving.
 const TRAVEL_MS: u64 = 2 * MINUTE_MS;
 /// A change this soon after a device came online is its start-up state.
 pub(super) const START_UP_US: u64 = 10_000_000;
-/// No person undoes a command this quickly.
+/// A command reverted within this time is attributed to the device, not a person.
 const REFLEX_MS: u64 = 1_500;
-/// A door must not open long after somebody has given up on it.
+/// Expiry for undelivered commands, so a door cannot open long after the user gave up.
 const DELIVERY_MS: u64 = MINUTE_MS;
-/// Beyond this many relapses in an hour, each correction waits [`RELAPSE_PAUSE_MS`].
+/// After this many corrections in an hour, each further one waits [`RELAPSE_PAUSE_MS`].
 const RELAPSES_MAX: usize = 4;
 const RELAPSE_PAUSE_MS: u64 = 15 * MINUTE_MS;
 /// Rules that switch this often within [`SWITCHINGS_MS`] are ignored for an hour.
 const SWITCHINGS_MAX: usize = 20;
 const SWITCHINGS_MS: u64 = 2 * MINUTE_MS;
 
-/// What a device has said about itself.
+/// A device's reported state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Report {
     /// None if it is offline, moving, or has never reported.
     pub(super) position: Option<Position>,
     pub(super) is_offline: bool,
     pub(super) is_moving: bool,
-    /// Whether the position is a fresh one, and not from just after a start.
+    /// Whether the change could be manual: the reading is fresh and not from device startup.
     pub(super) may_be_by_hand: bool,
     /// The last position that was known before this step.
     pub(super) previous: Option<Position>,
-    /// The positions since the last step, with None for a movement.
+    /// Positions reported since the last step. `None` means moving.
     pub(super) passed: Vec<Option<Position>>,
-    /// When the device or the node last came back.
+    /// When the device or node last reconnected.
     pub(super) returned_us: u64,
 }
 
-/// What this leader has done about the desired state.
+/// This leader's progress towards the desired state.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Progress {
-    /// Whether the broker has taken the command.
+    /// Whether the broker accepted the command.
     pub(super) is_sent: bool,
-    /// Whether the command is waiting for proof that the sensors are heard.
+    /// Whether the command is waiting for confirmation that sensor messages are arriving.
     pub(super) is_held_back: bool,
-    /// For how long the device has not been known to be in its desired state.
+    /// How long the desired state has been unconfirmed.
     pub(super) differs_ms: u64,
-    /// Whether the automation that left the device running no longer works on it.
+    /// Whether the automation that left the device running no longer controls it.
     pub(super) is_abandoned: bool,
 }
 
 impl Device {
-    /// As long as nothing happens, nothing changes, so nothing has to be written.
+    /// Runs one reconciliation step. An idle step leaves the record unchanged, avoiding a write.
     pub(super) fn step(
         &mut self,
         demands: &[Demand],
@@ -95,7 +95,7 @@ impl Device {
         self.position().filter(|_| self.confirmed_ms.is_none() && !is_pausing)
     }
 
-    /// Lets a single change stand against the rules, for `period` or else as usual.
+    /// Starts an override for `period`, or for the default duration.
     pub(super) fn begin_hold(
         &mut self,
         wanted: Desired,
@@ -124,7 +124,7 @@ impl Device {
         self.aim(self.choose(demands), now_ms);
     }
 
-    /// Hands the device back to its rules, and forgets that it or they have misbehaved.
+    /// Returns the device to automatic control, clearing faults and cooldowns.
     pub(super) fn release(&mut self, demands: &[Demand], now_ms: u64) {
         if let Some(hold) = self.hold.take() {
             self.switch_back(&hold, demands, now_ms);
@@ -176,7 +176,8 @@ impl Device {
         }
         let Some(confirmed_ms) = self.confirmed_ms else { return };
         if report.position != Some(!wanted) {
-            // Its state may have changed unheard. A change by hand is not repeated, unless it was for safety.
+            // Resend after a reconnect, as a change may have been missed. Only resend overrides that select the safe
+            // state.
             if has_returned && (self.is_safe(wanted) || self.hold.is_none()) {
                 self.confirmed_ms = None;
             }
@@ -187,18 +188,18 @@ impl Device {
                 if now_ms < confirmed_ms + REFLEX_MS { Cause::Itself } else { Cause::Outside };
             self.accept(Desired { position: !wanted, cause }, demands, now_ms);
         } else {
-            // A restart ends a single change, unless that was for safety.
+            // A device restart cancels an override, unless it selects the safe state.
             let is_safe = self.is_safe(wanted);
             self.hold.take_if(|_| !is_safe);
             self.correct(wanted, now_ms);
         }
     }
 
-    /// Lets a change stand that the device has made without a command.
+    /// Adopts an uncommanded change as an override.
     fn accept(&mut self, change: Desired, demands: &[Demand], now_ms: u64) {
         let position = change.position;
         self.begin_hold(change, None, demands, now_ms);
-        // With no command to react to, its next change is no reflex.
+        // No command was sent, so use time 0 to keep the next change outside `REFLEX_MS`.
         self.confirmed_ms = (self.position() == Some(position)).then_some(0);
     }
 
@@ -218,7 +219,7 @@ impl Device {
         let is_expired = hold.until_ms.is_some_and(|until_ms| now_ms >= until_ms);
         let is_by_hand = hold.until_ms.is_some();
         let has_ended = if is_by_hand && self.is_safe(hold.position) {
-            // Whoever shuts a valve at the valve has been told of no end, and may have the pipe open.
+            // Someone who physically shut a valve was never shown an expiry time, and may be working on the pipe.
             let was_told = matches!(hold.cause, Cause::Person(_));
             is_expired && (was_told || demands.is_empty())
         } else {
@@ -246,7 +247,7 @@ impl Device {
         }
     }
 
-    /// Undoes a change for a given time, unless the rules take over.
+    /// Reverts a timed override, unless the rules take over.
     fn switch_back(&mut self, hold: &Hold, demands: &[Demand], now_ms: u64) {
         let is_free = demands.is_empty()
             || (self.is_safe(!hold.position) && self.of_rules(demands).is_none());
@@ -266,7 +267,7 @@ impl Device {
         if self.rests_until_ms.is_some() && self.hold.is_none() {
             return safe.map(|position| Desired { position, cause: Cause::Restlessness });
         }
-        // A valve that a leak has shut stays shut when the floor dries, also across a restart.
+        // Latch the safe state: a valve shut for a leak stays shut once the floor dries, even across restarts.
         let left_safe =
             self.desired.clone().filter(|last| self.is_safe(last.position)).map(|last| match last
                 .cause
@@ -314,7 +315,7 @@ impl Device {
             if matches!(new.cause, Cause::Demand(_)) {
                 self.count_switching(now_ms);
             }
-            // The first command for a new demand never waits.
+            // The first command for a new demand skips the correction backoff.
             self.relapses_ms.truncate(RELAPSES_MAX);
         }
         self.desired = desired;
@@ -368,7 +369,7 @@ impl Device {
 
     fn difference(&self, report: &Report, progress: Progress) -> Option<Fault> {
         self.position().filter(|wanted| report.position != Some(*wanted))?;
-        // A new leader starts to count again, but the problem has not ended.
+        // Keep an existing fault, even though a new leader restarts the timer.
         let was_reported =
             matches!(self.fault, Some(Fault::Offline | Fault::Unheard | Fault::Unconfirmed));
         if !was_reported
@@ -377,7 +378,7 @@ impl Device {
             return None;
         }
         if report.is_offline {
-            // People switch lamps off at the wall.
+            // Being offline is not always a fault: lamps get switched off at the wall.
             return (self.safe.position().is_some() || self.confirmed_ms.is_none())
                 .then_some(Fault::Offline);
         }

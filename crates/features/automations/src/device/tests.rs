@@ -1,4 +1,4 @@
-//! One device under its rules, second by second.
+//! Simulates one device and its rules in one-second steps.
 
 use super::step::{Progress, Report};
 use super::{
@@ -97,7 +97,7 @@ impl Bench {
 }
 
 #[test]
-fn a_demand_for_the_safe_state_wins_against_rules_and_hands() {
+fn safe_state_demand_overrides_rules_and_manual_changes() {
     for ground in [Ground::Rest, Ground::Caution, Ground::Trigger] {
         let mut bench = Bench::new(
             SafeState::Off,
@@ -111,14 +111,14 @@ fn a_demand_for_the_safe_state_wins_against_rules_and_hands() {
 }
 
 #[test]
-fn schedules_take_turns_but_hold_back_a_rule_without_hours() {
+fn inactive_schedule_yields_to_schedules_but_blocks_unscheduled_rules() {
     let outcome = |other| Bench::new(SafeState::Off, &[schedule("morning", false), other]).after(1);
     assert_eq!(outcome(schedule("evening", true)), Some(On));
     assert_eq!(outcome(demand("heat", On, Ground::Trigger)), Some(Off));
 }
 
 #[test]
-fn a_change_by_hand_ends_in_time_and_a_restart_is_none() {
+fn manual_override_expires_and_a_restart_does_not_create_one() {
     let mut bench = Bench::new(SafeState::Off, &[schedule("watering", false)]);
     bench.flip(On);
     assert_eq!(bench.after(HOUR - 5), Some(On));
@@ -133,7 +133,7 @@ fn a_change_by_hand_ends_in_time_and_a_restart_is_none() {
 }
 
 #[test]
-fn no_clock_reopens_a_valve_that_was_shut_at_the_valve() {
+fn physically_closed_valve_is_not_reopened_by_a_timeout() {
     let mut bench = Bench::new(SafeState::Off, &[demand("leak", On, Ground::Rest)]);
     bench.flip(Off);
     assert_eq!(bench.after(2 * HOUR), Some(Off));
@@ -147,7 +147,7 @@ fn no_clock_reopens_a_valve_that_was_shut_at_the_valve() {
 }
 
 #[test]
-fn a_valve_that_a_leak_has_shut_stays_shut_until_a_person_opens_it() {
+fn valve_closed_by_a_leak_needs_manual_reopening() {
     let mut bench = Bench::new(SafeState::Off, &[demand("leak", Off, Ground::Trigger)]);
     bench.demands.clear();
     bench.restart(On);
@@ -157,7 +157,7 @@ fn a_valve_that_a_leak_has_shut_stays_shut_until_a_person_opens_it() {
 }
 
 #[test]
-fn a_device_that_fights_back_is_reported_and_not_worn_out() {
+fn device_that_keeps_reverting_is_reported_and_rate_limited() {
     for (safe, wanted) in [(SafeState::Off, Off), (SafeState::Off, On), (SafeState::None, On)] {
         let mut bench = Bench::new(safe, &[]);
         bench.demands.push(demand("rule", wanted, Ground::Trigger));
@@ -179,7 +179,7 @@ fn contradicting_rules_are_reported_and_switch_once() {
 }
 
 #[test]
-fn a_rule_that_undoes_itself_comes_to_rest_in_the_safe_state() {
+fn oscillating_rule_is_suspended_in_the_safe_state() {
     let mut bench = Bench::new(SafeState::Off, &[]);
     for _ in 0..HOUR / 4 {
         bench.demands = vec![demand("loop", !bench.after(2).unwrap_or(Off), Ground::Trigger)];
@@ -189,7 +189,7 @@ fn a_rule_that_undoes_itself_comes_to_rest_in_the_safe_state() {
 }
 
 #[test]
-fn a_rule_that_turns_on_later_ends_a_change_by_hand() {
+fn newly_triggered_rule_cancels_a_manual_override() {
     let mut bench = Bench::new(SafeState::None, &[demand("motion", Off, Ground::Rest)]);
     bench.flip(On);
     assert_eq!(bench.after(10), Some(On));
@@ -198,7 +198,7 @@ fn a_rule_that_turns_on_later_ends_a_change_by_hand() {
 }
 
 #[test]
-fn water_that_a_silent_sensor_has_shut_off_is_reported_until_a_person_decides() {
+fn fail_safe_shutoff_is_reported_until_the_user_acts() {
     let mut bench = Bench::new(SafeState::Off, &[]);
     bench.flip(On);
     bench.demands.push(demand("leak", Off, Ground::Caution));
@@ -210,7 +210,7 @@ fn water_that_a_silent_sensor_has_shut_off_is_reported_until_a_person_decides() 
 }
 
 #[test]
-fn a_valve_that_is_shut_before_its_rule_has_a_value_stays_shut() {
+fn valve_closed_before_the_first_reading_stays_closed() {
     let mut bench = Bench::new(SafeState::Off, &[demand("leak", On, Ground::Unverified)]);
     for position in [On, Off] {
         bench.flip(position);
@@ -221,7 +221,7 @@ fn a_valve_that_is_shut_before_its_rule_has_a_value_stays_shut() {
 }
 
 #[test]
-fn a_timed_change_restores_only_the_position_that_it_found() {
+fn timed_override_only_restores_the_previous_position() {
     for before in [On, Off] {
         let mut bench = Bench::new(SafeState::Off, &[]);
         bench.flip(before);

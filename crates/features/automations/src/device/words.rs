@@ -1,10 +1,10 @@
-//! Devices as people read about them. These texts name no series, because a reader may not be allowed to see it.
+//! User-facing device messages. They omit series names, which the reader may not be allowed to see.
 
 use super::{Cause, Desired, Fault};
 use althing_context::words::capital;
 use althing_protocol::TOKEN_ROLE;
 
-/// Completes "because ...".
+/// Returns the reason for the desired state, worded to follow "because".
 pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
     match cause {
         Cause::Demand(name) => format!("the automation {name} wants it {position}"),
@@ -30,7 +30,7 @@ pub(super) fn event(desired: &Desired) -> String {
 }
 
 pub(super) struct FaultWords {
-    /// Follows the name of the device.
+    /// Text appended to the device's name.
     pub(super) title: &'static str,
     pub(super) reason: &'static str,
     pub(super) remedy: &'static str,

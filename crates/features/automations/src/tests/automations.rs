@@ -1,4 +1,4 @@
-//! Automations in a realm of one node. The plug is a list in memory.
+//! Tests automations in a single-node realm with a mock smart plug.
 
 use super::{FOUNDER, SERIES, World, with};
 use crate::api::NameInput;
@@ -18,7 +18,7 @@ const HOUR_US: u64 = 3_600_000_000;
 
 type Plug = Mutex<Vec<String>>;
 
-/// The message `hang` never gets an answer.
+/// Returns the mock plug's operations. The input `hang` never completes.
 fn plug_operations(plug: &Arc<Plug>) -> Vec<Operation> {
     let run = althing_operations::with(plug, |plug: Arc<Plug>, _, input: NameInput| async move {
         if input.name == "hang" {
@@ -86,7 +86,7 @@ impl World {
 }
 
 #[tokio::test]
-async fn an_automation_that_hangs_holds_up_no_other_and_a_pause_holds() {
+async fn hung_automation_does_not_block_others_and_pause_is_respected() {
     let (world, plug) = house().await;
     world.call(SET, cool(json!({"name": "a", "on": send("hang")}))).await.unwrap();
     world.call(SET, cool(json!({}))).await.unwrap();
@@ -108,7 +108,7 @@ async fn an_automation_that_hangs_holds_up_no_other_and_a_pause_holds() {
 }
 
 #[tokio::test]
-async fn an_automation_has_the_rights_of_its_author_at_each_act() {
+async fn author_permissions_are_checked_on_every_action() {
     let (world, plug) = house().await;
     for method in ["automation", "list", "plug"] {
         refused(world.call_as(AUTHOR, SET, cool(json!({}))).await, Kind::Denied, method);
@@ -174,7 +174,7 @@ async fn bad_rules_and_hostile_names_are_refused() {
 }
 
 #[tokio::test]
-async fn an_instruction_is_signed_by_a_key_with_only_its_grant() {
+async fn instructions_are_signed_by_a_least_privilege_key() {
     let (world, _) = house().await;
     let put = |key: &str| {
         let on = json!({"operation": "action:kv.put.v1", "input": {"key": key, "value": "1"}});
@@ -191,7 +191,7 @@ async fn an_instruction_is_signed_by_a_key_with_only_its_grant() {
     world.measure(-9.0).await;
     until("the key", async || world.node.get("/warm").await.is_some()).await;
 
-    // The key keeps its grant, and the author's loss counts all the same.
+    // Revoking the author's grant takes effect even though the automation's key keeps its own.
     world.give(AUTHOR, "automation|list").await;
     world.run(sys::revoke(world.grants_for("automation|list|put").await[0])).await;
     world.measure(-18.0).await;
@@ -203,7 +203,7 @@ async fn an_instruction_is_signed_by_a_key_with_only_its_grant() {
 }
 
 #[tokio::test]
-async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
+async fn notice_needs_no_grant_permission_and_identifies_its_transition() {
     let (world, _) = house().await;
     let input = json!({"text": "warm\u{1b}", "webhook": "phone"});
     let rule =
@@ -218,7 +218,7 @@ async fn a_notice_needs_no_right_to_grant_and_names_its_switching() {
 }
 
 #[tokio::test]
-async fn the_device_follows_a_changed_rule_or_the_history_says_that_it_cannot() {
+async fn rule_change_updates_the_device_or_logs_why_not() {
     let (world, plug) = house().await;
     world.call(SET, cool(json!({}))).await.unwrap();
     world.measure(-9.0).await;
@@ -250,7 +250,7 @@ async fn a_notice_to_an_unknown_webhook_is_refused_at_once() {
 }
 
 #[tokio::test]
-async fn a_rule_with_another_series_still_switches_its_device_off() {
+async fn changing_the_series_still_switches_the_device_off() {
     let (world, plug) = house().await;
     world.call(SET, cool(json!({}))).await.unwrap();
     world.measure(-9.0).await;
@@ -264,7 +264,7 @@ async fn a_rule_with_another_series_still_switches_its_device_off() {
 }
 
 #[tokio::test]
-async fn a_value_that_came_and_went_without_a_leader_counts_once() {
+async fn transient_value_during_failover_triggers_once() {
     let (mut world, plug) = house().await;
     world.run(sys::grant(&althing_readings::grants()[0])).await;
     world.run(sys::grant(&althing_readings::grants()[1])).await;

@@ -1,4 +1,4 @@
-//! The decisions, without a realm.
+//! Unit tests for the decision logic.
 
 use crate::automation::{Attempt, Author, Automation, State, Units};
 use crate::decision::{LastActions, Situation};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
-/// On above 65 %, and off below 55 %, unless `fields` say otherwise.
+/// Builds a rule that turns on above 65 % and off below 55 %, with overrides from `fields`.
 pub(super) fn dry(fields: serde_json::Value) -> Automation {
     let action = json!({"operation": "action:plug.set.v1", "input": {}});
     let when = json!({"kind": "limit", "series": "a/b/c", "above": 65, "release": 55});
@@ -43,7 +43,8 @@ fn only(trigger: Observation) -> Samples {
     Inputs { trigger: vec![trigger.into()], condition: Vec::new() }
 }
 
-/// Returns the new action, and confirms it. The automation passes through JSON, as it does on its way to a new leader.
+/// Evaluates once, then confirms and returns any new action. Round-trips the automation through JSON to simulate
+/// failover.
 pub(super) fn step(
     automation: &mut Automation,
     inputs: Samples,
@@ -60,7 +61,7 @@ pub(super) fn step(
     Some(switch.turns_on)
 }
 
-/// Each step is a time, an observation of the trigger, and the action that must follow.
+/// Runs steps of (time, observation, expected action).
 #[track_caller]
 pub(super) fn plays(automation: &mut Automation, steps: &[(u64, Observation, Option<bool>)]) {
     for (second, trigger, expected) in steps {
@@ -73,7 +74,7 @@ pub(super) const ON: Option<bool> = Some(true);
 pub(super) const OFF: Option<bool> = Some(false);
 
 #[test]
-fn between_limit_and_release_the_state_and_the_record_stay() {
+fn hysteresis_band_leaves_state_and_record_unchanged() {
     let mut automation = dry(json!({}));
     plays(&mut automation, &[(1, Value(65.0), None), (2, Value(66.0), ON), (3, Value(60.0), None)]);
     let quiet = automation.clone();
@@ -90,7 +91,7 @@ fn between_limit_and_release_the_state_and_the_record_stay() {
 }
 
 #[test]
-fn a_wait_begins_anew_after_a_dip_and_the_history_says_why() {
+fn dip_restarts_the_delay_and_is_logged() {
     let mut automation = dry(json!({"for_seconds": 300}));
     let wet = Value(70.0);
     plays(&mut automation, &[(1, wet, None), (200, Value(60.0), None), (210, wet, None)]);
@@ -103,7 +104,7 @@ fn a_wait_begins_anew_after_a_dip_and_the_history_says_why() {
 }
 
 #[test]
-fn the_gap_delays_a_switching_and_loses_no_change() {
+fn minimum_gap_defers_transitions_without_dropping_them() {
     let wet = Value(70.0);
     let arid = Value(50.0);
     let steps = [(1, wet, ON), (2, arid, None), (60, arid, None), (61, arid, OFF)];
@@ -115,7 +116,7 @@ fn the_gap_delays_a_switching_and_loses_no_change() {
 }
 
 #[test]
-fn silence_does_what_the_rule_says() {
+fn silent_sensor_applies_the_configured_fallback() {
     let wet = Value(70.0);
     let arid = Value(50.0);
     plays(&mut dry(json!({})), &[(1, wet, ON), (2, Unknown, None), (3, Silent, OFF)]);
@@ -125,7 +126,7 @@ fn silence_does_what_the_rule_says() {
 }
 
 #[test]
-fn another_series_holds_the_automation_off() {
+fn unmet_condition_keeps_the_automation_off() {
     let mut automation = dry(json!({"only_if": {"series": "a/b/t", "above": 10}}));
     for (other, action) in [(Value(5.0), None), (Value(12.0), ON), (Unknown, None), (Silent, OFF)] {
         let inputs = Inputs { condition: vec![other.into()], ..only(Value(70.0)) };
@@ -148,7 +149,7 @@ fn a_window_spans_midnight_and_the_start_of_summer_time() {
 }
 
 #[test]
-fn a_time_that_the_clock_repeats_comes_once_and_missed_days_come_as_one() {
+fn time_trigger_fires_once_for_dst_repeats_and_missed_days() {
     let mut automation = dry(json!({"when": {"kind": "time", "at": "02:30"}, "off": null}));
     let steps = [
         ("2026-10-25T00:00", None),
@@ -161,14 +162,14 @@ fn a_time_that_the_clock_repeats_comes_once_and_missed_days_come_as_one() {
 }
 
 #[test]
-fn a_missed_time_is_made_up_only_while_it_is_the_newest_state() {
+fn missed_time_trigger_catches_up_unless_superseded() {
     let mut automation = dry(json!({"when": {"kind": "time", "at": "18:00", "until": "22:00"}}));
     let steps = [("2026-01-01T12:00", None), ("2026-01-01T22:00", None), ("2026-01-02T19:00", ON)];
     plays(&mut automation, &steps.map(|(time, action)| (second(time), Unknown, action)));
 }
 
 #[test]
-fn an_old_switching_that_lands_late_makes_the_newest_owed_again() {
+fn late_stale_action_makes_the_latest_pending_again() {
     let mut automation = dry(json!({}));
     let [old, new] = [70.0, 50.0].map(|value| {
         automation.evaluate(
@@ -178,7 +179,7 @@ fn an_old_switching_that_lands_late_makes_the_newest_owed_again() {
         automation.state.last_switch.unwrap()
     });
     assert!(old.at_ms < new.at_ms && automation.state.history.events[2].text.contains("replaces"));
-    // The attempt for the new switch was under way, so the old one may have overtaken it.
+    // The new attempt was in flight, so the old command may have arrived after it.
     automation.state.record_attempt(old, Attempt::Succeeded, 0);
     automation.state.record_attempt(new, Attempt::Succeeded, 0);
     assert!(automation.state.is_pending);
@@ -189,7 +190,7 @@ fn an_old_switching_that_lands_late_makes_the_newest_owed_again() {
 }
 
 #[test]
-fn the_history_is_bounded_and_waits_push_out_no_switching() {
+fn history_is_bounded_and_held_events_do_not_evict_transitions() {
     let mut automation = dry(json!({"for_seconds": 5}));
     plays(&mut automation, &[(1, Value(70.0), None), (6, Value(70.0), ON), (7, Value(50.0), OFF)]);
     (10..200).for_each(|at| plays(&mut automation, &[(at, Value(64.5 + (at % 2) as f64), None)]));
@@ -207,7 +208,7 @@ fn a_rule_reads_as_a_sentence() {
 }
 
 #[test]
-fn a_command_for_a_board_reads_as_words() {
+fn board_commands_have_readable_descriptions() {
     for (device, mut input, words) in [
         ("led", json!({"index": 3, "colour": "ff8000"}), r#"set LED 3 of "pi" to ff8000"#),
         ("led", json!({"index": 3, "colour": null}), r#"set LED 3 of "pi" to auto"#),
@@ -222,7 +223,8 @@ fn a_command_for_a_board_reads_as_words() {
     }
 }
 
-/// One automation acts above 65 and one below, for ten minutes. `value` gets the second, and the last value that an action set.
+/// Simulates two rules, above and below 65, for ten minutes. `value` receives the time in seconds and the last value
+/// set by an action.
 fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Automation; 2] {
     let rule = |name: &str, side: &str| {
         dry(
@@ -244,7 +246,7 @@ fn two_rules(value: impl Fn(u64, f64) -> f64) -> [Automation; 2] {
 }
 
 #[test]
-fn two_that_set_each_other_off_are_stopped_and_a_fluttering_sensor_is_not() {
+fn loop_detection_stops_mutual_triggers_but_not_flapping_sensors() {
     let stopped = two_rules(|_, set| set).into_iter().find(|it| it.state.is_stopped).unwrap();
     assert!(
         stopped.state.memory.echoes.partners.len() == 1
@@ -258,7 +260,7 @@ fn two_that_set_each_other_off_are_stopped_and_a_fluttering_sensor_is_not() {
 }
 
 #[test]
-fn a_trial_judges_between_two_values_too() {
+fn trial_also_evaluates_between_readings() {
     let past = BTreeMap::from([(60_000, Value(70.0)), (900_000, Silent)]);
     let automation = dry(json!({"for_seconds": 300}));
     let trial = crate::trial::replay(
@@ -281,7 +283,7 @@ fn a_silent_sensor_gives_no_all_clear() {
 }
 
 #[test]
-fn a_window_whose_ends_the_clock_skips_holds_on_the_day_before() {
+fn window_skipped_by_dst_still_applies_the_day_before() {
     let window = |at, until| dry(json!({"when": {"kind": "time", "at": at, "until": until}}));
     let at = |time, action| (second(time), Unknown, action);
     let restart = [
@@ -303,7 +305,7 @@ fn a_window_whose_ends_the_clock_skips_holds_on_the_day_before() {
 }
 
 #[test]
-fn each_press_runs_the_action_and_a_limit_picks_the_press() {
+fn each_press_runs_the_action_and_limits_filter_presses() {
     let mut bell = dry(json!({"when": {"kind": "change", "series": "a/b/c"}, "off": null}));
     plays(
         &mut bell,
@@ -327,7 +329,7 @@ fn a_silent_series_is_a_fault_until_it_has_a_value_again() {
 }
 
 #[test]
-fn a_rule_for_recorded_devices_reads_as_its_form() {
+fn device_rule_description_matches_the_form_wording() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "v/set", "payload": payload}});
     let state = json!({"topic": "t", "unit": "", "interval_s": 60, "kind": "state"});
     let mut valve = state.clone();

@@ -1,4 +1,4 @@
-//! Days, the sun, groups of series, and what a rule demands of a device when its sensors cannot be trusted.
+//! Tests weekdays, solar times, multi-series triggers and fail-safe behaviour.
 
 use super::deciding::{OFF, ON, dry, plays, second, step};
 use crate::decision::{LastActions, Situation};
@@ -8,7 +8,7 @@ use crate::wiring::Wiring;
 use althing_alarms::series::Observation::{Silent, Unknown, Value};
 use serde_json::json;
 
-/// Each step is a time in UTC, and the action that must follow.
+/// Runs steps of (UTC time, expected action).
 #[track_caller]
 fn keeps_time(fields: serde_json::Value, steps: &[(&str, Option<bool>)]) {
     let steps: Vec<_> =
@@ -46,7 +46,7 @@ fn a_window_belongs_to_the_day_on_which_it_starts() {
 }
 
 #[test]
-fn the_sun_opens_a_window_and_may_leave_it_empty() {
+fn solar_windows_track_the_sun_and_may_be_empty() {
     let rule = |at, until, latitude| json!({"when": {"kind": "time", "at": at, "until": until}, "place": {"latitude": latitude, "longitude": 13.4}});
     // In Berlin, the sun sets at about 21:33 on the longest day, and rises at about 08:15 on the shortest.
     keeps_time(
@@ -78,7 +78,7 @@ fn a_light_stays_on_after_the_last_motion() {
 }
 
 #[test]
-fn the_washing_is_done_only_after_the_machine_has_run() {
+fn crossing_rule_fires_only_after_the_limit_is_crossed() {
     let when = json!({"kind": "limit", "series": "a/b/c", "below": 5, "release": 100});
     let steps = [
         (1, Value(1.0), None),
@@ -111,7 +111,7 @@ fn any_of_needs_one_series_and_all_of_needs_each() {
     }
 }
 
-/// Tries all sequences of four polls, for each way to word the rule of a device that is safe while it is off.
+/// Checks every four-poll sequence against each formulation of a rule whose device is safe when off.
 #[test]
 fn only_a_fresh_value_takes_a_device_out_of_its_safe_state() {
     let send = |payload| json!({"operation": "action:mqtt.publish.v1", "input": {"topic": "set", "payload": payload}});

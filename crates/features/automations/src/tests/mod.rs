@@ -1,4 +1,4 @@
-//! The decisions alone, and automations in a realm of one node.
+//! Decision unit tests and single-node integration tests.
 
 mod automations;
 mod deciding;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 const SERIES: &str = "kitchen/dht22/temperature";
 const NODE: u8 = 200;
 
-/// The only webhook that exists. It keeps its notices in memory.
+/// A mock webhook that records notices in memory.
 #[derive(Default)]
 struct Phone(Mutex<Vec<Value>>);
 
@@ -54,7 +54,7 @@ struct World {
 }
 
 impl World {
-    /// A realm with a cold freezer.
+    /// Creates a realm with a normal freezer reading.
     async fn new() -> Self {
         let grants = althing_capsules::grants(&[key(FOUNDER).public()]);
         let node = TestHost { node_key: NODE, ..TestHost::new(grants) }.node().await;

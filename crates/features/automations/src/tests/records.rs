@@ -1,4 +1,4 @@
-//! Records that a release has stored, and records that cannot be read.
+//! Tests compatibility with released records, and handling of unreadable ones.
 
 use super::World;
 use crate::{automation::Automation, stored::PREFIX};
@@ -9,7 +9,7 @@ use althing_protocol::Kind;
 use althing_test_host::refused;
 use serde_json::{Value, json};
 
-/// This release stores no version. Later ones must read the record, and write one that this release can read.
+/// An unversioned record from an old release. Later versions must read it and write it back compatibly.
 const RELEASED: &str = include_str!("automation-of-5919ea28.json");
 
 impl World {
@@ -52,7 +52,7 @@ async fn an_unreadable_automation_is_reported_and_stays_until_a_person_removes_i
     let shown = world.call("query:automation.show.v1", name.clone()).await;
     refused(shown, Kind::Conflict, "its record cannot be read");
 
-    // As a runner does when its action has ended.
+    // Simulate a runner recording a finished action.
     world.automations.records.update("note", |_| ()).await.unwrap();
     assert_eq!(world.node.get(&key).await.unwrap(), of_newer_version.as_bytes());
 

@@ -1,4 +1,5 @@
-//! Reads single capsules out of a backup. Only state, catalog and their own chunks are read. All functions block.
+//! Extracts individual capsules from a backup, reading only the state, the catalog and the required chunks. All
+//! functions block.
 
 use crate::{
     Source,
@@ -15,9 +16,9 @@ use std::{
 };
 use zeroize::Zeroizing;
 
-/// The capsules at one path of a backup, and below it.
+/// The capsules at or below a path in a backup.
 pub struct Extraction {
-    /// In the order of their paths.
+    /// The capsules, sorted by path.
     pub capsules: Vec<Archived>,
     picker: Picker,
     chunks: HashMap<String, Located>,
@@ -48,13 +49,13 @@ impl Extraction {
         };
         let lists = locate(&picker, &capsules)?;
         for capsule in &mut capsules {
-            // A damaged list fails only the read of its own capsule.
+            // A corrupt chunk list only affects its own capsule.
             drop(split_damage(capsule.open_lists(|name| stored(&picker, &lists, name)))?);
         }
         Ok(Self { chunks: locate(&picker, &capsules)?, capsules, picker })
     }
 
-    /// The original bytes of one of the capsules.
+    /// Reads a capsule's original contents.
     pub fn read(&self, capsule: &Archived) -> impl Iterator<Item = Result<Bytes>> {
         capsule.read(|name| stored(&self.picker, &self.chunks, name))
     }

@@ -1,4 +1,4 @@
-//! The files of a data directory that a backup holds, beside realm and capsules.
+//! Selects the data directory files to back up, besides the realm and capsules.
 
 use althing_protocol::{Error, Result, text_of};
 use std::{
@@ -13,7 +13,7 @@ pub const SETTINGS: &str = "config/host.toml";
 const ALWAYS: [&str; 5] = [SETTINGS, "config/permission.toml", "hub.pin", "pages", "plugins"];
 /// Files and folders that may hold secret keys.
 const SECRET: [&str; 5] = ["callers", "config", "node.key", "tls.toml", "worker.token"];
-/// One file, in bytes.
+/// Maximum size of a backed-up file.
 pub(crate) const FILE_BYTES_MAX: usize = 64 << 20;
 /// Limits the folder depth, because symlinks may form a cycle.
 const DEPTH_MAX: usize = 16;
@@ -37,7 +37,7 @@ pub(crate) fn list(dir: &Path, with_secrets: bool) -> (Vec<String>, Vec<String>)
     (paths, gaps)
 }
 
-/// The paths in a folder. None for a file.
+/// Lists a folder's children. Returns `None` for a file.
 fn children(dir: &Path, path: &str) -> io::Result<Option<Vec<String>>> {
     let found = fs::metadata(dir.join(path))?;
     if found.is_file() && found.len() <= FILE_BYTES_MAX as u64 {
@@ -70,7 +70,7 @@ fn left_out(path: &str, reason: &dyn std::fmt::Display) -> String {
     format!("{path} of the data directory is not in the backup: {reason}")
 }
 
-/// Refuses a path that no backup holds. Anybody with the public key can make a backup.
+/// Rejects paths outside the backed-up set, since anyone with the public key can forge a backup.
 pub(crate) fn check_path(path: &str) -> Result<()> {
     let is_inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
     let is_known = ALWAYS.iter().chain(&SECRET).any(|root| Path::new(path).starts_with(root));
@@ -91,7 +91,7 @@ pub fn without(
     settings: Vec<u8>,
     goes: impl Fn(&str, &str, &Value) -> bool,
 ) -> Result<(Vec<u8>, Vec<String>)> {
-    // The whole error of the parser would quote a line, perhaps one with a secret.
+    // Use only the message, since the full error quotes a line that may contain a secret.
     let broken =
         |error: toml::de::Error| Error::invalid(format!("{SETTINGS}: {}", error.message()));
     let mut table: Table = text_of(SETTINGS, settings.clone())?.parse().map_err(broken)?;
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_go_only_into_a_backup_that_asks_for_them() {
+    fn secrets_are_only_backed_up_on_request() {
         let dir = tempfile::tempdir().unwrap();
         let text = "\u{feff}[bucket]\r\nurl = \"kept\"\r\nsecret_key = \"hush\"\r\n[worker]\r\n";
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_beyond_the_limits_is_named() {
+    fn files_exceeding_the_limits_are_reported() {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir_all(dir.path().join("pages").join("a/".repeat(DEPTH_MAX))).unwrap();
         let large = fs::File::create(dir.path().join("pages/large")).unwrap();

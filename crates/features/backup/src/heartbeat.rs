@@ -5,11 +5,11 @@ use althing_protocol::{Kind, Result};
 use serde_json::json;
 use std::time::Duration;
 
-/// The pause before each further try.
+/// Delay before each retry.
 const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
 impl Backups {
-    /// Sends nothing for a backup with gaps.
+    /// Calls the heartbeat webhook, unless the backup is incomplete.
     pub(crate) async fn send_heartbeat(&self, backup: &Backup) -> Result<()> {
         if self.webhook.is_empty() || backup.gaps > 0 {
             return Ok(());

@@ -8,7 +8,7 @@
 //!   extract    single capsules come back as bytes                 heartbeat  a webhook hears of good backups
 //! ```
 //!
-//! Does not know: HTTP, tokens, the settings of a node.
+//! Out of scope: HTTP, tokens and node settings.
 
 pub mod api;
 pub mod archive;

@@ -18,8 +18,8 @@ const METHOD: &str = "snapshot";
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeInput {
-    /// The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
-    /// of the node's settings. Only the caller `local` may name a place.
+    /// The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: the
+    /// node's `backup.to` setting. Only for the caller `local`.
     pub to: Option<String>,
     /// How to reach the bucket. Default: `[backup]` in the node's settings. Only for the caller `local`.
     pub s3: Option<S3>,
@@ -31,7 +31,7 @@ pub struct TakeInput {
     pub secrets: bool,
 }
 
-/// `operator` is the name of the caller on the node's own machine. `usual` returns the configured place.
+/// Builds the backup operation. `operator` is the local caller's name, and `usual` returns the configured destination.
 pub fn operation(
     backups: &Arc<Backups>,
     operator: &'static str,
@@ -51,7 +51,7 @@ pub fn operation(
 async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> {
     let request = request?;
     let taken = backups.take(request.clone()).await;
-    // A script may have asked for the backup, and nobody reads its output.
+    // Record a full disk in the realm, since the caller may be an unattended script.
     if let Some(full) = taken.as_ref().err().filter(|error| error.kind == Kind::Exhausted) {
         let mut unwritten = Backup::default();
         let gaps = [full.message.clone()];
@@ -67,8 +67,8 @@ async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> 
 }
 
 impl TakeInput {
-    /// The node writes and connects with its own rights. The operator has these rights anyway, and no other caller
-    /// may borrow them.
+    /// Builds the request. Only the operator may choose a destination or include secrets, since the node uses its own
+    /// privileges, which only the operator shares.
     fn request(self, is_operator: bool, usual: &str, s3: &S3) -> Result<Request> {
         if !is_operator && (self.to.is_some() || self.s3.is_some() || self.secrets) {
             return Err(Error::denied(

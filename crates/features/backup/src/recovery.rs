@@ -1,7 +1,7 @@
 //! The recovery key: a second founder's key, whose secret half is on paper. Backups are encrypted to it.
 //!
-//! A grant of `sys/recovery` marks the key. No such method exists, so the grant allows nothing. A grant makes
-//! a good mark: only a key that may grant can set it, a genesis can hold it, and every released node takes it.
+//! The key is marked by a grant for `sys/recovery`, a method that does not exist. A grant is used because setting one
+//! needs permission, it can be part of the genesis, and all released nodes accept it.
 
 use althing_capsules::{Capsules, path::RESERVED};
 use althing_protocol::{PublicKey, Result, SYS, v1};
@@ -17,13 +17,13 @@ pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
     Ok(among(&realm.grant_list(view)?))
 }
 
-/// The present recovery key. An open page asks each second, so the grants are decoded only after a change.
+/// Caches the recovery key until the grants change, since the web page polls every second.
 #[derive(Default)]
 pub(crate) struct Cache(Mutex<Option<(Arc<GrantTable>, Option<PublicKey>)>>);
 
 impl Cache {
     pub(crate) async fn get(&self, capsules: &Arc<Capsules>) -> Result<Option<PublicKey>> {
-        // The table comes before the view, so the key is never older than its table.
+        // Fetch the table before the view, so the cached key is never older than the table.
         let ((table, _), known) = (capsules.realm().grants()?, self.0.lock().clone());
         if let Some((_, key)) = known.filter(|(then, _)| Arc::ptr_eq(then, &table)) {
             return Ok(key);
@@ -34,7 +34,7 @@ impl Cache {
     }
 }
 
-/// The recovery key that these grants name: of the marked keys that may do everything, the newest one.
+/// Finds the recovery key in `grants`: the newest marked key with full permissions.
 pub fn among(grants: &[(u64, v1::Grant)]) -> Option<PublicKey> {
     let founders = grants.iter().filter(|(_, grant)| *grant == lasting(&grant.subject, "*", "*"));
     let founders: BTreeSet<&str> = founders.map(|(_, grant)| grant.subject.as_str()).collect();
@@ -51,9 +51,9 @@ pub fn is_mark(grant: &v1::Grant) -> bool {
     *grant == lasting(&grant.subject, SYS, MARK)
 }
 
-/// The grants that make `key` the recovery key of a realm that has the grants `present`. The mark comes last.
+/// Returns the grants that make `key` the recovery key, given the existing grants `present`. The marker grant is last.
 pub fn grants(key: &PublicKey, present: &[(u64, v1::Grant)]) -> Vec<v1::Grant> {
-    // An older realm may not reserve the path yet. A first exclusive grant would shut all other keys out.
+    // An older realm may not reserve the path yet, and adding the first exclusive grant would lock out all other keys.
     let reserves = |grant: &v1::Grant| grant.exclusive && grant.prefix == RESERVED.as_bytes();
     with_reservation(key, present.iter().any(|(_, grant)| reserves(grant)))
 }
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn the_key_reserves_nothing_that_was_open() {
+    fn recovery_grants_do_not_lock_out_existing_keys() {
         let reserves = |present| grants(&key(1), present).iter().any(|grant| grant.exclusive);
         let new_realm = numbered(althing_capsules::grants(&[key(2)]));
         assert!(reserves(&new_realm) && !reserves(&[]));

@@ -1,4 +1,4 @@
-//! Turns the streams of a backup into the folders of a stopped node. All functions block.
+//! Restores a backup into a stopped node's directories. All functions block.
 
 use crate::{
     archive::{Archive, Backup, Place, Reader},
@@ -15,7 +15,7 @@ use std::{
 };
 use zeroize::Zeroizing;
 
-/// The realm keys, and the list of gaps, in bytes.
+/// Size limit for the realm keys and the list of missing items.
 pub(crate) const LIST_BYTES_MAX: usize = 16 << 20;
 
 /// A backup that is open for a restore.
@@ -32,9 +32,9 @@ pub struct Source {
 /// The result of a restore.
 #[derive(Clone, Debug)]
 pub struct Unpacked {
-    /// The checks of log and state.
+    /// The result of verifying the log and state.
     pub verified: Verified,
-    /// The step that made the node the only member.
+    /// The result of the recovery that made this node the only member.
     pub recovered: Recovered,
     /// The number of images.
     pub images: u64,
@@ -42,7 +42,7 @@ pub struct Unpacked {
     pub chunks: u64,
     /// Messages about items missing from the backup.
     pub gaps: Vec<String>,
-    /// After a partial restore: the paths of the capsules that are not whole.
+    /// Paths of capsules left incomplete by a partial restore.
     pub lost: Vec<String>,
 }
 
@@ -62,7 +62,7 @@ impl Source {
         source.advance().map(|()| source)
     }
 
-    /// Reads the present stream. None if a partial restore leaves the stream out.
+    /// Reads the current stream. Returns `None` if it is corrupt and this is a partial restore.
     fn salvage<T>(&mut self, read: impl FnOnce(&mut Reader) -> Result<T>) -> Result<Option<T>> {
         match (read(&mut self.reader), &mut self.skipped) {
             (Err(error), Some(skipped)) if error.kind == Kind::Invalid => {
@@ -110,8 +110,8 @@ impl Source {
         self.read(&Stream::State, |state| Rebuild::begin(realm, state))
     }
 
-    /// Makes the folder `realm`, with the node of `owner` as the only member. Adds chunks and realm keys to the folder
-    /// `capsules`; without that folder, they are only read. `ask` gets the members in the backup, before the long part.
+    /// Restores into the folder `realm`, with `owner`'s node as the only member. Writes chunks and realm keys to
+    /// `capsules` if given, and otherwise only reads them. Calls `ask` with the backup's members before the slow phase.
     ///
     /// # Errors
     /// When the backup is damaged, or the disk fails. The caller removes `realm` then.
@@ -169,7 +169,7 @@ impl Source {
             None => Vec::new(),
         };
         let mut skipped = self.skipped.unwrap_or_default();
-        // A damaged block of the catalog hides even the names of its streams.
+        // A corrupt catalog block also loses its streams' names.
         let lacks_keys = keys.is_none() && (chunks > 0 || !lost.is_empty());
         if lacks_keys && !skipped.is_empty() && !skipped.contains(&Stream::Keys) {
             skipped.push(Stream::Keys);
@@ -193,13 +193,13 @@ impl Source {
         }
         let mut pieces = Pieces { reader: &mut self.reader, piece: Bytes::new(), failure: None };
         let taken = take(&mut pieces);
-        // The archive knows the cause better than the parser that found no more bytes.
+        // Prefer the archive's error to the parser's unexpected EOF.
         let taken = pieces.failure.map_or(taken, Err)?;
         self.advance().map(|()| taken)
     }
 }
 
-/// Missing chunks and images are reported through their capsules and programs.
+/// Returns the warning for a skipped stream. Chunks and images are reported via their capsules and programs instead.
 fn left_out(stream: &Stream) -> Option<String> {
     match stream {
         Stream::File(path) => Some(format!("the file {path} is damaged in the backup; write it again")),
@@ -216,7 +216,7 @@ fn damaged(reason: &str) -> Error {
     Error::invalid(format!("backup: {reason}; use another backup"))
 }
 
-/// The bytes of one stream.
+/// Adapts the current stream to `Read`.
 struct Pieces<'a> {
     reader: &'a mut Reader,
     piece: Bytes,

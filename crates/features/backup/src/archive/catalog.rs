@@ -34,7 +34,7 @@ impl Record {
         }
     }
 
-    /// The first record of `bytes`, and the rest.
+    /// Parses one record and returns it with the remaining bytes.
     fn split(bytes: &[u8]) -> Option<(Self, &[u8])> {
         match bytes.split_first()? {
             (&STREAM, rest) => {
@@ -53,8 +53,8 @@ impl Record {
     }
 }
 
-/// The key of a run's catalog. A later writer derives it again, and so reads the catalog without the recovery key.
-/// For another recipient it derives another key, and so shares nothing.
+/// Derives a run's catalog key, so later backups can read the catalog without the recovery key. The key depends on the
+/// recipient, so different recipients share no data.
 pub(super) fn key(secret: &[u8; 32], recipient: Option<&PublicKey>, run: Run) -> Key {
     let recipient = recipient.copied().unwrap_or_default();
     let material = Zeroizing::new([&secret[..], &recipient.0, &run.0.to_le_bytes()].concat());

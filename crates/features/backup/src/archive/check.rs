@@ -8,7 +8,7 @@ use super::{
 };
 use althing_protocol::{Hash, Result};
 
-/// Reads the `chosen` packs of `manifest`. Returns the number of bytes read.
+/// Verifies the `chosen` packs of `manifest`. Returns the number of bytes read.
 pub(super) fn check(
     medium: &dyn Medium,
     manifest: &Manifest,
@@ -37,7 +37,7 @@ pub(super) fn check(
                     .push(format!("packs/{id} {fault} (cannot mark it as damaged; move it away)"));
             }
             Some(fault) => faults.push(format!("packs/{id} {fault}")),
-            // The cable was at fault, or a good copy has come back. If the mark stays, it costs only space.
+            // The earlier error was transient, or the pack was restored. Failing to unmark it only wastes space.
             None if marked.contains(&id) => drop(pack::unmark(medium, id)),
             None => {}
         }

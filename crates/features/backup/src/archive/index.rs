@@ -1,4 +1,4 @@
-//! The index of a pack in a bucket. It lets the next backup build on the packs of a run that has no manifest.
+//! Per-pack indexes in a bucket, which let a backup reuse the packs of an interrupted run.
 
 use super::{
     Plan, catalog,
@@ -14,9 +14,9 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// An index is named after its pack, with this suffix.
 pub(super) const SUFFIX: &str = ".index";
-/// This is enough for a pack of the smallest pieces.
+/// Maximum index size. Fits a full pack of minimum-size pieces.
 const INDEX_BYTES_MAX: u64 = 64 << 20;
-/// How many unfinished runs keep their packs. Those with the fewest packs are dropped first.
+/// Maximum number of interrupted runs to keep. Those with the fewest packs are evicted first.
 pub(super) const RUNS_MAX: usize = 100;
 
 #[derive(Serialize, Deserialize)]
@@ -30,9 +30,9 @@ struct Index {
 /// Writes the indexes of one run.
 pub(super) struct Indexer {
     pub(super) catalog_cipher: Arc<LessSafeKey>,
-    /// The run's data key, as a manifest has it.
+    /// The run's wrapped data key, in manifest format.
     pub(super) wrapped_key: String,
-    /// Whether the run stores the bytes of capsules.
+    /// Whether the run includes capsule contents.
     pub(super) capsules: bool,
 }
 
@@ -44,7 +44,7 @@ impl Indexer {
         pack: Pack,
         pieces: &[(Piece, Arc<LessSafeKey>)],
     ) -> Result<()> {
-        // The data key does not open the blocks of the catalog.
+        // Exclude catalog blocks, which the data key cannot decrypt.
         let data = pieces.iter().filter(|(_, cipher)| !Arc::ptr_eq(cipher, &self.catalog_cipher));
         let pieces = data.map(|it| it.0).collect();
         let wrapped_key = self.wrapped_key.clone();
@@ -79,7 +79,7 @@ pub(super) fn learn(
     Ok(found)
 }
 
-/// None if the index is gone, is damaged, or was made for another recovery key.
+/// Loads a pack's index. Returns `None` if it is missing, corrupt, or for a different recovery key.
 fn load(medium: &dyn Medium, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
     let name = format!("{id}{SUFFIX}");
     let range = 0..bytes.min(INDEX_BYTES_MAX);
@@ -102,7 +102,7 @@ pub(super) fn trim(medium: &dyn Medium) -> Result<bool> {
     Ok(runs.len() > RUNS_MAX)
 }
 
-/// From now on, only a manifest keeps the pack.
+/// Removes a pack's index, making the pack collectable unless a manifest references it.
 pub(super) fn remove(medium: &dyn Medium, id: PackId) -> Result<()> {
     medium.remove(Group::Packs, &format!("{id}{SUFFIX}"))
 }

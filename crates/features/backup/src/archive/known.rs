@@ -1,4 +1,4 @@
-//! The pieces and streams that the archive has already.
+//! Deduplication index of the pieces and streams already in the archive.
 
 use super::{
     Plan,
@@ -22,9 +22,9 @@ use std::{
 pub(super) struct KnownPieces {
     scratch: PathBuf,
     pieces: Table,
-    /// For each version of a stream, a range of `lists`.
+    /// Maps each stream version to a range in `lists`.
     versions: Table,
-    /// The pieces of the streams with a version, in their order.
+    /// Concatenated piece lists of versioned streams.
     lists: File,
     listed: u64,
     /// The packs that contain the known pieces, and the wrapped keys of their runs.
@@ -59,7 +59,7 @@ impl KnownPieces {
             pack.is_some_and(|it| stored.get(id) == Some(&it.bytes) && it.used >= it.bytes / 2)
         };
         let cipher = pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), base.run))?;
-        // The version of the stream whose pieces follow, and the start of its list.
+        // The current stream's version and the start of its piece list.
         let mut stream = None;
         for block in &base.catalog {
             let Ok(records) = split_damage(base.block(medium, &cipher, block))? else {
@@ -104,7 +104,7 @@ impl KnownPieces {
         Ok(slot.and_then(|slot| Piece::from_bytes(&slot)))
     }
 
-    /// The numbers of a stream's pieces, for [`Self::listed`].
+    /// Returns the indices of a stream's pieces, for [`Self::listed`].
     pub(super) fn stream(&self, version: &Hash) -> Result<Option<Range<u64>>> {
         let slot = self.versions.get(version).map_err(failed(&self.scratch))?;
         let numbers = slot.as_ref().map(|slot| slot[version.0.len()..].as_chunks::<8>().0);

@@ -1,4 +1,4 @@
-//! The one object that makes a backup exist: its header, its wrapped keys and the list of its packs.
+//! A backup's manifest: header, wrapped keys and pack list. Writing it commits the backup.
 
 use super::{
     medium::{Group, Medium, Object},
@@ -14,14 +14,14 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// This is enough for about 15 TB in one backup.
+/// Maximum manifest size, enough for a backup of about 15 TB.
 pub(super) const MANIFEST_BYTES_MAX: u64 = 256 << 20;
-/// The hash of the rest follows on the same line.
+/// Start of the first line, followed by the hash of the manifest's body.
 const MAGIC: &str = "althing backup 1 ";
 /// The end of the year 9999.
 const SECONDS_MAX: u64 = 253_402_300_799;
 
-/// The details of a backup, as recorded by its writer. They are not encrypted.
+/// Unencrypted backup metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupHeader")]
 pub struct Header {
@@ -29,7 +29,7 @@ pub struct Header {
     pub realm: String,
     /// The start of the backup, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The last entry in the backup's state.
+    /// The index of the last log entry in the backed-up state.
     pub index: u64,
     /// Whether the backup includes file contents.
     pub capsules: bool,
@@ -40,15 +40,15 @@ pub struct Header {
 /// A backup that was written completely.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Backup {
-    /// Its number in the archive, its time in UTC, and four random digits.
+    /// The backup's id: sequence number, UTC time and four random digits.
     pub id: String,
-    /// Its realm, its time and its kind.
+    /// The backup's realm, time and type.
     pub header: Header,
-    /// The public half of the recovery key that opens it. Null if the backup is not encrypted.
+    /// The public recovery key that the backup is encrypted to. Null if unencrypted.
     pub recipient: Option<String>,
-    /// The number of its streams.
+    /// The number of streams.
     pub streams: u64,
-    /// The size of its streams.
+    /// The total size of all streams.
     pub bytes: u64,
     /// The bytes that this backup added to the archive.
     pub added_bytes: u64,
@@ -77,7 +77,7 @@ pub(super) struct Manifest {
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Pack {
     pub(super) bytes: u64,
-    /// The bytes of the pack that this backup needs.
+    /// Bytes of the pack that this backup references.
     pub(super) used: u64,
     pub(super) hash: String,
 }
@@ -130,13 +130,13 @@ impl Manifest {
         serde_json::to_vec(&(&backup, &self.catalog)).unwrap_or_default()
     }
 
-    /// The first pack that `sizes` lacks, or has with another size.
+    /// Returns the first pack that is missing from `sizes` or has the wrong size.
     pub(super) fn missing_pack(&self, sizes: &BTreeMap<PackId, u64>) -> Option<&PackId> {
         self.packs.iter().find(|(id, pack)| sizes.get(id) != Some(&pack.bytes)).map(|(id, _)| id)
     }
 }
 
-/// Without a recipient, the key is stored in plaintext, so both kinds of backup share one format.
+/// Wraps `key` for `recipient`. Without one, stores it in plaintext, so unencrypted backups use the same format.
 pub(super) fn wrap(recipient: Option<&PublicKey>, context: &[u8], key: &Key) -> Result<String> {
     let Some(recipient) = recipient else { return Ok(BASE64.encode(&**key)) };
     wrap_key(recipient, context, key)?.ok_or_else(|| {
@@ -153,14 +153,14 @@ pub(super) fn unwrap(recipient: Option<&SecretKey>, context: &[u8], wrap: &str) 
     }
 }
 
-/// The number orders the backups, so a wrong clock cannot make an old backup the newest one.
+/// Builds a backup id. The sequence number comes first, so a wrong clock cannot reorder backups.
 pub(super) fn new_id(number: u64, time_us: u64, run: Run) -> String {
     let time = UNIX_EPOCH + Duration::from_secs((time_us / 1_000_000).min(SECONDS_MAX));
     let time = humantime::format_rfc3339_seconds(time).to_string().replace(['-', ':'], "");
     format!("{number:06}-{time}-{:04x}", run.0 >> 48)
 }
 
-/// None if `id` is not a backup id.
+/// Extracts the sequence number, or returns `None` if `id` is malformed.
 pub(super) fn number_of(id: &str) -> Option<u64> {
     match id.split('-').collect::<Vec<_>>()[..] {
         [number, time, random] if time.len() == 16 && random.len() == 4 => number.parse().ok(),
@@ -168,7 +168,7 @@ pub(super) fn number_of(id: &str) -> Option<u64> {
     }
 }
 
-/// The manifests, the oldest first.
+/// Lists the manifests, oldest first.
 pub(super) fn list(medium: &dyn Medium) -> Result<Vec<Object>> {
     let mut objects = medium.list(Group::Backups)?;
     objects.retain(|object| number_of(&object.name).is_some());

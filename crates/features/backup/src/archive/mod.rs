@@ -13,7 +13,7 @@
 //!
 //! Start at [`Archive`]. All calls block. `docs/internals/backups.md` describes the format and its rationale.
 //!
-//! Does not know: the contents of the streams.
+//! Stream contents are opaque to this module.
 
 mod catalog;
 mod check;
@@ -45,21 +45,21 @@ use medium::{Group, Medium};
 use std::{collections::HashSet, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// The approximate minimum of packs per part, and the maximum number of parts, for [`Archive::check_part`].
+/// Approximate minimum packs per part, and maximum number of parts, for [`Archive::check_part`].
 const PART_PACKS_MIN: usize = 8;
 const PARTS_MAX: usize = 30;
 
-/// A request to a bucket is repeated for this long, unless the caller sets another time.
+/// Default time limit for retrying a bucket request.
 pub(crate) const RETRY_TIME: Duration = Duration::from_mins(15);
 
-/// The bounds for repeating a request to a bucket.
+/// Retry limits for bucket requests.
 #[derive(Clone)]
 struct Retry {
     time: Duration,
     stop: CancellationToken,
 }
 
-/// The backups of one realm at one place.
+/// A realm's backups in one file, folder or bucket.
 #[derive(Clone)]
 pub struct Archive {
     place: Place,
@@ -67,7 +67,7 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// The archive at `place`. Reads and writes nothing yet.
+    /// Creates a handle to the archive at `place`, without any I/O.
     ///
     /// # Errors
     /// `invalid` if a bucket lacks its endpoint or its credentials.
@@ -77,20 +77,20 @@ impl Archive {
         Ok(Self { place: place.clone(), retry })
     }
 
-    /// Repeats a request to a bucket for `time` at most, and not after `stop`.
+    /// Limits bucket retries to `time`, and aborts them when `stop` is cancelled.
     pub(crate) fn retrying(self, time: Duration, stop: &CancellationToken) -> Self {
         Self { retry: Retry { time, stop: stop.clone() }, ..self }
     }
 
-    /// The ids of the backups, the oldest first.
+    /// Lists backup ids, oldest first.
     ///
     /// # Errors
-    /// When the place cannot be read.
+    /// When the archive cannot be read.
     pub fn list(&self) -> Result<Vec<String>> {
         Ok(manifest::list(&*self.medium()?)?.into_iter().map(|object| object.name).collect())
     }
 
-    /// The backup with this id or this number. Without `id`, the newest backup.
+    /// Finds a backup by id or sequence number. Defaults to the newest.
     ///
     /// # Errors
     /// `not-found` if there is no such backup, `invalid` if its manifest is damaged.
@@ -116,14 +116,14 @@ impl Archive {
     /// Verifies each pack of `backup` against its hash. Needs no secret. Returns the number of bytes read.
     ///
     /// # Errors
-    /// `invalid`, with the names of the packs that are missing, cut or altered. No later backup builds on these.
+    /// `invalid`, listing the missing, truncated or corrupt packs. Later backups will not reuse them.
     pub fn check(&self, backup: &Backup) -> Result<u64> {
         let medium = self.medium()?;
         check::check(&*medium, &manifest::find(&*medium, Some(&backup.id))?, |_| true)
     }
 
-    /// As [`check`](Self::check), for a part of the newest backup. Each backup has its own part, so that 30 backups in
-    /// a row cover all packs.
+    /// Like [`check`](Self::check), but verifies a subset of the newest backup. The subset rotates, so 30 consecutive
+    /// backups cover all packs.
     ///
     /// # Errors
     /// As [`check`](Self::check); `not-found` if there is no backup.
@@ -135,7 +135,7 @@ impl Archive {
         check::check(&*medium, &newest, |id| id.ordinal() % parts == due)
     }
 
-    /// Whether a pack of the backup `id` is missing, or is known to be damaged. Reads no pack.
+    /// Whether backup `id` has a pack that is missing or marked as damaged. Does not read pack contents.
     pub fn is_damaged(&self, id: &str) -> Result<bool> {
         let medium = self.medium()?;
         Ok(manifest::find(&*medium, Some(id))?.missing_pack(&pack::sound(&*medium)?).is_some())
@@ -144,12 +144,12 @@ impl Archive {
     /// Opens `backup`. An encrypted backup needs the recovery key.
     ///
     /// # Errors
-    /// `denied` if the key is missing or is another key.
+    /// `denied` if the key is missing or wrong.
     pub fn read(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Reader> {
         Reader::begin(self.pick(backup, key)?)
     }
 
-    /// Opens `backup` for reads of single streams.
+    /// Opens `backup` for random access to its streams.
     pub fn pick(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Picker> {
         let medium = self.medium()?;
         let manifest = manifest::find(&*medium, Some(&backup.id))?;
@@ -160,7 +160,7 @@ impl Archive {
     /// the deleted backups.
     ///
     /// # Errors
-    /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
+    /// `invalid` if a manifest is corrupt. No packs are deleted then, since its references are unknown.
     pub fn retain(&self, retention: &Retention) -> Result<Vec<String>> {
         let medium = self.medium()?;
         let sound = pack::sound(&*medium)?;
@@ -173,8 +173,8 @@ impl Archive {
             }
             all.push(manifest.backup);
         }
-        // A worse backup never evicts a better one. One bad pack is a smaller loss than a missing disk, so backups
-        // without gaps keep their slots even if damaged.
+        // Never evict a more complete backup for a less complete one. One bad pack loses less than a missing disk, so
+        // backups without gaps keep their slots even if damaged.
         let mut expired = retention.expired(&all);
         let mut spare = |class: &[Backup]| {
             let gone = retention.expired(class);
@@ -197,7 +197,7 @@ impl Archive {
     }
 }
 
-/// Damage becomes the inner error, so that `?` passes on only the other errors.
+/// Moves corruption errors into the inner `Result`, so that `?` only propagates other errors.
 pub(crate) fn split_damage<T>(read: Result<T>) -> Result<Result<T>> {
     match read {
         Err(error) if error.kind != Kind::Invalid => Err(error),

@@ -22,8 +22,8 @@ use zeroize::Zeroizing;
 
 pub(super) const PACK_BYTES_MAX: usize = 8 << 20;
 pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
-/// Packs that are encrypted and written while the next one fills. The allocator keeps freed buffers for a while,
-/// so each pack costs about twice its size.
+/// Maximum packs being encrypted and written in the background. Each costs about twice its size, since the allocator
+/// retains freed buffers.
 const PACKS_UNDER_WAY_MAX: usize = 2;
 const TAG_BYTES: usize = 16;
 /// An empty object with a pack's name and this suffix marks the pack as damaged.
@@ -90,12 +90,12 @@ impl fmt::Display for Run {
 }
 
 impl PackId {
-    /// A stable number that is consecutive for the packs of a run.
+    /// Returns a stable number for the pack, consecutive within its run.
     pub(super) fn ordinal(self) -> u64 {
         self.run.0.wrapping_add(self.number.into())
     }
 
-    /// The last word sets it apart from the nonces of all pieces.
+    /// Returns the nonce for the pack's index. Its last word differs from that of all piece nonces.
     pub(super) fn index_nonce(self) -> Nonce {
         nonce([self.number, 0, 1])
     }
@@ -125,14 +125,14 @@ impl Piece {
         Self::from_bytes(&BASE64.decode(text.as_bytes()).ok()?)
     }
 
-    /// The hash comes first.
+    /// Serialises the piece, starting with its hash.
     pub(super) fn to_bytes(self) -> Vec<u8> {
         let numbers = [self.pack.number, self.offset, self.stored_bytes, self.plain_bytes];
         let numbers = numbers.map(u32::to_le_bytes);
         [&self.hash.0[..], &self.pack.run.0.to_le_bytes(), numbers.as_flattened()].concat()
     }
 
-    /// None for a piece beyond the limits.
+    /// Parses a piece. Returns `None` if it exceeds the size limits.
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (hash, rest) = bytes.split_first_chunk()?;
         let (run, rest) = rest.split_first_chunk()?;
@@ -181,7 +181,7 @@ pub(super) fn refused(_: ring::error::Unspecified) -> Error {
 /// The packs on a medium.
 pub(super) struct Listing {
     pub(super) sizes: BTreeMap<PackId, u64>,
-    /// The packs in which a read has found damage.
+    /// Packs marked as damaged.
     pub(super) damaged: BTreeSet<PackId>,
     /// The size of each [`index`].
     pub(super) indexes: BTreeMap<PackId, u64>,
@@ -204,7 +204,8 @@ pub(super) fn sound(medium: &dyn Medium) -> Result<BTreeMap<PackId, u64>> {
     Ok(sizes)
 }
 
-/// Keeps later backups from building on the pack. A file has no later backups. A folder refuses a second mark.
+/// Marks a pack as damaged, so later backups do not reuse it. Does nothing for single-file backups. In a folder, fails
+/// if already marked.
 pub(super) fn mark(medium: &dyn Medium, id: PackId) -> Result<()> {
     match medium.place() {
         Place::File(_) => Ok(()),
@@ -249,7 +250,7 @@ impl Packer {
         Self { medium, indexer, id: PackId { run, number: 0 }, bytes, pieces, under_way, written }
     }
 
-    /// `body` is the plain bytes, or their compressed form if that is shorter.
+    /// Appends a piece. `body` is the plaintext, compressed if that makes it smaller.
     pub(super) fn add(
         &mut self,
         cipher: &Arc<LessSafeKey>,
@@ -322,7 +323,7 @@ impl Packer {
         self.wait_until(0).map(|()| mem::take(&mut self.written))
     }
 
-    /// Ends the run. A finished run needs no indexes. The packs of an unfinished run stay only if they have indexes.
+    /// Cleans up the run. If it finished, removes its indexes. Otherwise removes its packs, unless they are indexed.
     pub(super) fn close(&mut self, is_finished: bool) -> Result<()> {
         self.under_way.drain(..).for_each(|writing| drop(writing.join()));
         let mut ids = (0..self.id.number).map(|number| PackId { number, ..self.id });

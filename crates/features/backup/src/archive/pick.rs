@@ -1,4 +1,4 @@
-//! Opens a backup with its key, and reads single streams.
+//! Random access to the streams of a backup.
 
 use super::{
     catalog::Record,
@@ -16,7 +16,7 @@ use std::{
     sync::Arc,
 };
 
-/// An open backup. It returns only bytes that match their hash.
+/// A random-access backup reader. All returned data is hash-verified.
 pub struct Picker {
     medium: Arc<dyn Medium>,
     manifest: Manifest,
@@ -60,13 +60,13 @@ impl Picker {
         Ok(Self { medium, manifest, catalog_cipher, data_ciphers, stored })
     }
 
-    /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
+    /// Locates the selected streams by name, reading only the catalog. Skips streams in corrupt catalog blocks.
     pub fn locate(&self, is_wanted: impl Fn(&str) -> bool) -> Result<HashMap<String, Located>> {
         let mut found = HashMap::new();
         let mut open = None;
         for block in self.blocks() {
             let Ok(records) = split_damage(block)? else {
-                // The block may have had the end of the open stream.
+                // Discard the current stream, which may continue in the corrupt block.
                 open = None;
                 continue;
             };
@@ -88,7 +88,7 @@ impl Picker {
     /// Finds a stream by name. Returns `None` only if the catalog is intact and does not list it.
     ///
     /// # Errors
-    /// `invalid` if a damaged block may have had the stream.
+    /// `invalid` if the stream may be listed in a corrupt catalog block.
     pub fn find(&self, name: &str) -> Result<Option<Located>> {
         match self.locate(|it| it == name)?.remove(name) {
             None => self.blocks().try_for_each(|block| block.map(drop)).map(|()| None),
@@ -96,7 +96,7 @@ impl Picker {
         }
     }
 
-    /// The bytes of a stream.
+    /// Reads an entire stream.
     ///
     /// # Errors
     /// `invalid` if the stream is damaged, or has more than `bytes_max` bytes.
@@ -110,7 +110,7 @@ impl Picker {
         Ok(bytes)
     }
 
-    /// The records of each block of the catalog.
+    /// Iterates over the catalog's blocks, decoding their records.
     pub(super) fn blocks(&self) -> impl Iterator<Item = Result<Vec<Record>>> {
         let Self { medium, manifest, catalog_cipher, .. } = self;
         manifest.catalog.iter().map(|block| manifest.block(&**medium, catalog_cipher, block))
@@ -136,7 +136,7 @@ impl Picker {
     }
 
     fn altered(&self, piece: &Piece) -> Error {
-        // A restore must also work from a place that it cannot write to.
+        // Ignore errors, since restoring from read-only storage must work.
         drop(pack::mark(&*self.medium, piece.pack));
         self.manifest.fault(&*self.medium, piece, "has been altered")
     }

@@ -1,11 +1,11 @@
-//! The three kinds of place, as people write them.
+//! Parses backup destinations: a file, a folder or a bucket.
 
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{fmt, path::PathBuf};
 
-/// How to reach the buckets of one server.
+/// S3 connection settings.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct S3 {
@@ -13,9 +13,9 @@ pub struct S3 {
     pub endpoint: String,
     /// The region of the bucket; empty for `us-east-1`.
     pub region: String,
-    /// The public half of the credentials.
+    /// The access key id.
     pub access_key: String,
-    /// The secret half.
+    /// The secret access key.
     pub secret_key: String,
 }
 
@@ -28,11 +28,11 @@ impl fmt::Debug for S3 {
 /// Where backups are stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// One whole backup. The file is never overwritten.
+    /// A single backup in one file, which is never overwritten.
     File(PathBuf),
-    /// Any number of backups, which share their data.
+    /// A folder of deduplicated backups.
     Folder(PathBuf),
-    /// The same in a bucket.
+    /// An S3 bucket of deduplicated backups.
     Bucket {
         /// `BUCKET` or `BUCKET/FOLDER`.
         path: String,
@@ -42,11 +42,11 @@ pub enum Place {
 }
 
 impl Place {
-    /// `s3://BUCKET/FOLDER` is a bucket. A folder that exists, or a path that ends with `/`, is a folder. Each other
-    /// path is a file.
+    /// Parses a destination. `s3://BUCKET/FOLDER` is a bucket, an existing directory or a path ending in `/` is a
+    /// folder, and anything else is a file.
     ///
     /// # Errors
-    /// `invalid` for an empty text or another scheme, and for a bucket without endpoint or credentials.
+    /// `invalid` for empty input, an unsupported scheme, or a bucket without endpoint or credentials.
     pub fn parse(text: &str, s3: &S3) -> Result<Self> {
         let refused = |why: &str| {
             Error::invalid(format!(
@@ -79,7 +79,7 @@ impl Place {
         place.check().map(|()| place)
     }
 
-    /// There is no default endpoint, so a mistake never sends a backup to a third party.
+    /// Validates bucket settings. The endpoint has no default, so a mistake cannot send a backup to a third party.
     pub(super) fn check(&self) -> Result<()> {
         let Self::Bucket { s3, .. } = self else { return Ok(()) };
         let host = ["https://", "http://"].iter().find_map(|it| s3.endpoint.strip_prefix(it));

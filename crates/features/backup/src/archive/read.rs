@@ -11,9 +11,9 @@ use bytes::{Bytes, BytesMut};
 use std::sync::{Arc, mpsc};
 use std::{iter::Flatten, mem, thread};
 
-/// Items go to the caller in batches of about this size, so that a small piece wakes no thread.
+/// Approximate batch size. Batching avoids a thread wake-up for every small piece.
 const BATCH_BYTES: u32 = 1 << 20;
-/// Batches that are decrypted before the caller asks for them.
+/// Number of batches to read ahead.
 const BATCHES_AHEAD_MAX: usize = 4;
 
 enum Item {
@@ -22,11 +22,11 @@ enum Item {
     Piece(Piece, Bytes),
 }
 
-/// An open backup. It returns only bytes that match their hash.
+/// A sequential backup reader. All returned data is hash-verified.
 pub struct Reader {
     picker: Arc<Picker>,
     items: Flatten<mpsc::IntoIter<Vec<Result<Item>>>>,
-    /// The [`Item::Stream`] that has ended the present stream.
+    /// The [`Item::Stream`] that ended the current stream.
     next: Option<Option<String>>,
 }
 
@@ -43,7 +43,7 @@ impl Reader {
         reading.map(|_| reader).map_err(no_thread)
     }
 
-    /// The name of the next stream. The unread rest of the present stream is verified and skipped.
+    /// Advances to the next stream and returns its name. Verifies and skips the rest of the current one.
     ///
     /// # Errors
     /// `invalid` if the backup is damaged.
@@ -52,7 +52,7 @@ impl Reader {
         Ok(self.next.take_if(|name| name.is_some()).flatten())
     }
 
-    /// Skips the rest of the present stream, even if it is damaged.
+    /// Skips the rest of the current stream, even if it is corrupt.
     pub fn skip(&mut self) -> Result<()> {
         while self.next.is_none() {
             drop(split_damage(self.piece())?);
@@ -60,7 +60,7 @@ impl Reader {
         Ok(())
     }
 
-    /// The next bytes of the present stream, at most 1 MiB. None at the stream's end.
+    /// Reads up to 1 MiB of the current stream. Returns `None` at its end.
     ///
     /// # Errors
     /// `invalid` if the backup is damaged.
@@ -78,7 +78,7 @@ impl Reader {
         Ok(None)
     }
 
-    /// The rest of the present stream.
+    /// Reads the rest of the current stream.
     ///
     /// # Errors
     /// `invalid` if the backup is damaged, or the stream has more than `bytes_max` bytes.
@@ -90,11 +90,11 @@ impl Reader {
             check_size(bytes, bytes_max)?;
             pieces.push(piece);
         }
-        // A buffer that grows piece by piece would end with up to twice the size.
+        // Concatenate once, since a growing buffer could allocate up to twice the size.
         Ok(pieces.concat())
     }
 
-    /// As [`bytes`](Self::bytes), for a stream with a known `hash`. Copies no byte, and hashes each byte once.
+    /// Like [`bytes`](Self::bytes), but for a stream with a known `hash`. Avoids copying and hashes the data only once.
     pub fn pieces(&mut self, hash: Hash, bytes_max: usize) -> Result<Vec<Bytes>> {
         let mut pieces = Vec::new();
         let mut hasher = blake3::Hasher::new();
@@ -119,19 +119,19 @@ fn ended() -> Error {
     Error::conflict("backup: reading ended early; open the backup again")
 }
 
-/// Damage is sent as an error in the place of its bytes. Each other error ends the reading.
+/// Sends all streams in batches. Corrupt data is replaced by an error item; other errors abort.
 fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> Result<()> {
     for block in picker.blocks() {
         let records =
             split_damage(block)?.or_else(|it| send(vec![Err(it)]).map(|()| Vec::new()))?;
-        // The bytes of the next pieces, from one request.
+        // Upcoming pieces, prefetched in one request.
         let mut fetched = BytesMut::new();
         let mut batch = Vec::new();
         let mut batch_bytes = 0;
         let mut open = |piece: &Piece, later: &[Record]| {
             if fetched.is_empty() {
                 let row = split_damage(picker.fetch(piece, end_of_row(piece, later)))?;
-                // The damage may be after this piece.
+                // If the combined read fails, retry just this piece, since the damage may be further on.
                 fetched = row.or_else(|_| picker.fetch(piece, piece.range().end))?;
             }
             let plain = picker.decrypt(piece, fetched.split_to(piece.stored_bytes as usize))?;
@@ -154,7 +154,7 @@ fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> 
     Ok(())
 }
 
-/// The end of the pieces that follow `first` both in the catalog and in its pack.
+/// Returns the end offset of the run of pieces after `first` that are contiguous in both catalog and pack.
 fn end_of_row(first: &Piece, later: &[Record]) -> u64 {
     let mut end = first.range().end;
     for record in later {

@@ -1,4 +1,4 @@
-//! Decides which scheduled backups stay.
+//! Retention policy for scheduled backups.
 
 use super::Backup;
 use std::collections::BTreeSet;
@@ -7,20 +7,20 @@ const DAY_US: u64 = 86_400_000_000;
 /// The Unix epoch was a Thursday, and weeks begin on Monday.
 const DAYS_BEFORE_EPOCH: u64 = 3;
 
-/// A backup stays if any rule keeps it. The rules count backups and not their age. So neither a long outage nor a
-/// wrong clock empties the archive.
+/// Keeps a backup if any rule selects it. Rules count backups instead of using age, so a long outage or wrong clock
+/// cannot empty the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retention {
-    /// The newest backups. The very newest one always stays.
+    /// Number of recent backups to keep. The newest is always kept.
     pub last: u32,
-    /// The last backup of each of this many days that have a backup. Days are those of UTC.
+    /// Number of daily backups to keep: the last of each UTC day that has one.
     pub daily: u32,
-    /// The same for weeks.
+    /// Number of weekly backups to keep: the last of each week that has one.
     pub weekly: u32,
 }
 
 impl Retention {
-    /// The ids of the backups that no rule keeps. `backups` has the oldest first.
+    /// Returns the ids of backups to delete. `backups` must be sorted oldest first.
     pub(super) fn expired(&self, backups: &[Backup]) -> Vec<String> {
         let mut days = BTreeSet::new();
         let mut weeks = BTreeSet::new();

@@ -7,11 +7,11 @@ use super::{
 };
 use althing_protocol::Result;
 
-/// While a backup runs, the sweep deletes nothing.
+/// Deletes unreferenced packs, unless a backup is running.
 ///
-/// The order of the three listings makes a lock needless. A backup that has ended before the marks are listed has
-/// its manifest. A backup that begins later writes packs that are not listed, and shares only the packs of manifests
-/// and the packs with an index.
+/// Listing packs, then markers, then manifests avoids the need for a lock. A backup that finished before the marker
+/// listing has a manifest. One that starts later writes unlisted packs, and only reuses packs that have a manifest or
+/// index.
 pub(super) fn sweep(medium: &dyn Medium) -> Result<()> {
     let pack::Listing { sizes: mut unneeded, damaged, indexes } = pack::list(medium)?;
     unneeded.retain(|id, _| !indexes.contains_key(id));

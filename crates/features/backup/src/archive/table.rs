@@ -10,12 +10,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A hash as the key, and then the value. A free slot has only zeros.
+/// A hash key followed by its value. All zeros means empty.
 pub(super) type Slot = [u8; Piece::BYTES];
 
 const KEY_BYTES: usize = 32;
 const SLOTS_FIRST: u64 = 1 << 10;
-/// The slots that one read fetches while the table grows.
+/// Slots read at a time when resizing.
 const SLOTS_AT_ONCE: usize = SLOTS_FIRST as usize;
 
 pub(super) struct Table {
@@ -23,7 +23,7 @@ pub(super) struct Table {
     file: File,
     slots: u64,
     taken: u64,
-    /// Clients choose the contents of capsules, and must not be able to choose their slots.
+    /// Randomises slot positions to prevent hash flooding, since clients control capsule contents.
     chance: RandomState,
 }
 
@@ -42,7 +42,7 @@ impl Table {
         Ok(self.search(&key.0)?.1)
     }
 
-    /// If the key is there already, the first value stays.
+    /// Inserts an entry, unless its key already exists.
     pub(super) fn insert(&mut self, slot: &[u8]) -> io::Result<()> {
         if self.taken * 2 >= self.slots {
             self.grow()?;
@@ -54,7 +54,7 @@ impl Table {
         Ok(())
     }
 
-    /// The position and the slot of `key`, or the position of the free slot for it.
+    /// Returns the offset and contents of `key`'s slot, or the offset of an empty slot for it.
     fn search(&self, key: &[u8]) -> io::Result<(u64, Option<Slot>)> {
         let mut number = self.chance.hash_one(key) % self.slots;
         let mut slot = [0; Piece::BYTES];

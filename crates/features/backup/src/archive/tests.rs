@@ -43,7 +43,7 @@ fn refusal<T>(result: Result<T>) -> String {
 }
 
 impl Store {
-    /// A name that ends with a slash is a folder.
+    /// Creates a temporary archive. A trailing slash in `name` selects a folder.
     fn at(name: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let place = Place::parse(&format!("{}/{name}", dir.path().display()), &S3::default());
@@ -111,7 +111,7 @@ fn streams_round_trip_through_a_file_and_a_folder() {
 }
 
 #[test]
-fn only_the_recovery_key_opens_a_backup_and_a_new_key_shares_nothing() {
+fn backup_needs_its_recovery_key_and_a_new_key_reuses_no_data() {
     let store = Store::at("b/");
     let secret = noise(1, 999);
     let other = SecretKey::from_seed(&[8; 32]);
@@ -143,7 +143,7 @@ fn an_increment_stores_only_the_change_and_outlives_its_base() {
     assert!(refusal(store.archive.find(Some("1"))).contains("retention has deleted it"));
     assert_eq!(store.archive.find(Some("2")).unwrap(), second);
 
-    // Once a pack is mostly garbage, its last pieces move, and the pack goes.
+    // Once a pack is mostly garbage, its live pieces are rewritten and it is deleted.
     store.take(&[&old[..MIB]]);
     let fourth = store.take(&[&old[..MIB]]);
     store.archive.retain(&NEWEST_ONLY).unwrap();
@@ -181,12 +181,12 @@ fn a_known_version_is_not_reread_even_after_a_backup_without_capsules() {
 }
 
 #[test]
-fn a_file_is_refused_wherever_it_is_cut_or_altered() {
+fn truncated_or_modified_backup_file_is_rejected() {
     let store = Store::at("b");
     store.take(&[b"some bytes"]);
     let path = store.dir.path().join("b");
     let whole = fs::read(&path).unwrap();
-    // The shortest field has 8 bytes.
+    // A step of 7 hits every field, since the shortest is 8 bytes.
     for at in (0..whole.len()).step_by(7) {
         let mut altered = whole.clone();
         altered[at] ^= 1;
@@ -200,7 +200,7 @@ fn a_file_is_refused_wherever_it_is_cut_or_altered() {
 }
 
 #[test]
-fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
+fn damaged_pack_is_reported_and_replaced_by_the_next_backup() {
     let store = Store::at("b/");
     let bytes = noise(1, 9_999);
     store.take(&[&bytes]);
@@ -223,7 +223,7 @@ fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
 }
 
 #[test]
-fn no_backup_builds_on_a_pack_in_which_any_read_has_found_damage() {
+fn packs_found_corrupt_by_any_read_are_not_reused() {
     let reads: [fn(&Store) -> bool; 3] = [
         |store| store.check().is_ok(),
         |store| store.archive.check_part().is_ok(),
@@ -292,7 +292,7 @@ fn a_backup_without_capsules_does_not_evict_one_with_capsules() {
 }
 
 #[test]
-fn a_stream_in_a_damaged_block_of_the_catalog_does_not_count_as_absent() {
+fn stream_in_a_corrupt_catalog_block_is_not_reported_as_absent() {
     let store = Store::at("b/");
     let picker = store.archive.pick(&store.take(&[b"keys"]), Some(&recovery())).unwrap();
     assert!(picker.find("another name").unwrap().is_none());
@@ -301,7 +301,7 @@ fn a_stream_in_a_damaged_block_of_the_catalog_does_not_count_as_absent() {
 }
 
 #[test]
-fn damage_costs_only_its_own_stream() {
+fn corruption_does_not_affect_other_streams() {
     let streams = [noise(1, 999), noise(2, 999), noise(3, 999)];
     for (store, folder) in [(Store::at("b"), ""), (Store::at("b/"), "b/packs")] {
         let mut writer = store.begin(store.plan(), &[]);
@@ -326,7 +326,7 @@ fn damage_costs_only_its_own_stream() {
 }
 
 #[test]
-fn a_damaged_manifest_stops_retention_but_no_backup() {
+fn corrupt_manifest_blocks_retention_but_not_new_backups() {
     let store = Store::at("b/");
     store.take(&[b"one"]);
     fs::write(&store.files("b/backups")[0], "althing backup 1 ").unwrap();
@@ -337,7 +337,7 @@ fn a_damaged_manifest_stops_retention_but_no_backup() {
 }
 
 #[test]
-fn a_header_that_was_rewritten_with_its_hash_does_not_open() {
+fn tampered_header_is_rejected_despite_a_valid_hash() {
     let store = Store::at("b/");
     store.take(&[b"one"]);
     let path = store.files("b/backups").remove(0);
@@ -385,7 +385,7 @@ fn an_interrupted_backup_is_cleaned_up_by_itself_or_the_next_one() {
     assert!(refusal(writer.finish()).contains("an earlier part failed"));
     assert!(["b/packs", "b/backups", "b/running"].iter().all(|it| store.files(it).is_empty()));
 
-    // A killed process leaves a mark without a lock, and packs. Other files belong to other people.
+    // Simulate a killed process's unlocked marker and pack, plus an unrelated file.
     for name in ["running/00000000000000aa", "packs/00000000000000aa-000000", "packs/notes.txt"] {
         fs::write(store.dir.path().join("b").join(name), "remains").unwrap();
     }
@@ -401,7 +401,7 @@ fn an_interrupted_backup_is_cleaned_up_by_itself_or_the_next_one() {
 }
 
 #[test]
-fn a_backup_leaves_the_reserve_of_the_node() {
+fn backup_respects_the_free_space_reserve() {
     for (store, folder) in [(Store::at("b"), ""), (Store::at("b/"), "b/packs")] {
         let writer = store.archive.write(Plan { reserve_bytes: u64::MAX, ..store.plan() });
         let error = writer.and_then(Writer::finish).unwrap_err();
@@ -468,7 +468,7 @@ fn retention_counts_backups_and_keeps_manual_ones() {
             .collect::<Vec<_>>()
     };
     let hourly: Vec<u64> = (0..20 * 24).collect();
-    // Hours 96, 264 and 432 begin Mondays.
+    // Hours 96, 264 and 432 fall on Monday at 00:00.
     assert_eq!(
         kept(&hourly, Retention { last: 2, daily: 2, weekly: 3 }),
         [5, 263, 431, 455, 478, 479]

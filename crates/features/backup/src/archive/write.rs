@@ -25,7 +25,7 @@ use zstd::bulk::Compressor;
 
 const PIECE_BYTES_MIN: usize = 32 << 10;
 const PIECE_BYTES_USUAL: usize = 128 << 10;
-/// Several pieces, so that few bytes move to the front after each round of cuts.
+/// Holds several pieces, to amortise moving leftover bytes to the front after chunking.
 const BUFFER_BYTES: usize = 4 * PIECE_BYTES_MAX;
 const COMPRESSION_LEVEL: i32 = 1;
 const MARK_RENEWAL: Duration = Duration::from_secs(60);
@@ -36,27 +36,27 @@ const BASES_SEARCHED_MAX: usize = 100;
 pub struct Plan {
     /// The unencrypted metadata.
     pub header: Header,
-    /// The public half of the recovery key. Without it, the backup is not encrypted.
+    /// The public recovery key to encrypt to, or `None` for no encryption.
     pub recipient: Option<PublicKey>,
-    /// Opens the catalog for later backups. A backup with another secret shares no data with this one.
+    /// Lets later backups decrypt the catalog. Deduplication only works between backups with the same secret.
     pub secret: [u8; 32],
-    /// A folder for temporary files. They have no names, so a crash leaves none.
+    /// Directory for anonymous temporary files, which cannot outlive a crash.
     pub scratch: PathBuf,
     /// The space to leave free if the backup is on the same disk as `scratch`.
     pub reserve_bytes: u64,
 }
 
-/// The kind of a stream's bytes.
+/// How a stream's data should be processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// The bytes are cut by their content and compressed.
+    /// Apply content-defined chunking and compression.
     Plain,
-    /// The bytes are compressed or encrypted already, so both steps would gain nothing.
+    /// Already compressed or encrypted, so skip content-defined chunking and compression.
     Sealed,
 }
 
-/// A backup under way. If it is dropped before [`Self::finish`], it removes its packs. In a bucket, the packs stay
-/// for the next backup.
+/// A backup in progress. Dropping it before [`Self::finish`] deletes its packs, except in a bucket, where the next
+/// backup reuses them.
 pub struct Writer {
     medium: Arc<dyn Medium>,
     plan: Plan,
@@ -66,16 +66,16 @@ pub struct Writer {
     packer: Packer,
     /// The indexed packs of earlier runs, and whether each may hold capsules.
     unfinished: Vec<(PackId, bool)>,
-    /// The data key, as the manifest has it.
+    /// The wrapped data key, in manifest format.
     wrapped_key: String,
     catalog_cipher: Arc<LessSafeKey>,
     data_cipher: Arc<LessSafeKey>,
     compressor: Compressor<'static>,
     buffer: Vec<u8>,
-    /// The catalog's open block, and its stored blocks.
+    /// The catalog block being filled. `catalog` lists those already stored.
     block: Vec<u8>,
     catalog: Vec<Piece>,
-    /// The bytes that this backup needs of each pack.
+    /// Bytes that this backup references in each pack.
     used: BTreeMap<PackId, u64>,
     marked: Instant,
     stage: Stage,
@@ -84,9 +84,9 @@ pub struct Writer {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Open,
-    /// A stream has begun and has not ended. If the stage stays, the stream has failed.
+    /// A stream is being written. The writer stays in this stage if that fails.
     InStream,
-    /// The manifest may have arrived, even if its write has failed.
+    /// The manifest is being written, and may exist even if the write reported an error.
     Publishing,
     Done,
 }
@@ -94,7 +94,7 @@ enum Stage {
 impl Writer {
     pub(super) fn begin(medium: Arc<dyn Medium>, plan: Plan) -> Result<Self> {
         let resumes = matches!(medium.place(), Place::Bucket { .. });
-        // The remains of an interrupted backup may be the reason why the disk is full.
+        // Clean up interrupted backups first, since they may be filling the disk.
         if (resumes && index::trim(&*medium)? || !medium.list(Group::Running)?.is_empty())
             && let Err(error) = sweep::sweep(&*medium)
         {
@@ -130,7 +130,7 @@ impl Writer {
             wrapped_key,
             catalog_cipher,
         };
-        // The mark comes first: from now on, no sweep deletes a pack of the backups that this one builds on.
+        // Write the marker first, so a sweep cannot delete packs that this backup will reuse.
         writer.medium.mark(&run.to_string())?;
         writer.learn()?;
         if resumes {
@@ -139,8 +139,8 @@ impl Writer {
         Ok(writer)
     }
 
-    /// Builds on the newest backup. A backup with capsules also builds on the last one with capsules, and on the last
-    /// complete one.
+    /// Loads the newest backup for deduplication. If capsules are included, also loads the last backup with capsules
+    /// and the last complete one.
     fn learn(&mut self) -> Result<()> {
         let medium = &*self.medium;
         let header = &self.plan.header;
@@ -178,7 +178,7 @@ impl Writer {
     /// version must always identify the same bytes.
     ///
     /// # Errors
-    /// When the place or the temporary files fail.
+    /// On an I/O error in the archive or temporary files.
     pub fn reuse(&mut self, name: &str, version: &[u8]) -> Result<bool> {
         let version = version_hash(name, version);
         let Some(numbers) = self.known.stream(&version)? else { return Ok(false) };
@@ -193,7 +193,7 @@ impl Writer {
     /// Adds a stream, and returns its size. With a `version`, the next backup can [reuse](Self::reuse) the stream.
     ///
     /// # Errors
-    /// When `source` or the place fails. The backup cannot be finished then.
+    /// If reading `source` or writing the archive fails. The backup can then no longer be finished.
     pub fn add(
         &mut self,
         name: &str,
@@ -211,7 +211,7 @@ impl Writer {
             let read = source.by_ref().take(room as u64).read_to_end(&mut buffer);
             is_last = read.map_err(|error| not_read(name, error))? < room;
             let mut rest = &buffer[..];
-            // A cut is final only if the longest piece would have fitted.
+            // A chunk boundary is only final once a maximum-size piece is buffered.
             while rest.len() >= PIECE_BYTES_MAX || (is_last && !rest.is_empty()) {
                 let piece;
                 (piece, rest) = rest.split_at(first_cut(rest, content));
@@ -266,7 +266,7 @@ impl Writer {
         self.packer.add(cipher, hash, plain.len(), body)
     }
 
-    /// Makes `piece` the next piece of the open stream.
+    /// Appends `piece` to the current stream.
     fn note(&mut self, piece: Piece) -> Result<()> {
         let range = piece.range();
         *self.used.entry(piece.pack).or_default() += range.end - range.start;
@@ -295,15 +295,15 @@ impl Writer {
         Ok(())
     }
 
-    /// Notes the number of things that the backup lacks.
+    /// Records the number of items missing from the backup.
     pub fn set_gaps(&mut self, gaps: u64) {
         self.backup.gaps = gaps;
     }
 
-    /// Writes the manifest. Only now does the backup exist.
+    /// Commits the backup by writing its manifest.
     ///
     /// # Errors
-    /// When the place fails, or has lost a pack meanwhile.
+    /// If writing fails, or a pack has disappeared from the archive.
     pub fn finish(mut self) -> Result<Backup> {
         self.check_is_open()?;
         self.store_block()?;
@@ -342,14 +342,14 @@ impl Writer {
         Ok(manifest)
     }
 
-    /// If a step fails, a later backup or sweep does the rest.
+    /// Cleans up after the run. On failure, a later backup or sweep finishes the job.
     fn clean_up(&mut self) -> Result<()> {
         if self.stage == Stage::Publishing {
             self.medium.remove(Group::Backups, &self.backup.id)?;
         }
         self.packer.close(self.stage == Stage::Done)?;
         self.medium.remove(Group::Running, &self.run.to_string())?;
-        // Only a backup with all capsules takes the place of a run with capsules.
+        // Only a complete backup supersedes an interrupted run that included capsules.
         let is_complete = self.backup.header.capsules && self.backup.gaps == 0;
         self.unfinished.retain(|(_, has_capsules)| is_complete || !has_capsules);
         if self.stage != Stage::Done || self.unfinished.is_empty() {
@@ -378,7 +378,7 @@ fn version_hash(name: &str, version: &[u8]) -> Hash {
     Hash::of(&[&Hash::of(name.as_bytes()).0, version].concat())
 }
 
-/// A source may carry an error of ours, which keeps its kind.
+/// Converts a source's I/O error, preserving any Althing error that it wraps.
 fn not_read(name: &str, error: io::Error) -> Error {
     error.downcast().unwrap_or_else(|error: io::Error| {
         Error::unavailable(format!("backup: {name} cannot be read: {error}; run `althing doctor`"))

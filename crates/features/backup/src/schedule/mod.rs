@@ -29,7 +29,7 @@ use std::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// The duty of a machine that has a schedule.
+/// Duty id for scheduled backups.
 pub const DUTY: &str = "backup";
 
 /// The schedule of one node.
@@ -39,19 +39,19 @@ pub struct Options {
     pub place: Place,
     /// The time from the start of one backup to the start of the next.
     pub interval: Duration,
-    /// Without it, the interval counts from the start of the last backup.
+    /// Time of day to start. If `None`, the interval counts from the last backup's start.
     pub at: Option<TimeOfDay>,
-    /// Whether the backups hold the bytes of capsules.
+    /// Whether to include capsule contents.
     pub capsules: bool,
-    /// The backups that stay.
+    /// Which backups to keep.
     pub retention: Retention,
 }
 
 /// Runs this node's schedule, and reports the status of the realm's backups.
 pub struct Schedule {
-    /// Takes the backups, also those that a person asks for.
+    /// Runs both scheduled and manual backups.
     pub backups: Arc<Backups>,
-    /// The options in force, and the token that a change or the node's stop cancels.
+    /// The current options, and a token cancelled on reconfiguration or shutdown.
     options: Mutex<(Option<Options>, CancellationToken)>,
     /// State that could not be written to the realm. Without it, the node would back up continuously.
     unwritten: Mutex<Option<Scheduled>>,
@@ -59,7 +59,7 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// Without `options`, the node only ends the schedule that it had before.
+    /// Creates the scheduler. Without `options`, it only clears this node's previous schedule.
     pub fn new(backups: Arc<Backups>, options: Option<Options>) -> Arc<Self> {
         let unwritten = Mutex::default();
         let recovery_key = recovery::Cache::default();
@@ -76,7 +76,7 @@ impl Schedule {
     /// The last good backup and the state of the schedule, whichever node runs it.
     ///
     /// # Errors
-    /// `unavailable` when the state cannot be as fresh as `read`.
+    /// `unavailable` if the freshness `read` cannot be met.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
         let mut status = self.backups.capsules.inspect(read, |_, view| Status::noted(view)).await?;
         status.recovery_key =

@@ -8,7 +8,7 @@ use althing_operations::text::shell_word;
 use althing_protocol::if_exists;
 use std::{fs, path::Path};
 
-/// A schedule that waits for the owner.
+/// A restored schedule, paused until the owner resumes it.
 pub struct Paused {
     /// The old machine's `backup.to`.
     to: String,
@@ -23,7 +23,7 @@ impl Paused {
         fs::read_to_string(dir.join(Self::FILE)).ok().map(|to| Self { to })
     }
 
-    /// Blocks.
+    /// Deletes the paused-schedule file. Blocking.
     pub(super) fn forget(dir: &Path) {
         if let Err(error) = if_exists(fs::remove_file(dir.join(Self::FILE))) {
             tracing::warn!(%error, "cannot remove {}", Self::FILE);

@@ -17,14 +17,14 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 const LEASE: &str = "althing/backup";
-/// A lease lasts one interval, but within these bounds.
+/// Bounds for the lease duration, which otherwise equals the backup interval.
 const LEASE_TIME_MIN: Duration = Duration::from_secs(5);
 const LEASE_TIME_MAX: Duration = Duration::from_secs(120);
 /// Poll interval while a backup is due but another node has the lease, or the realm has no leader.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A longer wait would miss that the machine has slept, or that its clock was set.
+/// Maximum sleep, so that a system suspend or clock change is noticed.
 const WAIT_MAX: Duration = Duration::from_secs(60);
-/// The pause after a failure doubles, from the first of these times to the second. It never exceeds the interval.
+/// Exponential backoff after a failure, also capped at the backup interval.
 const PAUSES: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
 
 /// Runs the schedule with the options that are in force, until the node stops.
@@ -60,7 +60,7 @@ async fn run(member: Member<'_>, stopping: &CancellationToken) {
     }
 }
 
-/// If this node ran the schedule last and has none now, the schedule has ended. Another member may begin it again.
+/// Deletes the stored schedule if this node was the last to run it. Another member may recreate it.
 async fn withdraw(schedule: &Schedule) {
     *schedule.unwritten.lock() = None;
     let backups = &schedule.backups;
@@ -170,7 +170,7 @@ impl Member<'_> {
         let archive =
             Archive::open(&place)?.retrying(retry_time, self.schedule.backups.node.stopping());
         let request = Request { place, capsules, secrets: false, scheduled: true, retry_time };
-        // First, so that this backup stores damaged data again. The backup itself reports a place that fails.
+        // Verify first, so this backup rewrites any corrupt data. The backup itself reports an unreachable destination.
         let checked = archive.clone();
         if let Err(error) = blocking(move || checked.check_part()).await
             && error.kind == Kind::Invalid
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn missed_nights_are_made_up_once_and_do_not_move_the_hour() {
+    fn missed_backups_catch_up_once_without_shifting_the_schedule() {
         let day = Duration::from_hours(24);
         let us = |hours: u64| hours * 3_600_000_000;
         let at = TimeOfDay::parse("03:00", "UTC", day).ok();

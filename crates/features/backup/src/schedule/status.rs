@@ -1,4 +1,4 @@
-//! The last good backup, a flaw, and the state of the schedule. They are keys of `sys`, so all nodes say the same.
+//! Backup status: last success, outstanding defect and schedule state. Stored in `sys`, so all nodes agree.
 
 use crate::{
     Backups,
@@ -18,10 +18,10 @@ pub const FLAW: &str = "/.althing/nodes/backup/flaw";
 /// The key of the schedule's state.
 pub const SCHEDULE: &str = "/.althing/nodes/backup/schedule";
 
-/// The clocks of two members may differ by this much.
+/// Tolerated clock skew between members.
 const CLOCKS_APART_US_MAX: u64 = 60_000_000;
 
-/// The backups of the realm.
+/// The realm's backup status.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupStatus")]
 pub struct Status {
@@ -34,7 +34,7 @@ pub struct Status {
     /// Present if the newest backup cannot be restored in full.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flaw: Option<Flaw>,
-    /// The public half of the realm's recovery key, if the realm has one.
+    /// The realm's public recovery key, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery_key: Option<String>,
 }
@@ -45,36 +45,36 @@ pub struct Status {
 pub struct Flaw {
     /// The id of the backup. Empty if it ran out of space.
     pub id: String,
-    /// Its file, folder or bucket.
+    /// The destination file, folder or bucket.
     pub to: String,
     /// Whether it should include file contents. If so, only a backup that includes them clears the flaw.
     pub capsules: bool,
-    /// One fault, a semicolon, and the remedy.
+    /// The error and how to fix it, separated by a semicolon.
     pub reason: String,
 }
 
 /// A backup that was written completely.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LastBackup {
-    /// Its id at its place.
+    /// The backup's id within its archive.
     pub id: String,
-    /// Its file, folder or bucket.
+    /// The destination file, folder or bucket.
     pub to: String,
-    /// The number of the member that took it.
+    /// The id of the member that took the backup.
     pub member: u64,
-    /// Its start, in microseconds since the Unix epoch.
+    /// Start time, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The last entry in its state.
+    /// The index of the last log entry in the backed-up state.
     pub index: u64,
     /// The size of its contents.
     pub bytes: u64,
     /// Whether it includes file contents.
     pub capsules: bool,
-    /// Whether only the recovery key opens it.
+    /// Whether the backup is encrypted to the recovery key.
     pub is_encrypted: bool,
-    /// Whether the schedule took it.
+    /// Whether this was a scheduled backup.
     pub is_scheduled: bool,
-    /// The public half of the recovery key that opens it. An older node leaves this out.
+    /// The public recovery key that the backup is encrypted to. Omitted by older nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<String>,
 }
@@ -87,17 +87,17 @@ pub struct Scheduled {
     pub to: String,
     /// The time from one backup to the next.
     pub interval_seconds: u64,
-    /// The number of the member that ran the schedule last.
+    /// The id of the member that last ran the schedule.
     pub member: u64,
-    /// The beginning of the schedule, in microseconds since the Unix epoch.
+    /// When the schedule was created, in microseconds since the Unix epoch.
     pub since_us: u64,
     /// The start of its last backup, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_us: Option<u64>,
-    /// The public half of the recovery key that opens its last backup.
+    /// The public recovery key that the last scheduled backup is encrypted to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<String>,
-    /// If the last attempt failed: the error, a semicolon, and the remedy.
+    /// The last attempt's error and how to fix it, separated by a semicolon. Absent after a success.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
     /// Whether the error may clear up by itself, as when a bucket is unreachable.
@@ -105,7 +105,7 @@ pub struct Scheduled {
 }
 
 impl Status {
-    /// The status in `view`, which has these `grants`. Blocks.
+    /// Reads the status from `view`, taking the recovery key from `grants`. Blocking.
     pub fn of(view: &View, grants: &[(u64, v1::Grant)]) -> Result<Self> {
         let recovery_key = recovery::among(grants).map(|key| key.to_string());
         Ok(Self { recovery_key, ..Self::noted(view)? })
@@ -128,7 +128,7 @@ fn read<T: DeserializeOwned>(view: &View, key: &str) -> Result<Option<T>> {
 }
 
 impl Scheduled {
-    /// Whether the last good backup is older than two intervals. A backup from the far future is not fresh either.
+    /// Whether the last good backup is more than two intervals old, or dated far in the future.
     pub fn is_overdue(&self, now_us: u64) -> bool {
         let two_intervals_us = self.interval_seconds.saturating_mul(2_000_000);
         let last_us = self.last_us.unwrap_or(self.since_us);
@@ -140,7 +140,7 @@ impl Scheduled {
 /// Records a backup in the realm. Only a backup without `gaps` becomes the last good one.
 ///
 /// # Errors
-/// `denied`, with the command, if the realm lacks the nodes' grant.
+/// `denied` if the nodes lack the required grant. The message includes the command to add it.
 pub(crate) async fn record(
     backups: &Backups,
     place: &Place,
@@ -150,7 +150,7 @@ pub(crate) async fn record(
     let capsules = backup.header.capsules;
     let before =
         backups.capsules.inspect(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
-    // A backup without capsules says nothing about them.
+    // A backup without capsules cannot supersede a flaw in one that included them.
     let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
     if let Some(reason) = gaps.last().cloned() {
         let flaw = Flaw { id: backup.id.clone(), to: place.to_string(), capsules, reason };

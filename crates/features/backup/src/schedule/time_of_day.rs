@@ -7,17 +7,17 @@ use std::time::Duration;
 
 const DAY: Duration = Duration::from_hours(24);
 
-/// A time on the wall clock, every so many days.
+/// A wall-clock time that recurs every N days.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeOfDay {
     time: NaiveTime,
-    /// None for the zone of this machine.
+    /// The time zone, or `None` for the system's.
     zone: Option<Tz>,
     days: usize,
 }
 
 impl TimeOfDay {
-    /// Reads the settings of these names. An empty `zone` is the zone of this machine.
+    /// Parses the schedule settings. An empty `zone` selects the system time zone.
     ///
     /// # Errors
     /// `invalid`, naming the setting.
@@ -54,7 +54,7 @@ impl TimeOfDay {
         let start_on = |day: NaiveDate| {
             let (wall, real) =
                 (day.and_time(self.time), |wall| zone.from_local_datetime(&wall).earliest());
-            // The clock skips an hour in spring.
+            // If DST skips this time, start an hour later.
             real(wall).or_else(|| real(wall.checked_add_signed(TimeDelta::hours(1))?))
         };
         let mut starts = last.date_naive().iter_days().filter_map(start_on).filter(|it| *it > last);
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_night_has_one_start_even_if_the_clock_changes() {
+    fn backup_starts_once_per_night_across_dst_changes() {
         let us = |time| DateTime::parse_from_rfc3339(time).unwrap().timestamp_micros() as u64;
         for (days, last, next) in [
             (1, "2026-01-10T12:00:00+01:00", "2026-01-11T02:30:00+01:00"),

@@ -14,9 +14,9 @@ use std::{
 };
 use tokio::task::JoinHandle;
 
-/// Chunks that are fetched while the archive takes another one.
+/// Number of chunks to prefetch.
 const AHEAD: usize = 4;
-/// Lost capsules that a warning names.
+/// Maximum number of lost capsules listed in a warning.
 const PATHS_NAMED_MAX: usize = 10;
 
 /// Returns a chunk's bytes, or `None` if no member has it.
@@ -25,7 +25,7 @@ type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;
 struct Copying<'a> {
     work: &'a Work,
     writer: &'a mut Writer,
-    /// The chunks that came by a list. The first half of each name is enough, and takes half the memory.
+    /// Chunks already seen in chunk lists. Hashes are truncated to halve memory use.
     listed: HashSet<[u8; 16]>,
     fetches: VecDeque<(Hash, Fetch)>,
     lost: HashSet<Hash>,
@@ -80,7 +80,7 @@ impl Copying<'_> {
                 self.lost.insert(name);
                 continue;
             };
-            // The name is the hash of the bytes, so there is only one version.
+            // Chunks are content-addressed, so a constant version suffices.
             let stream = Stream::Chunk(name).to_string();
             self.writer.add(&stream, Some(&[]), Content::Sealed, &stored[..])?;
         }

@@ -1,4 +1,4 @@
-//! A running node writes one state of its realm, and all that belongs to this state, into an archive.
+//! Takes a consistent backup of a running node's realm state and associated data.
 
 mod chunks;
 
@@ -32,27 +32,27 @@ pub struct Backups {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) outbound: Arc<Outbound>,
-    /// The name of the credential; empty for no heartbeat.
+    /// The heartbeat webhook's credential name; empty to disable it.
     pub(crate) webhook: String,
     /// The data directory.
     pub(crate) dir: PathBuf,
     reserve_bytes: u64,
-    /// One backup runs on a node at a time.
+    /// Limits the node to one backup at a time.
     turn: Arc<Semaphore>,
 }
 
 /// A backup to take.
 #[derive(Clone)]
 pub struct Request {
-    /// Where it goes.
+    /// The destination.
     pub place: Place,
-    /// Whether it holds the chunks of capsules.
+    /// Whether to include capsule contents.
     pub capsules: bool,
-    /// Whether it holds the secret keys of the node and of its callers.
+    /// Whether to include the node's and callers' secret keys.
     pub secrets: bool,
-    /// Whether retention may delete it.
+    /// Whether this is a scheduled backup, which retention may delete.
     pub scheduled: bool,
-    /// A request to a bucket is repeated for this long.
+    /// How long to retry a bucket request.
     pub retry_time: Duration,
 }
 
@@ -88,7 +88,7 @@ impl Backups {
     /// Takes a backup and records it in the realm. Dropping the future cancels the work and leaves no backup.
     ///
     /// # Errors
-    /// When the place refuses the backup, or a silent member has a part of the realm.
+    /// If the destination rejects the backup, or required data is on an offline member.
     pub async fn take(self: &Arc<Self>, request: Request) -> Result<Taken> {
         let realm = &self.node.realm;
         if realm.observes() {
@@ -97,13 +97,13 @@ impl Backups {
             ));
         }
         let turn = Arc::clone(&self.turn).acquire_owned().await;
-        // Without a majority, a backup matters most.
+        // Continue without a quorum, since that is when a backup matters most.
         let is_fresh = match realm.view(Freshness::Linearizable).await {
             Err(error) if error.kind == Kind::Unavailable && realm.stopped().is_none() => false,
             fresh => fresh.map(|_| true)?,
         };
-        // Recently deleted files are not in the state until this step. A realm that rejects writes needs its backup all
-        // the more.
+        // Add recently deleted files to the state. Continue on failure, since a realm that rejects writes needs a
+        // backup most.
         if is_fresh && let Err(error) = self.capsules.fill_trash(Freshness::Local).await {
             tracing::warn!(%error, "the newest files in the trash are missing from the backup");
         }
@@ -146,7 +146,7 @@ impl Backups {
         Some(format!("{place}: {fault}"))
     }
 
-    /// Returns the backup and its gaps. Blocks.
+    /// Writes the backup and returns it with a list of missing items. Blocking.
     fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
         let realm = &self.node.realm;
         let capsules = &self.capsules;
@@ -172,7 +172,7 @@ impl Backups {
         }
         let needed =
             work.request.capsules.then(|| capsules.needed(moment.view(), &self.dir)).transpose()?;
-        // Chunks may take hours. Meanwhile the log must be cut, and the state must reuse its pages.
+        // Release the view before copying chunks, which may take hours, so log compaction and page reuse can continue.
         drop(moment);
         if let Some(needed) = needed {
             gaps.extend(chunks::add(work, &mut writer, &needed)?);
@@ -194,7 +194,8 @@ impl Backups {
         Ok(Plan {
             header,
             recipient: recovery::of(&self.node.realm, view)?,
-            // The genesis has a random nonce, all members have it, and the realm's id does not give it away.
+            // The genesis works as a shared secret: it has a random nonce, all members know it, and the realm id does
+            // not reveal it.
             secret: blake3::derive_key("althing backup catalog v1", view.genesis()),
             scratch: self.dir.clone(),
             reserve_bytes: self.reserve_bytes,
@@ -232,7 +233,7 @@ fn add(writer: &mut Writer, stream: &Stream, bytes: &[u8]) -> Result<()> {
     writer.add(&stream.to_string(), None, Content::Plain, bytes).map(drop)
 }
 
-/// One backup on its blocking thread.
+/// Context for a backup running on a blocking thread.
 struct Work {
     backups: Arc<Backups>,
     runtime: Handle,
@@ -249,7 +250,7 @@ impl Work {
         if self.stop.is_cancelled() { Err(stopped()) } else { Ok(()) }
     }
 
-    /// Adds the output of `write`. The archive pulls and the realm pushes, so this needs a thread.
+    /// Adds the output of `write` as a stream. Uses a thread and pipe to adapt the writer to a reader.
     fn add_written(
         &self,
         writer: &mut Writer,
@@ -265,7 +266,7 @@ impl Work {
             });
             let writing = writing.map_err(failed)?;
             let input = Stoppable { input, stop: &self.stop };
-            // If the archive fails, the pipe closes, and the thread only reports that.
+            // Report archive errors first, since the thread would only see a broken pipe.
             writer.add(&stream.to_string(), None, Content::Plain, input)?;
             writing.join().map_err(|_| Error::internal("backup: a thread panicked"))?
         })

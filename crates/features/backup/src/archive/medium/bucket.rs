@@ -21,23 +21,23 @@ const ANSWER_WAIT: Duration = Duration::from_secs(30);
 /// Below this rate, the bucket counts as unreachable.
 const BYTES_PER_SECOND_MIN: u64 = 16 << 10;
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
-/// A bucket has no locks. If a mark was not renewed for this long, its writer counts as dead.
+/// Age at which an unrenewed in-progress marker is stale. Buckets have no locks to detect a dead writer.
 const MARK_SECONDS_MAX: i64 = 6 * 3_600;
-/// Written to find out the bucket's time, so that the members' clocks do not matter.
+/// A probe object written to read the server's time, avoiding reliance on members' clocks.
 const CLOCK: &str = "clock";
 
 pub(super) struct Bucket {
     place: Place,
     client: AmazonS3,
     folder: String,
-    /// The callers are plain threads. Only `drop` takes the runtime.
+    /// Runs requests for synchronous callers. `None` only during `drop`.
     runtime: Option<Runtime>,
     retry: Retry,
-    /// Before the first response, a wrong address is more likely than a network outage.
+    /// Whether the server has ever responded. Until then, a failure more likely means a wrong URL than an outage.
     has_answered: AtomicBool,
 }
 
-/// The failure of one try.
+/// The error from one request attempt.
 struct Fault {
     reason: String,
     may_pass: bool,
@@ -65,7 +65,7 @@ impl Bucket {
         format!("{}/{}/{name}", self.folder, group.name()).into()
     }
 
-    /// Waits for a request that moves `bytes`. None if the object does not exist.
+    /// Runs a request that transfers `bytes`. Returns `None` if the object does not exist.
     fn ask<T>(
         &self,
         bytes: u64,
@@ -84,7 +84,7 @@ impl Bucket {
                 Err(fault) => fault,
             };
             if since.get_or_insert_with(Instant::now).elapsed() >= *time {
-                // The requests that clean up must not wait as long again.
+                // Disable retries, so cleanup requests fail fast.
                 stop.cancel();
             }
             if !may_pass || stop.is_cancelled() {
@@ -137,7 +137,7 @@ impl Fault {
         // The innermost cause is the most useful: "Connection refused", or the server's message.
         let text = causes().last().map(ToString::to_string).unwrap_or_default();
         let between = |start, end| Some(text.split_once(start)?.1.split_once(end)?.0);
-        // The library keeps the type with the status private.
+        // Parse the status from the message, since the library's error type is private.
         let status = between("status code: ", " ");
         let code = between("<Code>", "</Code>");
         let may_pass = match status.and_then(|status| status.parse::<u16>().ok()) {
@@ -173,7 +173,7 @@ impl Medium for Bucket {
             while let Some(next) = self.once(0, listing.try_next()).await? {
                 let Some(object) = next else { return Ok(Some(objects)) };
                 let name = object.location.filename().unwrap_or_default();
-                // A deeper object may belong to another archive.
+                // Skip nested objects, which may belong to another archive.
                 if object.location == self.object(group, name) {
                     objects.push(Object { name: name.into(), bytes: object.size });
                 }

@@ -1,4 +1,4 @@
-//! The objects of one backup in one file: a first line, the objects, their table, its length and its hash.
+//! Single-file backups: a magic line, the objects, an object table, and the table's length and hash.
 
 use super::{Group, Medium, Object, Reserve, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan, manifest::MANIFEST_BYTES_MAX};
@@ -15,7 +15,7 @@ use std::{
 };
 
 const FIRST_LINE: &[u8] = b"althing backup file 1\n";
-/// The length of the table, and its hash.
+/// Size of the trailer: the table's length and hash.
 const END_BYTES: u64 = 8 + 32;
 
 pub(super) struct OneFile {
@@ -31,14 +31,14 @@ struct Contents {
     /// The start and the length of each object, by `GROUP/NAME`.
     table: BTreeMap<String, (u64, u64)>,
     end: u64,
-    /// The name of the file until the backup is whole.
+    /// The temporary path, until the backup is complete.
     partial: Option<PathBuf>,
 }
 
 impl OneFile {
     pub(super) fn open(path: &Path) -> Result<Self> {
         let refused = |why: &str| Error::invalid(format!("backup {}: {why}", path.display()));
-        // Opening a pipe would wait for ever.
+        // Check the file type first, since opening a FIFO would block forever.
         let metadata = fs::metadata(path).map_err(failed(path))?;
         if !metadata.is_file() {
             return Err(refused("is not a regular file; copy the backup into a file first"));
@@ -64,7 +64,7 @@ impl OneFile {
         Ok(Self::of(path, file, Reserve::default(), Contents { table, ..Contents::default() }))
     }
 
-    /// The temporary name is fixed, so the next attempt reuses a file left by a crash.
+    /// Creates the temporary file. Its name is fixed, so a file left by a crash is reused.
     pub(super) fn create(path: &Path, plan: &Plan) -> Result<Self> {
         check_is_free(path)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -80,7 +80,7 @@ impl OneFile {
                 path.display()
             )),
         })?;
-        // Before the lock, another backup may have given the open file its final name.
+        // Check again: another backup may have renamed this file before we locked it.
         check_is_free(path)?;
         let reserve = Reserve::on(&partial, plan);
         let contents = Contents { partial: Some(partial), ..Contents::default() };
@@ -175,12 +175,12 @@ impl Medium for OneFile {
         if group == Group::Backups { self.publish() } else { Ok(()) }
     }
 
-    /// The objects of an unfinished file go with the file.
+    /// Does nothing, since an unfinished file is deleted as a whole.
     fn remove(&self, _: Group, _: &str) -> Result<()> {
         Ok(())
     }
 
-    /// No second backup shares the file.
+    /// Does nothing, since a file holds only one backup.
     fn mark(&self, _: &str) -> Result<()> {
         Ok(())
     }

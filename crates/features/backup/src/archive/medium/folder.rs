@@ -28,7 +28,7 @@ impl Folder {
         Ok(Self { place, path: path.into(), reserve, mark: OnceLock::new() })
     }
 
-    /// Makes no parents. A missing parent often means that a disk is not mounted.
+    /// Creates the archive folder but not its parents, since a missing parent often means an unmounted disk.
     pub(super) fn create(path: &Path, plan: &Plan) -> Result<Self> {
         let groups = [Group::Backups, Group::Packs, Group::Running].map(|it| path.join(it.name()));
         for folder in [path.to_owned()].iter().chain(&groups) {
@@ -51,7 +51,8 @@ impl Folder {
         file.sync_data()
     }
 
-    /// The mark becomes the manifest. So a crash leaves no other temporary file, and one step ends the backup.
+    /// Writes the manifest into the marker file and renames it. This commits atomically, with no extra temporary file
+    /// to leak.
     fn publish(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let (mark, file) = self.mark.get().ok_or(ErrorKind::NotFound)?;
         flush_folder(&self.path.join(Group::Packs.name()))?;
@@ -100,7 +101,7 @@ impl Medium for Folder {
     fn remove(&self, group: Group, name: &str) -> Result<()> {
         let path = self.file(group, name);
         let was_there = if_exists(fs::remove_file(&path)).map_err(failed(&path))?.is_some();
-        // After a power cut, a manifest must not come back without its packs.
+        // Sync the deletion, so a power cut cannot resurrect a manifest whose packs are gone.
         if was_there && group == Group::Backups {
             flush_folder(&self.path.join(group.name())).map_err(failed(&path))?;
         }

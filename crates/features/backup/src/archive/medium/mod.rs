@@ -20,7 +20,7 @@ use std::{
 pub(super) enum Group {
     Backups,
     Packs,
-    /// A mark for each backup that has begun and has not ended.
+    /// Markers for backups in progress.
     Running,
 }
 
@@ -48,20 +48,21 @@ pub(super) trait Medium: Send + Sync {
     /// Returns fewer bytes if the object ends within `range`.
     fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>>;
 
-    /// An object of [`Group::Backups`] appears whole, and only after all earlier objects are durable.
+    /// Stores an object. Writes to [`Group::Backups`] are atomic, and happen only after all earlier objects are
+    /// durable.
     fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()>;
 
-    /// Succeeds also if the object is gone already.
+    /// Removes an object. Succeeds if it does not exist.
     fn remove(&self, group: Group, name: &str) -> Result<()>;
 
-    /// Sets or renews the mark of a running backup.
+    /// Creates or renews a backup's in-progress marker.
     fn mark(&self, run: &str) -> Result<()>;
 
-    /// Whether the writer of a mark may still be at work.
+    /// Whether the backup that owns a marker may still be running.
     fn is_running(&self, run: &str) -> Result<bool>;
 }
 
-/// With a `plan`, the medium is for writing.
+/// Opens the storage at `place`, for writing if `plan` is given.
 pub(super) fn open(place: &Place, retry: &Retry, plan: Option<&Plan>) -> Result<Arc<dyn Medium>> {
     Ok(match (place, plan) {
         (Place::File(path), None) => Arc::new(file::OneFile::open(path)?),
@@ -72,7 +73,7 @@ pub(super) fn open(place: &Place, retry: &Retry, plan: Option<&Plan>) -> Result<
     })
 }
 
-/// The free bytes that a backup leaves, so that it does not stop the node on the same disk.
+/// Free space that a backup must leave for a node on the same disk.
 #[derive(Clone, Copy, Default)]
 struct Reserve(u64);
 
@@ -102,7 +103,7 @@ fn read_range(file: &File, range: Range<u64>) -> io::Result<Vec<u8>> {
     file.read_exact_at(&mut bytes, range.start).map(|()| bytes)
 }
 
-/// Some network file systems cannot flush a folder.
+/// Syncs a directory, tolerating network file systems that do not support it.
 fn flush_folder(path: &Path) -> io::Result<()> {
     match File::open(path)?.sync_all() {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),

@@ -1,4 +1,4 @@
-//! Buckets that fail for a while, and runs that end early.
+//! Tests transient bucket failures and interrupted backups.
 
 use super::{
     server::{CUT, Server},
@@ -6,7 +6,7 @@ use super::{
 };
 use parking_lot::Mutex;
 
-/// The library itself sends a request four times.
+/// One more than the four attempts that the S3 library makes itself.
 const FAILURES: usize = 5;
 
 fn bucket() -> (Store, Arc<Mutex<Server>>) {
@@ -58,11 +58,11 @@ fn retries_end_on_rejection_wrong_address_stop_or_timeout() {
 }
 
 #[test]
-fn the_next_run_sends_only_the_packs_that_a_failed_or_killed_run_has_left_out() {
+fn backup_resumes_after_a_failed_or_killed_run() {
     let film = noise(1, 16 * MIB);
     for is_killed in [false, true] {
         let (store, server) = bucket();
-        // A killed run deletes nothing, not even its mark.
+        // A killed run cannot clean up, not even its marker.
         let fails =
             move |line: &str| line.contains("-000002 ") || is_killed && line.starts_with("POST");
         server.lock().fault = Some(Box::new(move |line| fails(line).then_some(403)));
@@ -80,7 +80,7 @@ fn the_next_run_sends_only_the_packs_that_a_failed_or_killed_run_has_left_out() 
 }
 
 #[test]
-fn the_packs_of_failed_runs_are_bounded_and_serve_no_other_key() {
+fn leftover_packs_are_bounded_and_not_reused_with_another_key() {
     let (store, server) = bucket();
     for run in 0..index::RUNS_MAX + 5 {
         let objects =

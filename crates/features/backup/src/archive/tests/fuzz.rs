@@ -13,10 +13,10 @@ use std::{collections::BTreeMap, fs, io::Write, sync::LazyLock};
 
 const STREAM_BYTES_MAX: usize = MIB;
 
-/// Deriving the key would take longer than most inputs.
+/// Cached, since deriving the key takes longer than running most inputs.
 static RECOVERY: LazyLock<SecretKey> = LazyLock::new(recovery);
 
-/// The bytes of each stream, or the damage in it.
+/// Each stream's contents or corruption error.
 type Streams = BTreeMap<String, Result<Vec<u8>>>;
 
 #[test]
@@ -33,7 +33,7 @@ fn check(input: &[u8]) -> bool {
     file.write_all(forge::file(input).as_deref().unwrap_or(input)).unwrap();
     let archive = Archive::open(&Place::File(file.path().into())).unwrap();
     is_intact(&archive).unwrap_or_else(|error| {
-        // Other kinds would blame the disk or the node. A panic of the reading thread also shows here.
+        // Other error kinds would wrongly indicate a disk or node fault. This also catches reader thread panics.
         assert!(matches!(error.kind, Kind::Invalid | Kind::NotFound | Kind::Denied), "{error}");
         false
     })

@@ -9,7 +9,7 @@ use std::{
     thread,
 };
 
-/// In place of a status: the connection ends without an answer.
+/// Pseudo status that closes the connection without responding.
 pub(super) const CUT: u16 = 0;
 
 /// Maps a request line to the status to fail with.

@@ -1,7 +1,7 @@
 //! Makes a backup file with valid hashes and encryption around any contents, so that mutations reach the parsers.
 //!
-//! The parts of an input are the file's table, the manifest, a block of the catalog, and the bodies of pieces. In the
-//! first two, words like `$PACK` stand for the values that depend on the other parts.
+//! An input consists of the object table, the manifest, a catalog block and piece bodies. In the first two,
+//! placeholders like `$PACK` are filled in from the other parts.
 
 use crate::archive::{
     Backup,
@@ -13,13 +13,13 @@ use data_encoding::BASE64;
 use ring::aead::{Aad, Nonce};
 use serde_json::json;
 
-/// Separates the parts. It occurs in no text.
+/// Separates the input's parts. Cannot occur in UTF-8 text.
 const SEPARATOR: [u8; 4] = [0xff, 0xfe, 0xfd, 0xfc];
 const KEY: [u8; 32] = [1; 32];
 const RUN: &str = "0000000000000000";
 const ID: &str = "000001-20260120T140000Z-0000";
 
-/// None if `input` does not have the parts.
+/// Builds a backup file from `input`. Returns `None` if parts are missing.
 pub(super) fn file(input: &[u8]) -> Option<Vec<u8>> {
     let [table, manifest, catalog, ref bodies @ ..] = parts(input)[..] else { return None };
     let mut pack = Vec::new();

@@ -4,26 +4,26 @@ use std::ops::RangeInclusive;
 
 use crate::{Colour, Fault, Step};
 
-/// Steps of one conversation on the I²C bus.
+/// Maximum number of steps in one I²C request.
 pub const I2C_STEPS_MAX: usize = 256;
-/// Bytes that one conversation sends and receives in all.
+/// Maximum total bytes sent and received in one I²C request.
 pub const I2C_BYTES_MAX: usize = 64 * 1024;
-/// The longest wait between two steps.
+/// Maximum delay between two I²C steps.
 pub const DELAY_US_MAX: u32 = 1_000_000;
-/// All waits of one conversation: the other devices of the bus wait as well.
+/// Maximum total delay in one I²C request, which blocks other devices on the bus.
 pub const DELAYS_US_MAX: u32 = 2_000_000;
-/// How long the host holds a line low, and how long it watches the line.
+/// Limit on both the start pulse and the edge capture window.
 pub const EDGES_US_MAX: u32 = 100_000;
-/// Changes of a line that one call records.
+/// Maximum number of edges captured per call.
 pub const EDGES_MAX: usize = 4096;
-/// The longest sound.
+/// Maximum beep duration.
 pub const BEEP_MS_MAX: u32 = 10_000;
-/// The speeds of a serial line.
+/// Supported baud rates.
 pub const BAUD: RangeInclusive<u32> = 50..=4_000_000;
 
 const ADDRESS_MAX: u8 = 0x7F;
 
-/// Validates an I²C conversation.
+/// Validates an I²C request.
 pub fn i2c(address: u8, steps: &[Step]) -> Result<(), Fault> {
     if address > ADDRESS_MAX {
         return invalid(format!(

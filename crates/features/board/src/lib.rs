@@ -15,7 +15,7 @@ pub use simulated::Simulated;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// One step of a conversation with a device on the I²C bus.
+/// One step of an I²C request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Sends these bytes.
@@ -29,13 +29,13 @@ pub enum Step {
 /// A level change on a GPIO line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Edge {
-    /// The line is high from then on.
+    /// Whether this is a rising edge.
     pub high: bool,
-    /// Microseconds after the host let go of the line.
+    /// Microseconds since the host released the line.
     pub at_us: u32,
 }
 
-/// Which changes of a line to wait for.
+/// Which edges to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Slope {
@@ -43,7 +43,7 @@ pub enum Slope {
     Rising,
     /// From high to low.
     Falling,
-    /// Either.
+    /// Rising or falling.
     Both,
 }
 
@@ -70,7 +70,7 @@ pub struct Colour {
 /// Why a bus refused a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// Nothing answers at this address.
+    /// No device responded at this address.
     #[error("no device answers")]
     NoAnswer,
     /// A device holds the line, and the host could not free it.
@@ -94,7 +94,7 @@ fn absent<T>(what: &str) -> Result<T, Fault> {
 /// A machine's hardware. Each call holds its bus until done, without blocking other buses. The defaults are those of a
 /// [`Machine`] without a board.
 pub trait Board: Send + Sync {
-    /// The same board, with the bus `name` in place of the first bus of its kind.
+    /// Returns a handle to this board that uses the bus `name` instead of the default bus of that type.
     fn on_bus(&self, name: &str) -> Result<Arc<dyn Board>, Fault> {
         Err(Fault::Absent(format!("bus {name:?}: this board has no named buses")))
     }
@@ -126,16 +126,16 @@ pub trait Board: Send + Sync {
     fn gpio_write(&self, _pin: u8, _high: bool) -> Result<(), Fault> {
         absent("pins")
     }
-    /// Holds the line low for `low_us`, lets go of it, and records its changes for `window_us`.
+    /// Pulls the line low for `low_us`, releases it, and captures edges for `window_us`.
     fn gpio_edges(&self, _pin: u8, _low_us: u32, _window_us: u32) -> Result<Vec<Edge>, Fault> {
         absent("pins")
     }
-    /// Waits up to `within` for the line to change, and returns whether it did. After the first call, a change
-    /// between two calls counts for the later one.
+    /// Waits up to `within` for an edge, and returns whether one occurred. Edges between calls are reported by the next
+    /// call.
     fn gpio_wait(&self, pin: u8, _slope: Slope, _within: Duration) -> Result<bool, Fault> {
         Err(Fault::Absent(format!("pin {pin}: this board reports no edges")))
     }
-    /// Asks the kernel's driver for the DHT22 at `pin`. None if no such driver has the pin.
+    /// Reads the DHT22 on `pin` through the kernel driver. Returns `None` if no driver is bound to that pin.
     fn dht22(&self, _pin: u8) -> Result<Option<Climate>, Fault> {
         Ok(None)
     }
@@ -147,19 +147,19 @@ pub trait Board: Send + Sync {
     fn led_count(&self) -> usize {
         0
     }
-    /// Shows `colours` on the row of LEDs, all at once.
+    /// Sets the whole LED strip to `colours`.
     fn show_leds(&self, _colours: &[Colour]) -> Result<(), Fault> {
         Ok(())
     }
-    /// Sounds for `duration_ms`, and returns at once.
+    /// Starts a beep of `duration_ms` without blocking.
     fn beep(&self, _frequency_hz: u32, _duration_ms: u32) -> Result<(), Fault> {
         absent("buzzer")
     }
-    /// Turns the fan at `speed`, 0 to 1.
+    /// Sets the fan speed, from 0 to 1.
     fn fan(&self, _speed: f64) -> Result<(), Fault> {
         absent("fan")
     }
-    /// In degrees Celsius.
+    /// Returns the CPU temperature in degrees Celsius.
     fn cpu_temperature(&self) -> Result<f64, Fault> {
         Machine::here().cpu_temperature()
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::{Board, Fault};
 
-/// Zones and chips with these prefixes measure a processor, on Arm boards, Intel and AMD.
+/// Name prefixes of CPU thermal zones and hwmon chips on Arm, Intel and AMD.
 const PROCESSOR_SENSORS: [&str; 8] =
     ["cpu", "soc", "x86_pkg_temp", "bigcore", "littlecore", "coretemp", "k10temp", "zenpower"];
 
@@ -20,7 +20,7 @@ pub struct Memory {
 
 /// The computer itself. As a board, it offers plugins only system information.
 pub struct Machine {
-    /// The system files are below this path.
+    /// The directory containing `proc` and `sys`.
     root: PathBuf,
 }
 
@@ -32,7 +32,7 @@ impl Machine {
         Machine { root: PathBuf::from("/") }
     }
 
-    /// In degrees Celsius: the hottest sensor of the processor.
+    /// Returns the highest CPU sensor temperature, in degrees Celsius.
     pub(crate) fn cpu_temperature(&self) -> Result<f64, Fault> {
         let zones = self.sensors("sys/class/thermal", "type");
         let chips = self.sensors("sys/class/hwmon", "name");
@@ -74,7 +74,7 @@ impl Machine {
         })
     }
 
-    /// The folders in `class` that belong to a processor, by the name in their file `label`.
+    /// Lists the CPU sensors in the sysfs `class`, identified by their `label` file.
     fn sensors(&self, class: &str, label: &'static str) -> impl Iterator<Item = PathBuf> {
         let folders = fs::read_dir(self.root.join(class)).into_iter().flatten().flatten();
         folders.map(|folder| folder.path()).filter(move |folder| {

@@ -2,12 +2,12 @@
 
 use crate::Slope;
 
-/// The edges of one line, and how many of them a wait has reported.
+/// Counts of observed and reported edges on one line.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Tally {
     rises: u64,
     falls: u64,
-    /// For each slope.
+    /// Edges already reported, indexed by `Slope`.
     reported: [u64; 3],
 }
 
@@ -19,7 +19,7 @@ pub(crate) struct Mark {
 }
 
 impl Tally {
-    /// The line has changed to this level.
+    /// Records an edge to the level `high`.
     pub(crate) fn add(&mut self, high: bool) {
         *(if high { &mut self.rises } else { &mut self.falls }) += 1;
     }

@@ -1,4 +1,4 @@
-//! The buzzer. A thread ends each sound, because the caller does not wait for the end.
+//! The buzzer. A background thread stops each beep, so callers do not block.
 
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
@@ -30,7 +30,7 @@ impl Buzzer {
         Buzzer { thread: thread.ok().map(|thread| (sounds, thread)) }
     }
 
-    /// Replaces the sound that plays.
+    /// Starts a beep, replacing any current one.
     pub(super) fn beep(&self, frequency_hz: u32, length: Duration) -> Result<(), Fault> {
         let (begun, answer) = mpsc::sync_channel(1);
         let sound = Sound { frequency_hz, length, begun };
@@ -53,14 +53,14 @@ impl Drop for Buzzer {
 
 fn play(pins: &Pins, pin: u8, wanted: &Receiver<Sound>) {
     let silence = || pins.drive(pin, LEVEL_HZ, 0.0);
-    // The last node may have been killed during a sound.
+    // The previous process may have been killed mid-beep.
     silence().ok();
     let mut end: Option<Instant> = None;
     loop {
         let left = end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
         match wanted.recv_timeout(left) {
             Ok(Sound { frequency_hz, length, begun }) => {
-                // A sound that misses its deadline may still begin.
+                // Always schedule the stop, since a beep that timed out may still start.
                 let result = pins.drive(pin, frequency_hz, 0.5);
                 end = Some(Instant::now() + length);
                 begun.send(result).ok();

@@ -14,25 +14,25 @@ use crate::{Climate, Fault};
 
 /// The sensor requires this much time between two reads.
 const PAUSE: Duration = Duration::from_secs(2);
-/// The driver waits a second for pulses that do not come.
+/// Timeout for the first read. The driver itself waits one second for missing pulses.
 const FIRST_MAX: Duration = Duration::from_millis(1900);
-/// An answer takes 25 ms. If the driver needs longer, pulses are missing again.
+/// Timeout for the retry. A good read takes 25 ms, so a longer one has missed pulses again.
 const SECOND_MAX: Duration = Duration::from_millis(600);
 
 #[derive(Default)]
 pub(super) struct Sensor {
-    /// When the last read began, and its fault. None if it succeeded.
+    /// Start time and error of the last read, if it failed.
     failed: Option<(Instant, Fault)>,
 }
 
 enum Answer {
     Final(Result<Climate, Fault>),
-    /// The first garbled answer after a good one.
+    /// The first corrupt response after a successful read.
     Garbled(Instant, Fault),
 }
 
-/// The pause counts from the start of the first read, so it includes the driver's own wait. A sensor that keeps
-/// failing is read only once per call, so that it does not slow down every cycle.
+/// Reads the sensor, retrying once. The retry delay counts from the first read's start, so it includes the driver's
+/// timeout. A persistently failing sensor is not retried, to avoid slowing every cycle.
 pub(super) fn read(ports: &Ports<Sensor>, iio: &Path, pin: u8) -> Result<Option<Climate>, Fault> {
     let Some(folder) = find(iio, pin) else { return Ok(None) };
     let port = ports.at(&folder);
@@ -49,7 +49,7 @@ pub(super) fn read(ports: &Ports<Sensor>, iio: &Path, pin: u8) -> Result<Option<
     }
 }
 
-/// The numbers of IIO devices change from boot to boot. The device tree knows the pin of each.
+/// Finds the IIO device for `pin` via the device tree, since device numbers vary between boots.
 fn find(iio: &Path, pin: u8) -> Option<PathBuf> {
     let mut folders = fs::read_dir(iio).ok()?.flatten().map(|entry| entry.path());
     folders.find(|folder| {
@@ -84,7 +84,7 @@ impl Sensor {
     }
 }
 
-/// What the sensor did, if `error` says that the driver has missed pulses.
+/// Describes `error` if it means that the driver missed pulses.
 fn garbling(error: &io::Error) -> Option<&'static str> {
     let known = [(Errno::IO, "sends garbled pulses"), (Errno::TIMEDOUT, "sends too few pulses")];
     known.into_iter().find_map(|(errno, what)| is(error, errno).then_some(what))
@@ -119,7 +119,7 @@ mod tests {
         assert_eq!(format!("{read:?}"), "[-18.1, -0.1, -40.0, -3236.7, -18.1, 21.5]");
     }
 
-    /// No ordinary file fails with `ETIMEDOUT`. The tests of the board make `EIO`.
+    /// Tested here because regular files cannot return `ETIMEDOUT`. The board tests cover `EIO`.
     #[test]
     fn a_driver_timeout_is_retried() {
         assert!(garbling(&Errno::TIMEDOUT.into()).is_some());

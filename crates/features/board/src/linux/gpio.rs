@@ -1,7 +1,7 @@
 //! The pins of a GPIO chip.
 //!
-//! A pin stays requested from its first use on. So an output keeps its level, and the kernel queues the
-//! edges of an input while no call waits for them.
+//! A line is never released after first use, so outputs hold their level and the kernel queues input edges between
+//! calls.
 
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -21,9 +21,9 @@ use super::remedy::GPIO;
 use crate::tally::{Mark, Tally};
 use crate::{Edge, Fault, Slope, check};
 
-/// The longest queue of edges that the kernel gives to a request.
+/// The kernel's maximum edge event buffer size.
 const QUEUE_EDGES: u32 = 1024;
-/// A wait polls this often for edges that another call has taken from the queue.
+/// How often a waiter checks for edges consumed by a concurrent call.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) struct Chip {
@@ -33,7 +33,7 @@ pub(super) struct Chip {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
     Input,
-    /// An input whose edges the kernel queues. Not every pin has an interrupt for that.
+    /// An input with edge detection, which needs an interrupt that not all pins have.
     Watched,
     Output(bool),
 }
@@ -41,7 +41,7 @@ enum Mode {
 struct Line {
     pin: u8,
     request: Request,
-    /// Only the holder reads the queue, so a read of the queue never blocks.
+    /// Only the lock holder reads the event queue, so those reads never block.
     state: Mutex<State>,
 }
 
@@ -66,7 +66,7 @@ impl Chip {
             let mut state = line.state.lock();
             let was_high = line.request.lone_value()? == Value::Active;
             line.set(&mut state, Mode::Output(high))?;
-            // The kernel reports no edges of an output.
+            // The kernel does not report edges on outputs, so count them here.
             if was_high != high {
                 state.tally.add(high);
             }
@@ -79,7 +79,7 @@ impl Chip {
         self.with_line(pin, Mode::Input, SLACK + low + window, move |line| line.record(low, window))
     }
 
-    /// Holds the chip only to set the pin up, so other calls go on while this call waits.
+    /// Waits for an edge. Locks the chip only during setup, so other calls are not blocked.
     pub(super) fn wait(&self, pin: u8, slope: Slope, within: Duration) -> Result<bool, Fault> {
         let (line, mark) = self.with_line(pin, Mode::Watched, SLACK, move |line| {
             let mut state = line.state.lock();
@@ -141,7 +141,7 @@ impl Line {
         Ok(())
     }
 
-    /// Whether an edge came after `mark`. None if another call has the line: that call may hang.
+    /// Checks for an edge since `mark`. Returns `None` if the line is locked, since the holder may be hung.
     fn look(&self, mark: Mark) -> gpiocdev::Result<Option<bool>> {
         let Some(mut state) = self.state.try_lock() else { return Ok(None) };
         self.drain(&mut state)?;
@@ -158,7 +158,7 @@ impl Line {
         Ok(Some(event))
     }
 
-    /// Ends even if noise fills the queue again and again.
+    /// Drains the event queue. Bounded, so it terminates even on a noisy line.
     fn drain(&self, state: &mut State) -> gpiocdev::Result<()> {
         for _ in 0..QUEUE_EDGES {
             if self.next(state, Duration::ZERO)?.is_none() {
@@ -168,7 +168,7 @@ impl Line {
         Ok(())
     }
 
-    /// The kernel stamps each edge in its interrupt, so a late read does not change the times.
+    /// Captures edges using the kernel's interrupt timestamps, which are unaffected by read latency.
     fn record(&self, low: Duration, window: Duration) -> gpiocdev::Result<Vec<Edge>> {
         let mut state = self.state.lock();
         self.drain(&mut state)?;
@@ -196,7 +196,7 @@ impl Line {
     }
 }
 
-/// An input is pulled up, as on the simulated board.
+/// Builds the line configuration. Inputs are pulled up, as on the simulated board.
 fn config(pin: u8, mode: Mode) -> Config {
     let mut config = Config::default();
     config.with_line(pin.into());
@@ -210,13 +210,13 @@ fn config(pin: u8, mode: Mode) -> Config {
     config
 }
 
-/// The clock with which the kernel stamps edges.
+/// Reads the monotonic clock, which the kernel uses for edge timestamps.
 fn monotonic() -> Duration {
     Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default()
 }
 
-/// Whether an ioctl failed with `errno`. gpiocdev neither exports the type of the inner error nor gives access to
-/// its number, only to its text. The standard library writes both texts, so they cannot drift apart.
+/// Whether an ioctl failed with `errno`. Compares messages because gpiocdev exposes neither the inner error's type nor
+/// its code. Both messages come from the standard library, so they stay in sync.
 fn failed_with(error: &gpiocdev::Error, errno: Errno) -> bool {
     let gpiocdev::Error::Uapi(_, inner) = error else { return false };
     inner.to_string() == io::Error::from(errno).to_string()

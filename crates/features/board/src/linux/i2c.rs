@@ -1,8 +1,7 @@
 //! The I²C bus: steps become transactions with repeated starts.
 //!
-//! Not every adapter can do every transaction. The adapter of a Raspberry Pi 4 reads only at the end of a
-//! transaction, and the adapter of a PC speaks only SMBus. An adapter refuses before it touches the bus, so
-//! the next simpler form is safe to try.
+//! Adapters have limits: a Raspberry Pi 4 can only read at the end of a transaction, and a PC only supports SMBus. They
+//! reject unsupported transactions before touching the bus, so falling back to a simpler form is safe.
 
 use std::io;
 use std::path::Path;
@@ -18,14 +17,13 @@ use super::remedy::{I2C, is};
 use super::smbus;
 use crate::{Fault, Step};
 
-/// The kernel's limits: messages of a transaction, and bytes of a message.
+/// Kernel limits on messages per transaction and bytes per message.
 const MESSAGES_MAX: usize = 42;
 const MESSAGE_BYTES_MAX: usize = 8192;
-/// The time of a byte at 10 kHz, the slowest clock in use.
+/// Transfer time per byte at 10 kHz, the slowest clock in use.
 const BYTE: Duration = Duration::from_millis(1);
 
-/// A write, a read, or a write and the read after it. These two always share a transaction, because the
-/// write names the register that is read.
+/// A write, a read, or a write followed by a read. The pair shares a transaction, since the write selects the register.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Exchange {
     pub(super) write: Option<Vec<u8>>,
@@ -33,15 +31,15 @@ pub(super) struct Exchange {
     pub(super) read: Vec<u8>,
 }
 
-/// The two ways to reach a device.
+/// Device access through raw I²C transactions or SMBus calls.
 trait Adapter {
     fn transaction(&mut self, exchanges: &mut [Exchange]) -> io::Result<()>;
     fn smbus(&mut self, exchange: &mut Exchange) -> io::Result<()>;
 }
 
-/// A bus that is open.
+/// An open I²C bus.
 pub(super) struct Bus {
-    /// The transfer of `LinuxI2CDevice` would join two writes without a start between them.
+    /// Used for transfers, since `LinuxI2CDevice` would merge two writes without a repeated start.
     plain: LinuxI2CBus,
     device: LinuxI2CDevice,
     address: u16,
@@ -135,7 +133,7 @@ impl Bus {
         Ok(Bus { plain, device, address })
     }
 
-    /// Fails if a kernel driver is using the address. A plain transaction would not check.
+    /// Selects the device address. Unlike a raw transaction, this fails if a kernel driver owns it.
     fn select(&mut self, address: u16) -> io::Result<()> {
         self.address = address;
         Ok(self.device.set_slave_address(address)?)
@@ -169,7 +167,7 @@ fn unreached(path: &Path, address: u8, error: &io::Error) -> Fault {
     ))
 }
 
-/// Adapters use different error numbers for the same failure.
+/// Maps an I/O error to a fault. Adapters use different error codes for the same failure.
 fn failed(path: &Path, error: &io::Error) -> Fault {
     match Errno::from_io_error(error) {
         Some(Errno::NXIO | Errno::REMOTEIO | Errno::NODEV) => Fault::NoAnswer,

@@ -1,13 +1,13 @@
-//! A real board, through the devices of Linux.
+//! Real hardware, accessed through Linux device files.
 //!
-//! A file is opened at its first use, and again after an error. So a node starts without its hardware,
-//! and finds a device that is plugged in later.
+//! Device files are opened lazily and reopened after errors, so a node can start without its hardware and pick up
+//! hot-plugged devices.
 //!
 //! | file | what |
 //! |---|---|
-//! | `wiring` | which file leads to which part |
-//! | `port` | turns and deadlines |
-//! | `remedy` | errors of the system, for people |
+//! | `wiring` | device file paths |
+//! | `port` | queueing and timeouts |
+//! | `remedy` | user-facing messages for OS errors |
 //! | `i2c`, `smbus`, `spi`, `uart` | the buses |
 //! | `pins`, `gpio`, `pwm` | the pins |
 //! | `strip`, `buzzer`, `dht22` | devices that need better timing than a plugin has |
@@ -39,12 +39,12 @@ use buzzer::Buzzer;
 use pins::Pins;
 use port::Ports;
 
-/// Fans with four wires expect this frequency.
+/// The standard PWM frequency for four-wire fans.
 const FAN_HZ: u32 = 25_000;
-/// Any frequency makes a steady level.
+/// Arbitrary PWM frequency for driving a constant level.
 const LEVEL_HZ: u32 = 1000;
 
-/// A board, as a plugin with one set of buses reaches it.
+/// A handle to the board, bound to one set of buses.
 pub struct Linux {
     buses: Buses,
     shared: Arc<Shared>,
@@ -61,7 +61,7 @@ struct Shared {
 }
 
 impl Linux {
-    /// The board with this wiring. Silences the buzzer, and touches nothing else.
+    /// Creates the board. Silences the buzzer but does not touch other hardware.
     pub fn new(wiring: Wiring) -> Linux {
         let pins = Arc::new(Pins::new(&wiring));
         let shared = Shared {
@@ -100,7 +100,7 @@ impl Board for Linux {
 
     fn spi(&self, data: &[u8]) -> Result<Vec<u8>, Fault> {
         let Buses { spi: path, spi_hz, spi_mode, .. } = &self.buses;
-        // A strip has no chip select, and would show these bytes.
+        // An LED strip has no chip select, so it would display these bytes.
         if self.shared.wiring.strip.as_ref().is_some_and(|strip| strip.spi == *path) {
             return Err(Fault::Absent(format!(
                 "{}: the LED strip is using this bus; choose another with `spi` in [board] of host.toml",

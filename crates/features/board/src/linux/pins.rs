@@ -1,4 +1,4 @@
-//! The pins of a board: each is a line of the GPIO chip, or has a channel of PWM.
+//! Routes each pin to a GPIO line or a PWM channel.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,8 @@ impl Pins {
         pwm::set(channel, frequency_hz, duty)
     }
 
-    /// A pin without PWM is high for any duty above 0. That suits a relay, and a buzzer with its own tone.
+    /// Drives `pin` with PWM if available. Otherwise any duty above 0 sets it high, which suits relays and active
+    /// buzzers.
     pub(super) fn drive(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {
         match self.channels.get(&pin) {
             Some(channel) => pwm::set(channel, frequency_hz, duty),

@@ -14,9 +14,9 @@ use std::time::{Duration, Instant};
 
 use crate::Fault;
 
-/// A transfer may take this much longer than its bytes and its delays need.
+/// Timeout margin added to a transfer's expected duration.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
-/// How long a caller waits for the transfers before it. The delays of one conversation fit in.
+/// Queueing timeout. Exceeds the maximum total delay of one I²C request.
 const TURN_MAX: Duration = Duration::from_millis(2500);
 
 /// The file at `path`, with its state `D`.
@@ -32,16 +32,16 @@ struct Turns {
     changed: Condvar,
 }
 
-/// First come, first served: a plugin that floods a bus cannot starve the others.
+/// A FIFO queue, so a plugin that floods a bus cannot starve others.
 #[derive(Default)]
 struct Queue {
-    /// The deadline of the transfer that runs.
+    /// The current transfer's deadline.
     running: Option<Instant>,
     waiting: VecDeque<u64>,
     tickets: u64,
 }
 
-/// The right to use the device.
+/// Guard for exclusive access to the device.
 struct Turn(Arc<Turns>);
 
 impl<D: Default + Send + 'static> Port<D> {
@@ -49,7 +49,7 @@ impl<D: Default + Send + 'static> Port<D> {
         Port { path: path.into(), device: Arc::default(), turns: Arc::default() }
     }
 
-    /// Does `work` when the device is free. From then on, the caller waits at most for `within`.
+    /// Runs `work` once the device is free. The timeout `within` excludes queueing.
     pub(super) fn run<T: Send + 'static>(
         &self,
         within: Duration,
@@ -61,7 +61,7 @@ impl<D: Default + Send + 'static> Port<D> {
         let (answer, answered) = mpsc::sync_channel(1);
         let transfer = move || {
             let result = work(&path, &mut device.lock());
-            // The caller's next transfer must find the device free.
+            // Release the device before replying, so the caller's next transfer finds it free.
             drop((device, turn));
             answer.send(result).ok();
         };
@@ -118,7 +118,7 @@ impl Drop for Turn {
     }
 }
 
-/// One port for each file, so that two names of a bus share its turns.
+/// Ports by device file, so aliases of a bus share one queue.
 #[derive(Default)]
 pub(super) struct Ports<D>(Mutex<BTreeMap<PathBuf, Arc<Port<D>>>>);
 
@@ -129,8 +129,8 @@ impl<D: Default + Send + 'static> Ports<D> {
     }
 }
 
-/// Does `work` with the file in `slot`, and opens the file first if the slot is empty. A fault closes the
-/// file: the device may have been unplugged, and comes back as a new file.
+/// Runs `work` on the file in `slot`, opening it if needed. Closes it on error, since a replugged device must be
+/// reopened.
 pub(super) fn with_open<F, T>(
     slot: &mut Option<F>,
     open: impl FnOnce() -> Result<F, Fault>,

@@ -10,10 +10,10 @@ use super::port::{Port, SLACK};
 use super::remedy::PWM;
 use crate::Fault;
 
-/// A new channel belongs to root until udev has given it to a group.
+/// How long to wait for udev to set a new channel's permissions. Until then it is root-only.
 const UDEV_MAX: Duration = Duration::from_millis(500);
 
-/// The number of the channel whose folder is `path`.
+/// Parses the channel number from a sysfs path.
 pub fn pwm_channel(path: &Path) -> Option<u32> {
     let digits = path.file_name()?.to_str()?.strip_prefix("pwm")?;
     digits.parse().ok().filter(|number: &u32| number.to_string() == digits)
@@ -50,7 +50,7 @@ fn export(channel: &Path) -> Result<bool, Fault> {
     exported.map(|()| true).map_err(|error| PWM.fault(channel, &error))
 }
 
-/// A channel that is off stays enabled, because the level of a disabled channel is not defined.
+/// Sets period and duty cycle. Keeps the channel enabled even when off, since a disabled channel's level is undefined.
 fn program(channel: &Path, period_ns: u32, high_ns: u32) -> io::Result<()> {
     let old = fs::read_to_string(channel.join("period"))?;
     if old.trim() != period_ns.to_string() {

@@ -11,7 +11,7 @@ use crate::Fault;
 pub(super) struct Remedy {
     /// The line in a Raspberry Pi's `config.txt` that enables the device.
     line: &'static str,
-    /// The key of `[board]` that names the file.
+    /// The `[board]` setting for the device path.
     key: &'static str,
     /// The group that may use the file.
     group: &'static str,
@@ -59,7 +59,7 @@ pub(super) fn is(error: &io::Error, errno: Errno) -> bool {
 mod tests {
     use super::*;
 
-    /// Tests may run as root, which bypasses permission checks.
+    /// Uses a synthetic error, since tests may run as root and bypass permission checks.
     #[test]
     fn a_permission_error_names_the_file_and_the_group() {
         let fault = UART.fault(Path::new("/dev/ttyS0"), &Errno::ACCESS.into()).to_string();

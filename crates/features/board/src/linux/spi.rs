@@ -19,7 +19,7 @@ pub(super) struct Clock {
     pub(super) mode: u8,
 }
 
-/// A bus that is open.
+/// An open SPI bus.
 pub(super) struct Bus {
     file: Spidev,
     clock: Option<Clock>,
@@ -32,7 +32,7 @@ pub(super) fn transfer(
     clock: Clock,
     data: Vec<u8>,
 ) -> Result<Vec<u8>, Fault> {
-    // A controller rounds its clock down, at worst to half.
+    // Allow twice the time, since the controller may round the clock down by up to half.
     let within = SLACK + Duration::from_secs(2 * 8 * data.len() as u64) / clock.hz.max(1);
     port.run(within, move |path, slot| {
         let fault = |error: io::Error| {

@@ -4,13 +4,12 @@ use super::spi::Clock;
 use super::wiring::LedChip;
 use crate::Colour;
 
-/// The longest strip: a plugin names an LED by one byte. Its frame fits spidev's usual buffer of 4 KiB.
+/// Maximum strip length, since LED indices are one byte. A full frame fits spidev's default 4 KiB buffer.
 pub const LEDS_MAX: usize = 256;
 
-/// Four bits of SPI make one bit of a WS2812. A controller rounds the clock down, and the pulses stay
-/// right down to 3.16 MHz.
+/// SPI clock for four SPI bits per WS2812 bit. Controllers round it down, and timing stays valid down to 3.16 MHz.
 const WS2812_HZ: u32 = 3_300_000;
-/// Each pattern ends low, so a pause between two bytes lengthens no pulse.
+/// Bit patterns end low, so gaps between SPI bytes cannot stretch a pulse.
 const ZERO: u8 = 0b1000;
 const ONE: u8 = 0b1110;
 /// A low line for 300 µs ends a frame. Newer LEDs need 280 µs, older ones 50 µs.
@@ -27,7 +26,7 @@ pub(super) fn frame(chip: LedChip, colours: &[Colour]) -> (Clock, Vec<u8>) {
     }
 }
 
-/// The frame begins with a reset too, because some controllers leave the line high when idle.
+/// Encodes a WS2812 frame. It also starts with a reset, since some controllers idle high.
 fn ws2812(colours: &[Colour]) -> Vec<u8> {
     let pattern = |byte: u8, bit: u8| if byte >> bit & 1 == 1 { ONE } else { ZERO };
     let bytes = colours.iter().flat_map(|colour| [colour.green, colour.red, colour.blue]);
@@ -49,7 +48,7 @@ mod tests {
     use super::*;
     use crate::{Board, Simulated};
 
-    /// Each value comes once in each channel.
+    /// Returns colours that cover every value of each channel.
     fn colours() -> Vec<Colour> {
         let colour = |n: u8| Colour { red: n, green: !n, blue: n.wrapping_mul(37) };
         (0..=u8::MAX).map(colour).collect()
@@ -78,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ws2812_reads_the_colours_at_each_clock_of_a_raspberry_pi() {
+    fn ws2812_timing_is_valid_at_all_raspberry_pi_clocks() {
         let (clock, frame) = frame(LedChip::Ws2812, &colours());
         assert_eq!(colours().len(), LEDS_MAX);
         assert!(frame.len() <= 4096);
@@ -91,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn the_model_of_an_apa102_shows_the_colours() {
+    fn simulated_apa102_decodes_the_frame() {
         let model = Simulated::default();
         let colours = &colours()[100..108];
         model.spi(&frame(LedChip::Apa102, colours).1).unwrap();

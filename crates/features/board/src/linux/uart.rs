@@ -1,4 +1,4 @@
-//! The serial line: 8 bits, no parity, one stop bit. No call waits for the other end.
+//! Non-blocking serial port access, in 8N1 mode.
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::Path;
@@ -10,14 +10,14 @@ use super::port::{Port, SLACK, with_open};
 use super::remedy::UART;
 use crate::Fault;
 
-/// The most that one read returns.
+/// Maximum bytes returned by one read.
 pub const UART_READ_BYTES_MAX: usize = 64 * 1024;
-/// A line that reports it is ready accepts this many bytes without blocking.
+/// Bytes that a writable port accepts without blocking.
 const CHUNK_BYTES: usize = 256;
 
 #[derive(Default)]
 pub(super) struct Line {
-    /// The file, and its speed.
+    /// The open port and its baud rate.
     open: Option<(TTYPort, u32)>,
     /// The baud rate set by a plugin. It survives reopening the file.
     wanted: Option<u32>,

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 /// How a board is wired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wiring {
-    /// The buses of a plugin that names no bus.
+    /// The default buses.
     pub buses: Buses,
-    /// The buses of the other plugins, by name.
+    /// Additional buses that plugins can select by name.
     pub named: BTreeMap<String, Buses>,
     /// The GPIO chip. A pin is a line of this chip.
     pub gpio: PathBuf,
@@ -16,7 +16,7 @@ pub struct Wiring {
     pub iio: PathBuf,
     /// For each pin with hardware PWM, the folder of its channel.
     pub pwm: BTreeMap<u8, PathBuf>,
-    /// The row of LEDs.
+    /// The LED strip.
     pub strip: Option<Strip>,
     /// The pin of the buzzer.
     pub buzzer: Option<u8>,
@@ -27,42 +27,42 @@ pub struct Wiring {
 /// One bus of each kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Buses {
-    /// As in `/dev/i2c-1`.
+    /// The I²C device, such as `/dev/i2c-1`.
     pub i2c: PathBuf,
-    /// As in `/dev/spidev0.0`.
+    /// The SPI device, such as `/dev/spidev0.0`.
     pub spi: PathBuf,
-    /// The clock of SPI.
+    /// The SPI clock frequency.
     pub spi_hz: u32,
-    /// Polarity and phase of that clock, 0 to 3.
+    /// SPI clock polarity and phase, 0 to 3.
     pub spi_mode: u8,
-    /// As in `/dev/serial0`.
+    /// The serial device, such as `/dev/serial0`.
     pub uart: PathBuf,
-    /// The speed of the serial line, until a plugin sets another speed.
+    /// The initial baud rate. Plugins can change it.
     pub baud: u32,
 }
 
-/// A row of LEDs on an SPI bus.
+/// An LED strip on an SPI bus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Strip {
     /// The chip in each LED.
     pub chip: LedChip,
-    /// As in `/dev/spidev0.0`.
+    /// The SPI device, such as `/dev/spidev0.0`.
     pub spi: PathBuf,
-    /// At most [`LEDS_MAX`](super::LEDS_MAX).
+    /// The number of LEDs, at most [`LEDS_MAX`](super::LEDS_MAX).
     pub count: usize,
 }
 
 /// The protocol of a strip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LedChip {
-    /// One wire, on which the length of a pulse is a bit.
+    /// Single-wire, with bits encoded as pulse widths.
     Ws2812,
-    /// Clock and data.
+    /// Two-wire, with clock and data lines.
     Apa102,
 }
 
 impl Default for Buses {
-    /// The buses at the header of a Raspberry Pi.
+    /// Returns the buses on a Raspberry Pi's pin header.
     fn default() -> Buses {
         Buses {
             i2c: "/dev/i2c-1".into(),
@@ -76,7 +76,7 @@ impl Default for Buses {
 }
 
 impl Default for Wiring {
-    /// A Raspberry Pi. No output is wired: a guess would drive a pin that has another job.
+    /// Returns Raspberry Pi defaults with no outputs, since a guessed pin might be used for something else.
     fn default() -> Wiring {
         Wiring {
             buses: Buses::default(),

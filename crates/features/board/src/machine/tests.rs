@@ -13,7 +13,7 @@ fn machine(files: &[(&str, &str)]) -> (tempfile::TempDir, Machine) {
 }
 
 #[test]
-fn the_processors_hottest_sensor_counts() {
+fn cpu_temperature_uses_the_hottest_sensor() {
     let (_folder, machine) = machine(&[
         ("sys/class/thermal/thermal_zone0/type", "battery\n"),
         ("sys/class/thermal/thermal_zone0/temp", "91000\n"),

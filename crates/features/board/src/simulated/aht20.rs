@@ -11,7 +11,7 @@ use super::model::{Model, Moment, raw_for};
 const MEASURE: [u8; 3] = [0xAC, 0x33, 0x00];
 const RESET: u8 = 0xBA;
 const BUSY: u8 = 1 << 7;
-/// The chip comes calibrated.
+/// Calibration status bits, which are set at the factory.
 const CALIBRATED: u8 = 0x18;
 const MEASURING: Duration = Duration::from_millis(76);
 const RAW_MAX: u32 = (1 << 20) - 1;
@@ -20,7 +20,7 @@ const RAW_MAX: u32 = (1 << 20) - 1;
 pub(super) struct Aht20 {
     /// Twenty bits of humidity, twenty of temperature.
     data: [u8; 5],
-    /// When a measurement ends, and the air that it measures.
+    /// The pending measurement's completion time and conditions.
     run: Option<(Duration, Air)>,
 }
 
@@ -60,7 +60,7 @@ impl Model for Aht20 {
     }
 }
 
-/// The remainder of the bits after a division by x⁸ + x⁵ + x⁴ + 1.
+/// Computes a CRC-8 with polynomial x⁸ + x⁵ + x⁴ + 1.
 fn checksum(data: &[u8]) -> u8 {
     let bits = data.iter().flat_map(|byte| (0..8).rev().map(move |place| byte >> place & 1));
     bits.fold(0xFF, |rest: u8, bit| {

@@ -16,11 +16,11 @@ pub(super) struct Strip {
     pub(super) colours: [Colour; STRIP_LEN],
     /// Consecutive zeros received outside a colour.
     zeros: usize,
-    /// The LED whose colour comes next. None before a start.
+    /// Index of the next LED, or `None` before a start frame.
     next: Option<usize>,
-    /// The bytes of its colour received so far.
+    /// The partially received LED frame.
     frame: Vec<u8>,
-    /// A colour that waits for the clock.
+    /// A received colour that needs more clock pulses to latch.
     arriving: Option<(usize, Colour)>,
 }
 
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn colours_without_start_or_mark_are_lost() {
+    fn colours_without_a_start_frame_or_header_are_ignored() {
         assert_eq!(shown(&[0, 0, 0, 0xFF, 0, 0, 255, 0]), []);
         assert_eq!(shown(&[0, 0, 0, 0, 0x1F, 0, 0, 255, 0]), []);
     }

@@ -39,10 +39,10 @@ const SAMPLE_US: u32 = 1900;
 const SWITCH_US: u32 = 477;
 const WAKE_US: u32 = 1000;
 
-/// T1 to T3, and P1 to P10.
+/// Calibration coefficients T1 to T3 and P1 to P10.
 const TEMPERATURE: [i32; 3] = [26041, 26469, 3];
 const PRESSURE: [i32; 10] = [36673, -10515, 88, 7310, -129, 30, 46, -3177, -2379, 30];
-/// H1 to H7.
+/// Calibration coefficients H1 to H7.
 const HUMIDITY: [i32; 7] = [676, 1029, 0, 45, 20, 120, -100];
 
 /// A measurement in progress.
@@ -85,7 +85,7 @@ impl Bme680 {
         self.settings[usize::from(address - REGISTER_SETTINGS)]
     }
 
-    /// Which of the ten heater profiles a gas measurement takes. None: there is no gas measurement.
+    /// Returns the selected heater profile (0 to 9), or `None` if gas measurement is disabled.
     fn profile(&self) -> Option<u8> {
         let control = self.setting(REGISTER_RUN_GAS);
         let index = control & 0xF;
@@ -188,7 +188,7 @@ impl Chip for Bme680 {
     }
 }
 
-/// The chip stores some values in one byte that have two in the BMP280. They count in larger steps.
+/// Scales the calibration to BMP280 units. Some coefficients are coarser here, using one byte instead of two.
 fn trim() -> Trim {
     let [t1, t2, t3] = TEMPERATURE.map(f64::from);
     let [p1, p2, p3, p4, p5, p6, p7, p8, p9, p10] = PRESSURE.map(f64::from);

@@ -19,25 +19,25 @@ const REGISTER_DATA: u8 = 0xF7;
 
 const STATUS_MEASURING: u8 = 1 << 3;
 const STATUS_COPYING: u8 = 1;
-/// A chip may take a little longer than is typical. Drivers have to wait for the slowest.
+/// Measurement time relative to the typical value. Drivers must allow for slow chips.
 const SLOWNESS: f64 = 1.08;
 
 /// Trimming values as the chip stores them.
 #[derive(Clone, Copy)]
 pub(super) struct Words {
-    /// T1 to T3, P1 to P9.
+    /// Calibration coefficients T1 to T3 and P1 to P9.
     air: [i32; 12],
-    /// H1 to H6. None makes the chip a BMP280.
+    /// Calibration coefficients H1 to H6, or `None` for a BMP280.
     humidity: Option<[i32; 6]>,
 }
 
-/// The values of the worked example that is well known for this chip.
+/// Calibration from the BMP280's standard worked example.
 pub(super) const BMP280: Words = Words {
     air: [27504, 26435, -1000, 36477, -10685, 3024, 2855, 140, -7, 15500, -14600, 6000],
     humidity: None,
 };
 
-/// A BME280 whose values are known from the tests of a driver.
+/// BME280 calibration from a driver's test suite.
 pub(super) const BME280: Words = Words {
     air: [28009, 25654, 50, 39145, -10750, 3024, 5667, -120, -7, 15500, -14600, 6000],
     humidity: Some([75, 376, 0, 286, 50, 30]),
@@ -49,7 +49,7 @@ struct Run {
     /// The time between measurements. None for a single measurement.
     period: Option<Duration>,
     done: u64,
-    /// The air when the run began.
+    /// Ambient conditions when measuring started.
     air: Air,
 }
 
@@ -124,7 +124,7 @@ impl Bmx280 {
         self.run = (mode != 0).then_some(run);
     }
 
-    /// The two data registers of humidity.
+    /// Computes the two humidity data registers.
     fn raw_humidity(&self, air: &Air) -> [u8; 2] {
         match self.words.humidity {
             Some(words) if self.humidity_active > 0 => {

@@ -12,13 +12,13 @@ use super::{Beep, LED_COUNT, Simulated, dht22};
 use crate::machine::Machine;
 use crate::{Board, Colour, Edge, Fault, Slope, Step, check};
 
-/// A wrong checksum differs from the right one by these bits.
+/// Bits flipped to corrupt a checksum.
 const WRONG_BITS: u8 = 0x55;
-/// A wait for an edge polls the line this often.
+/// Poll interval while waiting for an edge.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Simulated {
-    /// The time and air as seen by a device with this fault.
+    /// Returns the current time and conditions, with `fault` applied.
     fn moment(&self, fault: Option<DeviceFault>) -> Moment {
         let now = self.clock.steady();
         let air = self.climate.air(self.clock.date());
@@ -78,7 +78,7 @@ fn place(pin: u8) -> Result<usize, Fault> {
 }
 
 impl Board for Simulated {
-    /// Every name means the one bus of its kind, so the configuration of a real board runs here too.
+    /// Maps every name to the default bus, so a real board's configuration also works in simulation.
     fn on_bus(&self, _name: &str) -> Result<Arc<dyn Board>, Fault> {
         Ok(Arc::new(self.clone()))
     }
@@ -100,7 +100,7 @@ impl Board for Simulated {
         Ok(received)
     }
 
-    /// No device on this bus sends anything.
+    /// Sends `data` to the LED strip. The simulated SPI bus is write-only.
     fn spi(&self, data: &[u8]) -> Result<Vec<u8>, Fault> {
         let mut state = self.state();
         if state.fault(Bus::Spi).is_none() {
@@ -114,7 +114,7 @@ impl Board for Simulated {
         Ok(self.state().gps.read(len_max))
     }
 
-    /// The receiver has no settings, so it ignores writes.
+    /// Discards `data`, since the simulated GPS has no settings.
     fn uart_write(&self, data: &[u8]) -> Result<usize, Fault> {
         Ok(data.len())
     }

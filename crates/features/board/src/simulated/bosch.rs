@@ -31,8 +31,8 @@ pub(super) trait Chip: Send {
     fn reset(&mut self, now: Duration);
 }
 
-/// The chip's side of the I²C bus. Writes come in pairs of address and value. A single byte is the
-/// address from which the next read begins, and a read goes on from there.
+/// The chip's I²C interface. Writes are address-value pairs. A single byte sets the address for the next read, which
+/// auto-increments.
 pub(super) struct OnBus<C> {
     chip: C,
     next: u8,
@@ -72,8 +72,7 @@ impl<C: Chip> Model for OnBus<C> {
     }
 }
 
-/// The trimming values of one chip, `t[0]` being the first of temperature, in the units of the
-/// BMP280.
+/// A chip's calibration coefficients in BMP280 units. `t[0]` is T1.
 pub(super) struct Trim {
     pub(super) t: [f64; 3],
     pub(super) p: [f64; 10],
@@ -104,16 +103,16 @@ impl Trim {
 /// How temperature and pressure are measured.
 #[derive(Clone, Copy)]
 pub(super) struct Settings {
-    /// The registers' codes for the number of samples. Zero measures nothing.
+    /// Oversampling codes. Zero skips the measurement.
     pub(super) temperature: u8,
     pub(super) pressure: u8,
     /// The filter coefficient: a new value has a weight of `1 / smoothing`.
     pub(super) smoothing: f64,
-    /// With smoothing, all 20 bits of the output count.
+    /// Whether filtering raises the resolution to the full 20 bits.
     pub(super) smooth_is_fine: bool,
 }
 
-/// Turns air into the six data registers of pressure and temperature.
+/// Converts ambient conditions to the six pressure and temperature registers.
 pub(super) struct Converter {
     pub(super) trim: Trim,
     /// The filter's last output for pressure and for temperature.
@@ -125,12 +124,12 @@ impl Converter {
         Converter { trim, memory: [None; 2] }
     }
 
-    /// The next values go through the filter unchanged.
+    /// Resets the filter, so the next values pass through unchanged.
     pub(super) fn forget(&mut self) {
         self.memory = [None; 2];
     }
 
-    /// The registers after `cycles` measurements in this air.
+    /// Returns the data registers after `cycles` measurements of `air`.
     pub(super) fn convert(&mut self, air: &Air, settings: Settings, cycles: u64) -> [u8; 6] {
         let trim = &self.trim;
         let raw_temperature = raw_for(RAW_MAX, air.temperature * 5120.0, |raw| trim.warmth(raw));
@@ -162,7 +161,7 @@ fn smoothed(memory: &mut Option<f64>, raw: f64, smoothing: f64, cycles: u64) -> 
     value
 }
 
-/// How many samples a code stands for.
+/// Converts an oversampling code to a sample count.
 pub(super) fn samples(code: u8) -> u32 {
     match code {
         0 => 0,
@@ -184,12 +183,12 @@ impl Factory {
         self
     }
 
-    /// The registers from `first` on.
+    /// Sets consecutive registers, starting at `first`.
     pub(super) fn bytes(self, first: u8, values: &[i32]) -> Factory {
         values.iter().zip(first..).fold(self, |factory, (value, at)| factory.byte(at, *value))
     }
 
-    /// Two registers for each value, the low byte first.
+    /// Sets consecutive little-endian 16-bit values, starting at `first`.
     pub(super) fn words(self, first: u8, values: &[i32]) -> Factory {
         self.bytes(first, &values.iter().flat_map(|value| [*value, value >> 8]).collect::<Vec<_>>())
     }

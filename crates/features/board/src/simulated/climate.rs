@@ -1,5 +1,5 @@
-//! The room around a simulated board. Its air depends only on the date and a seed, so boards with the same seed agree,
-//! and a test knows the value that a sensor should report.
+//! Simulated indoor climate. It depends only on the time and a seed, so boards with the same seed agree and tests can
+//! predict readings.
 
 use std::f64::consts::TAU;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use std::time::Duration;
 const HOUR_S: f64 = 3600.0;
 const DAY_S: f64 = 24.0 * HOUR_S;
 
-/// The air that the sensors measure.
+/// Ambient conditions measured by the sensors.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Air {
     /// In degrees Celsius.
@@ -20,19 +20,19 @@ pub(super) struct Air {
     pub(super) gas: f64,
 }
 
-/// The room.
+/// A seeded generator of indoor conditions.
 #[derive(Clone, Copy)]
 pub(super) struct Climate {
     pub(super) seed: u64,
 }
 
 impl Climate {
-    /// The air at a time since the Unix epoch.
+    /// Returns the conditions at the Unix time `date`.
     pub(super) fn air(self, date: Duration) -> Air {
         let time = date.as_secs_f64();
         let drift = |channel, period| self.drift(channel, time / period);
         let hour = time % DAY_S / HOUR_S;
-        // The warmest hour is 16, the coldest 4.
+        // Temperature peaks at 16:00 and is lowest at 04:00.
         let warmth = ((hour - 10.0) / 24.0 * TAU).sin();
 
         let slow = 1.6 * warmth + 0.7 * drift(0, 5.0 * HOUR_S);
@@ -42,7 +42,7 @@ impl Climate {
         let tide = 55.0 * (hour / 12.0 * TAU).sin();
         let weather = 1400.0 * drift(5, 2.5 * DAY_S);
         let pressure = 100_900.0 + weather + tide + 0.8 * drift(6, 1.0);
-        // Somebody cooks at seven in the evening.
+        // Simulate cooking fumes at 19:00.
         let cooking = (-(hour - 19.0).powi(2)).exp();
         let freshness = 0.5 * drift(7, 3.0 * HOUR_S) - 1.2 * cooking + 0.01 * drift(8, 1.0);
         Air { temperature, humidity, pressure, gas: 90_000.0 * freshness.exp() }
@@ -68,7 +68,7 @@ impl Climate {
         from + (to - from) * part * part * (3.0 - 2.0 * part)
     }
 
-    /// From -1 to 1, always the same for the same arguments.
+    /// Returns a deterministic pseudorandom value from -1 to 1.
     pub(super) fn random(self, channel: u64, step: u64) -> f64 {
         let mixed = mix(mix(self.seed ^ mix(channel)) ^ step);
         (mixed >> 11) as f64 / (1_u64 << 52) as f64 - 1.0

@@ -1,9 +1,9 @@
-//! The time of a simulated board.
+//! Clock abstraction for the simulated board.
 
 use std::thread;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-/// Where a simulated board takes its time from.
+/// A time source for the simulated board.
 pub trait Clock: Send + Sync {
     /// Monotonic time since some fixed moment.
     fn steady(&self) -> Duration;
@@ -13,7 +13,7 @@ pub trait Clock: Send + Sync {
     fn sleep(&self, duration: Duration);
 }
 
-/// The time of this machine. The steady time counts from this instant.
+/// The system clock, with monotonic time measured from this instant.
 impl Clock for Instant {
     fn steady(&self) -> Duration {
         self.elapsed()

@@ -54,13 +54,12 @@ impl Dht22 {
     }
 }
 
-/// A released line is pulled high.
+/// Returns the rising edge caused by the pull-up when the line is released.
 pub(super) fn release(low_us: u32) -> Vec<Edge> {
     if low_us == 0 { Vec::new() } else { vec![Edge { high: true, at_us: RISE_US }] }
 }
 
-/// Humidity and temperature in tenths, and the sum of their bytes. The highest bit makes a
-/// temperature negative.
+/// Encodes humidity and temperature in tenths, plus a checksum. The temperature's top bit is its sign.
 fn message(air: &Air) -> [u8; 5] {
     let humidity = (air.humidity.clamp(0.0, 100.0) * 10.0).round() as u16;
     let tenths = (air.temperature.clamp(-40.0, 80.0) * 10.0).round() as i16;
@@ -78,7 +77,7 @@ mod tests {
         Air { temperature, humidity, pressure: 0.0, gas: 0.0 }
     }
 
-    /// Reads the pulses by their length, as a driver does.
+    /// Decodes pulse widths, as a driver would.
     fn read(edges: &[Edge]) -> Vec<u8> {
         let pulses = edges.windows(2).filter(|pair| pair[0].high && !pair[1].high);
         let lengths: Vec<u32> = pulses.map(|pair| pair[1].at_us - pair[0].at_us).collect();

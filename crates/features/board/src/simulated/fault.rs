@@ -5,14 +5,14 @@ use std::str::FromStr;
 
 use crate::Fault;
 
-/// A way to fail.
+/// A simulated failure mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeviceFault {
-    /// It has no power. When it is plugged in again, it has forgotten everything.
+    /// The device has no power, and resets when reconnected.
     Unplugged,
-    /// It has power and does not answer.
+    /// The device is powered but unresponsive.
     NoAnswer,
-    /// It holds its line, and with it everything else on the bus.
+    /// The device holds its line, blocking the whole bus.
     Stuck,
     /// It sends wrong checksums.
     BadChecksum,
@@ -21,7 +21,7 @@ pub enum DeviceFault {
 }
 
 impl DeviceFault {
-    /// Every way to fail.
+    /// All failure modes.
     pub const ALL: [DeviceFault; 5] = [
         DeviceFault::Unplugged,
         DeviceFault::NoAnswer,

@@ -5,18 +5,18 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use chrono::{DateTime, Utc};
 
-/// The only speed that the receiver knows, in bits a second.
+/// The receiver's fixed baud rate.
 const BAUD: u32 = 9600;
-/// Ten bits carry a byte.
+/// Throughput at ten bits per byte.
 const BYTES_A_SECOND: u128 = BAUD as u128 / 10;
 /// The size of the host's receive buffer. Older bytes are dropped.
 const BUFFER_BYTES: usize = 4096;
-/// Seconds whose sentences surely fill the buffer.
+/// Seconds of output guaranteed to fill the buffer.
 const BUFFER_S: u64 = 60;
 /// Time from power-on to the first fix.
 const SEARCH_S: u64 = 30;
 
-/// Where the first althing met.
+/// The simulated position: the site of the first Althing.
 const LATITUDE: &str = "6415.354,N";
 const LONGITUDE: &str = "02107.798,W";
 
@@ -31,11 +31,10 @@ pub(super) struct Trouble {
 
 #[derive(Default)]
 pub(super) struct Gps {
-    /// The speed that the host listens at.
+    /// The host's baud rate.
     pub(super) baud: u32,
     buffer: VecDeque<u8>,
-    /// The second whose sentences are being sent, the sentences, and how many of their bytes have
-    /// arrived.
+    /// The second being transmitted. The next fields hold its sentences and the bytes sent so far.
     second: u64,
     text: String,
     sent: usize,
@@ -144,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn sentences_come_once_a_second_at_the_speed_of_the_line() {
+    fn sentences_arrive_every_second_at_the_baud_rate() {
         let mut gps = Gps::new();
         assert_eq!(heard_until(&mut gps, 10, Trouble::default()), "$GPGGA,14");
         let rest = heard_until(&mut gps, 900, Trouble::default());

@@ -45,14 +45,14 @@ use parts::{DHT22_PIN, PARTS, Part, State};
 const LED_COUNT: usize = 8;
 const USUAL_SEED: u64 = 0;
 
-/// A board whose devices are models. A clone is the same board.
+/// A board with simulated devices. Clones share their state.
 #[derive(Clone)]
 pub struct Simulated {
     clock: Arc<dyn Clock>,
     climate: Climate,
-    /// Held for a moment only, so the page never waits for a plugin.
+    /// Only locked briefly, so plugins cannot block the web page.
     state: Arc<Mutex<State>>,
-    /// Held during a whole conversation, with its delays.
+    /// Held for an entire I²C request, including delays.
     i2c_turn: Arc<Mutex<()>>,
     gpio_turn: Arc<Mutex<()>>,
 }
@@ -64,11 +64,11 @@ pub struct Device {
     pub name: String,
     /// The bus and the address.
     pub bus: String,
-    /// The fault that it was told to simulate.
+    /// The injected fault, if any.
     pub fault: Option<String>,
 }
 
-/// A sound.
+/// A buzzer tone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beep {
     /// Its pitch.
@@ -78,7 +78,7 @@ pub struct Beep {
 }
 
 impl Simulated {
-    /// A board with only these devices. Boards with the same `seed` measure the same air.
+    /// Creates a board with only `devices`. Boards with the same `seed` see the same conditions.
     ///
     /// # Errors
     /// A name is unknown, or appears twice.
@@ -106,7 +106,7 @@ impl Simulated {
         self.state().devices.iter().map(view).collect()
     }
 
-    /// Makes a device fail. None repairs it.
+    /// Injects a fault into `device`, or clears it with `None`.
     ///
     /// # Errors
     /// The board has no such device, or the device cannot have this fault.
@@ -139,7 +139,7 @@ impl Simulated {
         self.state().display()?.screen()
     }
 
-    /// From 0, off, to 1.
+    /// Returns the fan speed, from 0 (off) to 1.
     pub fn fan_speed(&self) -> f64 {
         self.state().fan_speed
     }
@@ -155,7 +155,7 @@ impl Simulated {
 }
 
 impl Default for Simulated {
-    /// A board with all devices, in a room whose day follows this machine's clock.
+    /// Creates a board with all devices, using the system clock.
     fn default() -> Simulated {
         Simulated::build(PARTS.iter().collect(), USUAL_SEED, Arc::new(Instant::now()))
     }

@@ -1,4 +1,4 @@
-//! What all models of devices on the I²C bus have in common.
+//! The common interface of simulated I²C devices.
 
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ pub(super) struct Moment {
     /// Monotonic time.
     pub(super) now: Duration,
     pub(super) air: Air,
-    /// The device has to send wrong checksums.
+    /// Whether to send corrupt checksums.
     pub(super) bad_checksum: bool,
 }
 
 /// A device on the I²C bus, as the host sees it.
 pub(super) trait Model: Send {
-    /// The host sent `data`, one message.
+    /// Handles one write message from the host.
     fn write(&mut self, data: &[u8], moment: &Moment);
-    /// The host wants `len` bytes.
+    /// Handles a read of `len` bytes.
     fn read(&mut self, len: usize, moment: &Moment) -> Vec<u8>;
     /// Powers a new model on at `now`, after the board has started.
     fn power_on(&mut self, _now: Duration) {}
@@ -49,11 +49,11 @@ pub(super) fn raw_for(raw_max: u32, wanted: f64, measured: impl Fn(u32) -> f64) 
 pub(super) mod tests {
     use super::*;
 
-    /// Ordinary air.
+    /// Typical indoor conditions.
     pub(in super::super) const AIR: Air =
         Air { temperature: 25.08, humidity: 48.5, pressure: 100_653.0, gas: 60_000.0 };
 
-    /// A time after the start, in ordinary air.
+    /// Returns typical conditions at `ms` after startup.
     pub(in super::super) fn at_ms(ms: u64) -> Moment {
         Moment { now: Duration::from_millis(ms), air: AIR, bad_checksum: false }
     }

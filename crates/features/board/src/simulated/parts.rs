@@ -1,4 +1,4 @@
-//! The devices that a simulated board can have, and the state of those that it has.
+//! The catalogue of simulated devices, and their per-board state.
 
 use std::fmt;
 use std::time::Duration;
@@ -45,7 +45,7 @@ impl fmt::Display for Bus {
 pub(super) struct Part {
     pub(super) name: &'static str,
     pub(super) bus: Bus,
-    /// How it can fail.
+    /// Supported failure modes.
     faults: &'static [DeviceFault],
     /// The model, if the device is on the I²C bus.
     model: fn() -> Option<Box<dyn Model>>,
@@ -62,7 +62,7 @@ pub(super) static PARTS: [Part; 9] = [
     part("bmp280", Bus::I2c(0x76), WITHOUT_CHECKSUM, || {
         Some(Box::new(OnBus::new(Bmx280::new(BMP280))))
     }),
-    // The other two use both of its possible addresses, so it sits behind an address translator.
+    // The BME680 and BMP280 occupy both of this chip's addresses, so simulate an address translator.
     part("bme280", Bus::I2c(0x75), WITHOUT_CHECKSUM, || {
         Some(Box::new(OnBus::new(Bmx280::new(BME280))))
     }),
@@ -83,7 +83,7 @@ const fn part(
     Part { name, bus, faults, model }
 }
 
-/// The devices with these names, each once.
+/// Looks up devices by name, rejecting unknown and duplicate names.
 pub(super) fn named(names: &[&str]) -> Result<Vec<&'static Part>, Fault> {
     let mut parts: Vec<&Part> = Vec::new();
     for name in names {
@@ -109,7 +109,7 @@ pub(super) struct Device {
     pub(super) model: Option<Box<dyn Model>>,
 }
 
-/// Pins are counted as on a Raspberry Pi.
+/// Number of GPIO pins, as on a Raspberry Pi.
 pub(super) const PIN_COUNT: usize = 28;
 
 #[derive(Default)]

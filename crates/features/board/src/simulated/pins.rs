@@ -19,7 +19,7 @@ pub(super) enum Line {
     },
 }
 
-/// The edges of a line, from the first wait on.
+/// Edge tracking for a line, started by the first wait.
 #[derive(Clone, Copy)]
 pub(super) struct Watch {
     tally: Tally,
@@ -46,7 +46,7 @@ impl State {
         self.look(place, now);
     }
 
-    /// The edges of a line until `now`. The first call begins to count.
+    /// Returns the line's edge counts up to `now`. Counting starts at the first call.
     pub(super) fn tally(&mut self, place: usize, now: Duration) -> &mut Tally {
         self.look(place, now);
         let first = Watch { tally: Tally::default(), high: self.is_high(place, now), at: now };

@@ -7,17 +7,17 @@ use super::bosch::Factory;
 use super::climate::Air;
 use super::model::raw_for;
 
-/// G1 to G3.
+/// Heater calibration coefficients G1 to G3.
 const HEATER: [i32; 3] = [-30, -24754, 18];
 const HEATER_RANGE: i32 = 1;
 const HEATER_VALUE: i32 = 48;
 /// A signed number in the high nibble.
 const SWITCHING_ERROR: i32 = -1;
 
-/// How much the span of each measuring range is off, in percent.
+/// Span error of each measuring range, in percent.
 const SPANS_OFF: [f64; 16] =
     [0.0, 0.0, 0.0, 0.0, 0.0, -1.0, 0.0, -0.8, 0.0, 0.0, -0.2, -0.5, 0.0, -1.0, 0.0, 0.0];
-/// How much the end of each measuring range is off, in percent.
+/// End-point error of each measuring range, in percent.
 const ENDS_OFF: [f64; 16] =
     [0.0, 0.0, 0.0, 0.0, 0.1, 0.7, 0.0, -0.8, -0.1, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0];
 const RAW_MAX: u32 = 1023;
@@ -30,7 +30,7 @@ const HEAT_MIN: f64 = 190.0;
 const HEAT_MAX: f64 = 410.0;
 const HEATING_S: f64 = 0.006;
 
-/// The plate at the end of its heating.
+/// The hot plate's state after heating.
 pub(super) struct Plate {
     /// In ohms.
     pub(super) resistance: f64,
@@ -50,7 +50,7 @@ pub(super) fn heated(code: u8, time: Duration, air: &Air) -> Plate {
     Plate { resistance, stable: missing < 5.0 && (HEAT_MIN..HEAT_MAX).contains(&target) }
 }
 
-/// The measuring range that a resistance falls into, and the raw value in it.
+/// Converts a resistance to a measuring range and raw value.
 pub(super) fn raw(ohms: f64) -> (u8, u32) {
     let error = f64::from(SWITCHING_ERROR);
     let reaches = |range: &u8| resistance(RAW_MAX, *range, error) <= ohms;

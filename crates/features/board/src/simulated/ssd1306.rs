@@ -17,11 +17,11 @@ const STATUS_OFF: u8 = 1 << 6;
 /// The memory addressing mode.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Order {
-    /// Along a page, then the next page.
+    /// Horizontal addressing: along a page, then on to the next page.
     Rows,
-    /// Down the pages, then the next column.
+    /// Vertical addressing: down a column, then on to the next column.
     Columns,
-    /// Along one page, over and over.
+    /// Page addressing: wraps within one page.
     #[default]
     OnePage,
 }
@@ -31,14 +31,14 @@ type Window = (usize, usize);
 
 #[derive(Default)]
 pub(super) struct Ssd1306 {
-    /// Eight rows a page. The lowest bit is the highest row.
+    /// Display RAM, with eight rows per page. The least significant bit is the top row.
     memory: Vec<[u8; COLUMNS]>,
     column: usize,
     page: usize,
     columns: Window,
     pages: Window,
     order: Order,
-    /// A command that still lacks arguments.
+    /// A partially received command.
     command: Vec<u8>,
     mirrored: bool,
     upside_down: bool,
@@ -146,8 +146,7 @@ impl Ssd1306 {
 }
 
 impl Model for Ssd1306 {
-    /// A control byte says whether commands or data follow, and whether one of them or all the
-    /// rest.
+    /// Handles a write. Each control byte selects command or data, for either the next byte or all remaining ones.
     fn write(&mut self, data: &[u8], _moment: &Moment) {
         let mut rest = data;
         while let [control, following @ ..] = rest {

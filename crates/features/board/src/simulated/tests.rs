@@ -1,4 +1,4 @@
-// Bits are grouped as the registers group them.
+// Binary literals are grouped by register field.
 #![allow(clippy::unwrap_used, clippy::unusual_byte_groupings)]
 
 use std::time::Duration;
@@ -35,7 +35,7 @@ fn write(data: &[u8]) -> Step {
     Step::Write(data.to_vec())
 }
 
-/// The AHT20's answer to a measurement.
+/// Runs an AHT20 measurement and returns the response.
 fn aht20(board: &Simulated) -> Result<Vec<u8>, Fault> {
     board.i2c(0x38, &[write(&[0xAC, 0x33, 0x00]), Step::Delay(80_000), Step::Read(7)])
 }
@@ -70,7 +70,7 @@ fn every_device_responds_at_its_address() {
 }
 
 #[test]
-fn a_board_has_the_devices_that_it_is_given() {
+fn board_has_only_the_requested_devices() {
     let with = |names: &[&str]| Simulated::with(names, 0, Arc::new(ManualClock::default()));
     let board = with(&["bme280"]).unwrap();
     assert_eq!(chip_id(&board, 0x75), Ok(vec![0x60]));
@@ -208,7 +208,7 @@ fn output_devices_show_the_values_set() {
 }
 
 #[test]
-fn requests_beyond_a_limit_reach_no_device() {
+fn over_limit_requests_are_rejected_before_reaching_a_device() {
     let (board, clock) = board();
     let refused = [
         board.i2c(0x38, &[Step::Delay(1_000_001)]).err(),

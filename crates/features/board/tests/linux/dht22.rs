@@ -1,4 +1,4 @@
-//! The DHT22, against files in the form of the kernel's IIO devices.
+//! Tests the DHT22 against a fake IIO sysfs tree.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -55,7 +55,7 @@ fn a_sensor_is_found_by_its_pin() {
 }
 
 #[test]
-fn after_eio_the_sensor_is_asked_again_two_seconds_later() {
+fn read_is_retried_two_seconds_after_eio() {
     let dir = tempfile::tempdir().unwrap();
     let folder = device(dir.path(), 0, "dht11", 4, "");
     let temperature = folder.join(TEMPERATURE);

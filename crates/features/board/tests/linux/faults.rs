@@ -1,4 +1,4 @@
-//! Devices that are missing, are something else, or hang.
+//! Tests missing, wrong-type and hung device files.
 
 use althing_testing::promise;
 use std::io::Write as _;
@@ -13,7 +13,7 @@ use crate::uart::{plug, receive};
 use crate::{assert_says, pipe, strip, until, wiring};
 
 #[test]
-fn a_missing_device_names_its_file_and_the_remedy() {
+fn missing_device_error_includes_the_path_and_fix() {
     let dir = tempfile::tempdir().unwrap();
     let board = Linux::new(Wiring { strip: strip(dir.path(), "leds"), ..wiring(dir.path()) });
     for (result, file, remedy) in [
@@ -45,7 +45,7 @@ fn a_non_device_file_is_reported_and_left_unchanged() {
 }
 
 #[test]
-fn no_plugin_sends_on_the_bus_of_the_strip() {
+fn plugins_cannot_use_the_led_strips_spi_bus() {
     let dir = tempfile::tempdir().unwrap();
     let board = Linux::new(Wiring { strip: strip(dir.path(), "spi"), ..wiring(dir.path()) });
     assert_says(board.spi(&[1]), &["the LED strip is using this bus"]);

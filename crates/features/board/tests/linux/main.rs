@@ -1,4 +1,4 @@
-//! The real board, against the devices of a machine without hardware: a pty, and trees of files in the form of sysfs.
+//! Tests the Linux board without hardware, using a pty and fake sysfs trees.
 #![allow(clippy::unwrap_used)]
 
 mod common;

@@ -1,4 +1,4 @@
-//! Fan, buzzer and PWM, against files in the form of sysfs.
+//! Tests the fan, buzzer and PWM against a fake sysfs tree.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use crate::{assert_says, until, wiring};
 
 const FILES: [&str; 3] = ["period", "duty_cycle", "enable"];
 
-/// Makes the folder of a channel, all at once as the kernel does.
+/// Creates a channel directory atomically, as the kernel does.
 pub(crate) fn channel(dir: &Path, name: &str) -> PathBuf {
     let new = dir.join("new");
     fs::create_dir(&new).unwrap();
@@ -25,7 +25,7 @@ pub(crate) fn shown(channel: &Path) -> [String; 3] {
 }
 
 #[test]
-fn a_fan_and_a_pin_get_period_and_duty() {
+fn fan_and_pin_pwm_write_period_and_duty_cycle() {
     let dir = tempfile::tempdir().unwrap();
     let folder = channel(dir.path(), "pwm1");
     let pwm = [(19, folder.clone())].into();

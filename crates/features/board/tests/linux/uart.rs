@@ -60,7 +60,7 @@ fn a_full_buffer_causes_a_short_write_and_loses_nothing() {
 }
 
 #[test]
-fn a_line_that_is_plugged_in_again_gets_its_speed_back() {
+fn baud_rate_is_restored_after_replugging() {
     let dir = tempfile::tempdir().unwrap();
     let link = dir.path().join("uart");
     let board = Linux::new(wiring(dir.path()));

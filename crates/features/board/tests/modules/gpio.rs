@@ -1,4 +1,4 @@
-//! The pins, against the kernel's `gpio-sim`. For each line, a file in sysfs pulls it and one shows its level.
+//! Tests GPIO against the kernel's `gpio-sim`, which exposes each line's pull and level in sysfs.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +13,7 @@ use crate::{LONG, assert_says, until, wiring};
 
 const CONFIG: &str = "/sys/kernel/config/gpio-sim/althing";
 
-/// A chip with eight lines, by its folder in sysfs.
+/// The sysfs directory of a simulated eight-line chip.
 struct Wires(PathBuf);
 
 impl Wires {
@@ -48,7 +48,7 @@ impl Drop for Wires {
 
 /// One test, because only one test can load the module.
 #[test]
-fn lines_of_the_kernels_simulator_are_driven_read_and_watched() {
+fn gpio_sim_supports_writes_reads_and_edge_waits() {
     let _module = Module::load("gpio-sim", &[]);
     let wires = Wires::new();
     let dir = tempfile::tempdir().unwrap();

@@ -25,7 +25,7 @@ fn write(data: &[u8]) -> Step {
 }
 
 #[test]
-fn registers_of_the_kernels_stub_are_written_and_read() {
+fn i2c_stub_registers_round_trip() {
     let _stub = Module::load("i2c-stub", &["chip_addr=0x48,0x49"]);
     let dir = tempfile::tempdir().unwrap();
     let mut wiring = wiring(dir.path());
@@ -46,7 +46,7 @@ fn registers_of_the_kernels_stub_are_written_and_read() {
     assert_eq!(board.i2c(0x48, &steps), Ok(vec![7, 101]));
     assert!(begun.elapsed() >= Duration::from_millis(30));
 
-    // The kernel refuses more than 42 messages at once, before it asks the adapter.
+    // The kernel rejects more than 42 messages per transaction, regardless of the adapter.
     let many: Vec<Step> = (0..128).flat_map(|_| [write(&[0x05]), Step::Read(1)]).collect();
     assert_eq!(board.i2c(0x48, &many), Ok(vec![7; 128]));
 

@@ -1,4 +1,4 @@
-//! Modules of the kernel that a test loads.
+//! Loads kernel modules for tests.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,7 +7,7 @@ use std::process::Command;
 pub(crate) struct Module(&'static str);
 
 impl Module {
-    /// Fails if the module is loaded already, because it then has another user.
+    /// Loads a module. Panics if it is already loaded, since something else is then using it.
     pub(crate) fn load(name: &'static str, options: &[&str]) -> Module {
         modprobe(&[&["--first-time", name], options].concat()).unwrap();
         Module(name)

@@ -1,6 +1,6 @@
 use super::*;
 
-/// Notes each transaction as text, like `w1 r2`, and answers with bytes that count up.
+/// A mock adapter that logs transactions, as in `w1 r2`, and returns incrementing bytes.
 struct Recorder {
     takes: fn(&[Exchange]) -> bool,
     noted: Vec<String>,
@@ -48,7 +48,7 @@ fn write(len: usize) -> Step {
     Step::Write(vec![0; len])
 }
 
-/// What the driver of the BMP280 asks for.
+/// Returns the steps of a BMP280 measurement.
 fn measurement() -> [Step; 7] {
     [write(2), write(2), Step::Delay(1), write(1), Step::Read(1), write(1), Step::Read(6)]
 }
@@ -81,7 +81,7 @@ fn the_message_limit_never_separates_a_read_from_its_write() {
 }
 
 #[test]
-fn a_step_beyond_the_limit_of_the_kernel_is_invalid() {
+fn step_exceeding_the_kernel_limit_is_rejected() {
     assert!(time_of(MESSAGE_BYTES_MAX).is_ok());
     assert!(matches!(time_of(MESSAGE_BYTES_MAX + 1), Err(Fault::Invalid(_))));
 }

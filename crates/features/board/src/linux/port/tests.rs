@@ -41,7 +41,7 @@ fn calls_do_not_pile_up_after_a_hung_transfer() {
 }
 
 #[test]
-fn callers_get_their_turns_in_the_order_of_their_calls() {
+fn callers_are_served_in_fifo_order() {
     let port = &Log::new(Path::new("bus"));
     let (release, end) = mpsc::channel();
     thread::scope(|scope| {

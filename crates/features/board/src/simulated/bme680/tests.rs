@@ -1,4 +1,4 @@
-// Bits are grouped as the registers group them.
+// Binary literals are grouped by register field.
 #![allow(clippy::unwrap_used, clippy::unusual_byte_groupings)]
 
 use super::super::bosch::{OnBus, SKIPPED};
@@ -23,7 +23,7 @@ fn heated(code: u8) -> OnBus<Bme680> {
     chip
 }
 
-/// In ohms, calculated as in drivers.
+/// Converts the gas registers to ohms, as a driver would.
 fn resistance(gas: &[u8]) -> f64 {
     let raw = f64::from(u16::from_be_bytes([gas[0], gas[1]]) >> 6);
     let range = gas[1] & 0xF;
@@ -85,7 +85,7 @@ fn the_trimming_values_are_in_the_expected_registers() {
 }
 
 #[test]
-fn the_plate_has_to_be_hot() {
+fn gas_reading_requires_a_hot_plate() {
     // For 320 °C at 25 °C, with the trimming values above: 3.4 * (77.31 / 1.25 / 1.096 - 25).
     let good = read(&mut heated(107), REGISTER_GAS, 2, 200);
     assert_eq!(good[1] & 0x30, GAS_VALID | PLATE_STABLE);

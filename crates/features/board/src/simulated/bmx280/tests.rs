@@ -1,4 +1,4 @@
-// Bits are grouped as the registers group them.
+// Binary literals are grouped by register field.
 #![allow(clippy::unwrap_used, clippy::unusual_byte_groupings)]
 
 use super::super::bosch::OnBus;
@@ -72,7 +72,7 @@ fn a_driver_reads_back_the_simulated_values() {
 }
 
 #[test]
-fn a_forced_measurement_takes_its_time_and_happens_once() {
+fn forced_mode_measures_once_after_a_delay() {
     let mut chip = OnBus::new(Bmx280::new(BMP280));
     let nothing = [0x80, 0, 0, 0x80, 0, 0];
     assert_eq!(read(&mut chip, REGISTER_ID, 1, 0), [0x58]);
@@ -105,7 +105,7 @@ fn disabled_measurements_read_as_skipped() {
 }
 
 #[test]
-fn a_reset_forgets_the_settings_and_hides_the_trimming_for_a_while() {
+fn reset_clears_settings_and_briefly_zeroes_calibration() {
     let mut chip = OnBus::new(Bmx280::new(BMP280));
     chip.write(&[REGISTER_CONFIG, 0b100_100_00, REGISTER_MEASURE, 0b001_001_11], &at_ms(0));
     assert_eq!(read(&mut chip, REGISTER_MEASURE, 2, 0), [0b001_001_11, 0b100_100_00]);
@@ -127,7 +127,7 @@ fn a_reset_forgets_the_settings_and_hides_the_trimming_for_a_while() {
 }
 
 #[test]
-fn a_filter_follows_slowly() {
+fn iir_filter_smooths_a_step_change() {
     let mut chip = OnBus::new(Bmx280::new(BMP280));
     chip.write(&[REGISTER_CONFIG, 0b000_010_00, REGISTER_MEASURE, 0b001_001_11], &at_ms(0));
     compensated(&mut chip, 7);

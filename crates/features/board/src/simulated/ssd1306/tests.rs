@@ -19,7 +19,7 @@ fn dots(display: &Ssd1306) -> Vec<(usize, usize)> {
 }
 
 #[test]
-fn data_fill_a_window_in_the_order_that_is_set() {
+fn data_fills_the_window_in_each_addressing_mode() {
     let window = [0x00, 0x21, 10, 11, 0x22, 1, 2];
     let data = [0x40, 0b1, 0b10, 0b100, 0b1000, 0b1];
     let rows = display(&[&START, &[0x00, 0x20, 0], &window, &data]);

@@ -12,11 +12,11 @@ use althing_protocol::{Error, Result};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// The downloads of one node.
+/// A node's download service.
 pub struct Downloads {
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) selections: Selections,
-    /// Each file of a ZIP holds permits until the ZIP has ended.
+    /// Limits the total files in active ZIP downloads. Permits are held until each ZIP finishes.
     pub(crate) room: Arc<Semaphore>,
 }
 
@@ -24,17 +24,17 @@ pub struct Downloads {
 pub enum Download {
     /// One file.
     File {
-        /// For [`Capsules::read`].
+        /// The file, to be passed to [`Capsules::read`].
         found: Box<Found>,
         /// Whether the caller wants a browser to show the file.
         inline: bool,
     },
-    /// The bytes of an archive. After a failure, the last item is an error, and the table of contents is missing.
+    /// A ZIP stream. On failure, it ends with an error and has no central directory.
     Zip(Body),
 }
 
 impl Downloads {
-    /// Stores nothing, and starts no task.
+    /// Creates the service, without writing state or spawning tasks.
     pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
         Arc::new(Self {
             capsules: Arc::clone(capsules),
@@ -43,16 +43,16 @@ impl Downloads {
         })
     }
 
-    /// The ticket in `address`.
+    /// Decrypts and validates the ticket in `address`.
     ///
     /// # Errors
-    /// `denied` if no member has made it, or it has expired.
+    /// `denied` if the ticket is forged or expired.
     pub async fn ticket(&self, address: &str) -> Result<Ticket> {
         let (_, now_us) = self.capsules.realm().grants()?;
         Ticket::read(&self.capsules, address, now_us).await
     }
 
-    /// Opens the download. `context` is that of the ticket's caller.
+    /// Opens the download. `context` must belong to the ticket's caller.
     ///
     /// # Errors
     /// `denied`, `not-found`; `conflict` if the file has changed.
@@ -60,7 +60,7 @@ impl Downloads {
         match &ticket.target {
             Target::File { path, version, raw, inline } => {
                 let found = self.capsules.open(context, path, *raw).await?;
-                // Players and `curl -C` send no condition, and would join the parts of two files.
+                // Media players and `curl -C` resume without preconditions, and would splice two versions of the file.
                 if found.version() != *version {
                     return Err(Error::conflict(format!(
                         "file {path}: has changed since this address was made; start the download again"

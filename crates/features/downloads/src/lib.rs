@@ -1,4 +1,4 @@
-//! Addresses that open one file, or one ZIP, without a token. A player or a browser's download cannot send one.
+//! Tokenless URLs for a file or ZIP, since media players and browser downloads cannot send a token.
 //!
 //! ```text
 //!   operations ─> ticket, sealed with the realm keys ─> /v1/downloads/TICKET/NAME
@@ -11,7 +11,7 @@
 //! A ticket identifies its caller and grants nothing by itself, so it works only while the caller's token and grants
 //! do.
 //!
-//! Does not know: HTTP, tokens, chunks.
+//! Out of scope: HTTP, tokens and chunks.
 
 mod downloads;
 mod names;
@@ -24,22 +24,22 @@ pub use downloads::{Download, Downloads};
 pub use operations::{DownloadAddress, operations};
 pub use ticket::{ROOT, Ticket};
 
-/// Limits of downloads. Units come last.
+/// Download limits.
 pub mod limits {
     /// How long an address accepts new requests. A response in progress may take longer.
     pub const ADDRESS_LIFE_US: u64 = 3_600 * 1_000_000;
-    /// Chosen paths of one ZIP.
+    /// Maximum number of paths selected for one ZIP.
     pub const SELECTION_PATHS_MAX: usize = 10_000;
-    /// The same in bytes.
+    /// Maximum total size of the paths selected for one ZIP.
     pub const SELECTION_BYTES_MAX: usize = 1 << 20;
-    /// Selections that a node remembers.
+    /// Maximum cached selections per node.
     pub const SELECTIONS_MAX: usize = 32;
-    /// Selections remembered per caller.
+    /// Maximum cached selections per caller.
     pub const SELECTIONS_EACH_MAX: usize = 8;
-    /// Files of one ZIP. Its table of contents comes last, and stays in memory until then.
+    /// Maximum files per ZIP, since the central directory is held in memory until the end.
     pub const ZIP_FILES_MAX: usize = 100_000;
-    /// Files of all ZIPs that a node sends at once.
+    /// Maximum total files across a node's concurrent ZIP downloads.
     pub const ZIP_FILES_AT_ONCE_MAX: usize = 2 * ZIP_FILES_MAX;
-    /// For both limits, a file counts once per this many bytes of its path.
+    /// A file counts towards the ZIP file limits once per this many bytes of its path.
     pub const ZIP_PATH_BYTES: usize = 128;
 }

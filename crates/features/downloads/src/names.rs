@@ -3,7 +3,7 @@
 use althing_vdfs::fold;
 use std::collections::HashMap;
 
-/// File systems take 255 bytes. The rest is room for a number.
+/// Leaves space for a numeric suffix within the 255-byte file system limit.
 const NAME_BYTES_MAX: usize = 240;
 /// Longer text after the last dot is not treated as an extension.
 const EXTENSION_BYTES_MAX: usize = 16;
@@ -40,7 +40,7 @@ fn is_device(name: &str) -> bool {
     }
 }
 
-/// Names the files of one archive. The paths must come in order, so that a folder can be forgotten once it is left.
+/// Assigns unique names within an archive. Paths must be sorted, so finished folders can be discarded.
 #[derive(Default)]
 pub(crate) struct ArchiveNames {
     top: Taken,
@@ -54,7 +54,7 @@ struct Folder {
     taken: Taken,
 }
 
-/// The folded names in one folder, each with the number of times that it was asked for.
+/// Use counts of the case-folded names in one folder.
 #[derive(Default)]
 struct Taken(HashMap<String, usize>);
 
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_name_leaves_its_folder() {
+    fn names_cannot_escape_their_folder() {
         for (path, name) in [
             ("/etc/passwd", "_/etc/passwd"),
             ("../a", ".._/a"),

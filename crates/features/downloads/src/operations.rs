@@ -1,4 +1,4 @@
-//! The operations that make addresses.
+//! Operations that create download URLs.
 
 use crate::{
     Downloads,
@@ -55,7 +55,7 @@ struct DownloadFileInput {
     /// Return the original. Under `on-read` transforms, this requires `sys/get_raw`.
     #[serde(default)]
     raw: bool,
-    /// Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved.
+    /// Let the browser display video, audio, raster images and PDFs inline. Other files are always downloaded.
     #[serde(default)]
     inline: bool,
 }
@@ -83,7 +83,7 @@ struct DownloadZipInput {
 }
 
 impl DownloadZipInput {
-    /// `/a//` is not `/a/`, so no slash is stripped.
+    /// Returns the folder with a trailing slash. Extra slashes are kept, since `/a//` differs from `/a/`.
     fn folder(&self) -> String {
         let folder = path::rooted(&self.folder);
         if folder.ends_with('/') { folder } else { folder + "/" }
@@ -97,13 +97,13 @@ async fn zip(
 ) -> Result<DownloadAddress> {
     let folder = input.folder();
     let chosen = input.paths.map(|paths| parse_selection(&folder, &paths)).transpose()?;
-    // A page can show an error now. Later, only the browser's list of downloads would get it.
+    // Validate now, while the page can show an error. Later it would only appear in the browser's download list.
     Contents::list(&downloads, &context, &folder, chosen.as_deref()).await?;
     let selection = chosen.map(|paths| downloads.selections.remember(context.caller.key, paths));
     issue(&downloads, &context, Target::Zip { folder, selection }).await
 }
 
-/// The paths in order, without those that another one includes.
+/// Validates and sorts `paths`, dropping those covered by another.
 fn parse_selection(folder: &str, paths: &[String]) -> Result<Vec<String>> {
     let bytes: usize = paths.iter().map(String::len).sum();
     if !(1..=SELECTION_PATHS_MAX).contains(&paths.len()) || bytes > SELECTION_BYTES_MAX {
@@ -129,7 +129,7 @@ async fn issue(
     target: Target,
 ) -> Result<DownloadAddress> {
     let (grants, now_us) = downloads.capsules.realm().grants()?;
-    // The node serves only callers that have a token, so such an address would open nothing.
+    // Downloads require a caller with a token, so an extension's URL would never work.
     if grants.roles(&context.caller.key).any(|role| role.starts_with(EXTENSION_ROLE)) {
         return Err(Error::denied(
             "download address: an extension cannot make one; read the file with query:capsule.read.v1",

@@ -1,4 +1,4 @@
-//! The chosen paths of recent ZIPs. They would not fit into an address, so this node remembers them.
+//! Caches the paths selected for recent ZIPs, which are too long for a URL.
 
 use crate::limits::{SELECTIONS_EACH_MAX, SELECTIONS_MAX};
 use althing_protocol::{Error, PublicKey, Result};
@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Random, so that it names no other selection after a restart or at another member.
+/// A random id, to avoid collisions across restarts and members.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SelectionId(u64);
 
@@ -16,7 +16,7 @@ struct Remembered {
     paths: Arc<[String]>,
 }
 
-/// The oldest comes first.
+/// Cached selections, oldest first.
 #[derive(Default)]
 pub(crate) struct Selections(Mutex<Vec<Remembered>>);
 

@@ -1,4 +1,4 @@
-//! The sealed part of an address. Each member can read it, and nobody else can read or change it.
+//! The encrypted, tamper-proof part of a download URL. Only members can read it.
 
 use crate::{names::portable, selections::SelectionId};
 use althing_capsules::{Capsules, json};
@@ -11,11 +11,11 @@ use std::sync::Arc;
 
 /// The prefix of every address.
 pub const ROOT: &str = "/v1/downloads/";
-/// Includes the format version. Stored values are sealed for their keys, which start with a slash.
+/// Versioned encryption context. Cannot collide with stored values, whose context is a key starting with a slash.
 const PURPOSE: &str = "download ticket v1";
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
 
-/// Says who has asked for which download.
+/// Identifies a download and the caller who requested it.
 #[derive(Serialize, Deserialize)]
 pub struct Ticket {
     key: [u8; 32],
@@ -55,7 +55,7 @@ impl Ticket {
         Ok(format!("{ROOT}{}/{}", BASE64URL_NOPAD.encode(&sealed), self.encoded_name()))
     }
 
-    /// Anybody can send an address, so this asks no other member.
+    /// Decrypts a ticket without contacting other members, since the request is unauthenticated.
     pub(crate) async fn read(capsules: &Arc<Capsules>, address: &str, now_us: u64) -> Result<Self> {
         let parts = address.strip_prefix(ROOT).and_then(|rest| rest.split_once('/'));
         let (text, _name) = parts.ok_or_else(unknown)?;

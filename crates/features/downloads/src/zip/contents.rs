@@ -18,7 +18,7 @@ pub(crate) struct Contents {
 }
 
 impl Contents {
-    /// The files in `folder`, or only the `chosen` files and folders. Lists leave out the private folders of others.
+    /// Lists the files in `folder`, or only those in `chosen`. Skips other users' private folders.
     pub(crate) async fn list(
         downloads: &Downloads,
         context: &Context,

@@ -1,4 +1,4 @@
-//! Writes a ZIP as fast as its reader takes it. Nothing is compressed, because photos and videos would not shrink.
+//! Streams a ZIP with backpressure. Entries are uncompressed, since photos and videos would not shrink.
 
 mod contents;
 
@@ -29,9 +29,9 @@ const NOTE_NAME: &str = "Missing files.txt";
 const NOTE_HEADING: &str =
     "These files were left out, because their GPS positions could not be removed:";
 
-/// The archive. The writer runs inside the stream, and so ends when the reader hangs up.
+/// Streams the archive. The stream drives the writer, so dropping it cancels the work.
 pub(crate) fn stream(capsules: Arc<Capsules>, context: &Context, contents: Contents) -> Body {
-    // The list has brought this node up to date.
+    // Local reads suffice, since listing already caught this node up.
     let context = Context { read: Freshness::Local, ..context.clone() };
     let (mut sender, pieces) = mpsc::channel(0);
     let writing = async move {
@@ -92,7 +92,7 @@ impl Writer {
     async fn add_file(&mut self, name: String, time: UtcDateTime, mut body: Body) -> Result<()> {
         let header = self.archive.new_file(name).last_modified(time).unix_permissions(FILE_MODE);
         let (mut entry, _) = header.start().map_err(failed)?;
-        // Unlike the checksum of rawzip, this one uses the processor's own instructions.
+        // Use `crc32fast`, which unlike rawzip's CRC is hardware-accelerated.
         let mut checksum = crc32fast::Hasher::new();
         while let Some(chunk) = body.try_next().await? {
             for piece in chunk.chunks(PIECE_BYTES) {
@@ -111,7 +111,7 @@ impl Writer {
     }
 }
 
-/// Whether the caller is a guest, and the file has a position that cannot be removed.
+/// Whether the caller is a guest and the file has location data that cannot be stripped.
 async fn is_withheld(
     capsules: &Arc<Capsules>,
     context: &Context,
@@ -119,7 +119,7 @@ async fn is_withheld(
     path: &str,
 ) -> Result<bool> {
     match capsules.check_positions(context, found).await {
-        // A token that has just ended is denied too, and that must break the archive.
+        // A token that just became invalid is also denied, and that must abort the archive.
         Err(error) if error.kind == Kind::Denied => {
             context.allow(&need("get", path)).await.map(|()| true)
         }
@@ -127,7 +127,7 @@ async fn is_withheld(
     }
 }
 
-/// The file's own time if the page or rclone has sent it, or else the time of the put.
+/// Returns the `mtime` supplied by the web page or rclone, falling back to the upload time.
 fn modified(capsule: &Capsule) -> UtcDateTime {
     let own =
         capsule.metadata.get("mtime").and_then(|it| it.split('.').next()?.parse::<u32>().ok());
@@ -142,7 +142,7 @@ fn failed(error: impl Display) -> Error {
     Error::internal(format!("ZIP: could not be written ({error}); start the download again"))
 }
 
-/// The bytes that the library has written and that are not sent yet. The library owns its output, so this is shared.
+/// Unsent ZIP output. Shared, because the ZIP library takes ownership of its writer.
 #[derive(Clone, Default)]
 struct Buffer(Arc<Mutex<Vec<u8>>>);
 

@@ -1,4 +1,4 @@
-//! Addresses and archives, with a realm in this process. The node's tests have the headers and the tokens.
+//! Tests download URLs and archives in an in-process realm. The node's tests cover headers and tokens.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_capsules::{Announced, Attributes, Body, body_of, collect};
@@ -22,7 +22,7 @@ struct House {
 }
 
 impl House {
-    /// Each file has its path as its content. `/p/private` is the owner's alone.
+    /// Creates files whose contents equal their paths. Only the owner can access `/p/private`.
     async fn with(paths: &[&str]) -> Self {
         let node = TestHost::new(Vec::new()).with_capsules().node().await;
         let downloads = Downloads::new(&node.storing_capsules().await);
@@ -87,7 +87,7 @@ async fn an_archive_has_each_readable_file_once_under_a_safe_name() {
 }
 
 #[tokio::test]
-async fn a_guests_archive_names_the_files_whose_positions_cannot_be_removed() {
+async fn guest_archive_lists_files_withheld_for_location_data() {
     let house = House::with(&["/shared/b"]).await;
     put(&house.node, "/shared/a.gpx", b"<gpx><trkpt lat='48.8' lon='2.3'/></gpx>").await;
     let grant = json!({
@@ -106,7 +106,7 @@ async fn a_guests_archive_names_the_files_whose_positions_cannot_be_removed() {
 }
 
 #[tokio::test]
-async fn an_invalid_selection_gets_no_address() {
+async fn invalid_selection_is_rejected() {
     let house = House::with(&["/p/a", "/p/private/b"]).await;
     for (paths, kind, words) in [
         (json!(["/p/private/b"]), Kind::Denied, "sys/get"),
@@ -141,7 +141,7 @@ async fn losing_a_file_or_the_grant_midway_leaves_an_invalid_archive() {
 }
 
 #[tokio::test]
-async fn another_member_opens_the_address() {
+async fn download_url_works_on_another_member() {
     let house = House::with(&["/p/a"]).await;
     let made = house.node.call(ADDRESS, json!({"path": "/p/a"})).await;
     let other = house.node.invite(2).await;
@@ -153,7 +153,7 @@ async fn another_member_opens_the_address() {
 }
 
 #[tokio::test]
-async fn an_extension_gets_no_address() {
+async fn extensions_cannot_create_download_urls() {
     let house = House::with(&["/p/a"]).await;
     let role = json!({"role": "extension-photos", "key": key(READER).public().to_string()});
     house.node.call("action:role.add.v1", role).await;

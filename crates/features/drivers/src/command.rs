@@ -14,7 +14,7 @@ impl Drivers {
         self.shared.options.board.beep(frequency_hz, duration_ms).map_err(failed("buzzer"))
     }
 
-    /// Holds the fan at a speed from 0, off, to 1. None gives the fan back to the plugins.
+    /// Overrides the fan speed, from 0 (off) to 1. `None` returns control to the plugins.
     pub fn hold_fan(&self, speed: Option<f64>) -> Result<()> {
         let mut fan = self.shared.fan.lock();
         // If no plugin has asked for a speed, the fan keeps the commanded one.
@@ -25,7 +25,7 @@ impl Drivers {
         Ok(())
     }
 
-    /// Holds an LED, counted from 0, at a colour of red, green and blue. None gives the LED back to the plugins.
+    /// Overrides the RGB colour of the LED at zero-based `index`. `None` returns control to the plugins.
     pub fn hold_led(&self, index: u8, colour: Option<[u8; 3]>) -> Result<()> {
         let colour = colour.map(|[red, green, blue]| Colour { red, green, blue });
         self.shared.lights.hold(index.into(), colour).map_err(failed("LEDs"))
@@ -47,12 +47,12 @@ fn failed(device: &'static str) -> impl Fn(Fault) -> Error {
 #[derive(Default)]
 pub(crate) struct Fan {
     is_held: bool,
-    /// The speed that a plugin asked for last.
+    /// The last speed requested by a plugin.
     wish: Option<f64>,
 }
 
 impl Shared {
-    /// Records a plugin's speed. While a command holds the fan, the speed is not applied.
+    /// Records a plugin's requested fan speed, and applies it unless overridden.
     pub(crate) fn wish_fan(&self, speed: f64) -> Result<(), Fault> {
         althing_board::check::fan(speed)?;
         let mut fan = self.fan.lock();

@@ -17,7 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A message to the cycle.
+/// A message to the scheduler thread.
 pub(crate) enum Event {
     Plugin(Rank, PluginEvent),
     /// The node is shutting down.
@@ -41,7 +41,7 @@ pub(crate) struct Cycle<R> {
     record: R,
     /// Wakes the thread that writes the LEDs.
     leds: SyncSender<()>,
-    /// All intervals count from here, so polls that are due together share one log entry.
+    /// Common origin for all intervals, so that simultaneous polls share one log entry.
     epoch: Instant,
     ticked: Instant,
     next_tick: Instant,
@@ -51,7 +51,7 @@ pub(crate) struct Cycle<R> {
     readings_until: Option<Instant>,
     /// Whether the running polls belong to a cycle.
     is_in_cycle: bool,
-    /// Until then, the LEDs wait for displays.
+    /// Deadline for display plugins to finish before the LEDs are updated.
     leds_until: Option<Instant>,
 }
 
@@ -93,7 +93,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             self.roster.refresh(&self.shared);
             self.next_scan = Instant::now() + limits::LOOK_EVERY;
         }
-        // A reload may have brought a shorter interval.
+        // A reload may have shortened an interval.
         if is_scan_due || now >= self.next_tick {
             self.tick(now);
         }
@@ -138,7 +138,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         }
     }
 
-    /// Whether the wait for calls of one kind is over. Calls that are late are not waited for again.
+    /// Whether all calls of one kind have finished or timed out. Late calls are not awaited again.
     fn is_over(
         &mut self,
         until: Option<Instant>,
@@ -153,7 +153,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         true
     }
 
-    /// A cycle is recorded even without readings, so that the recorder can detect silent sensors.
+    /// Records buffered readings. Empty cycles are recorded too, so the recorder can detect silent sensors.
     fn flush_readings(&mut self) {
         self.readings_until = None;
         if self.is_in_cycle || !self.readings.is_empty() {
@@ -180,20 +180,20 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             PluginEvent::Due => plugin.poll.is_due = true,
             PluginEvent::Polled(readings) => {
                 plugin.poll.end();
-                // The recorder takes one reading of a series at a time.
+                // Flush first, since the recorder accepts one reading per series in each batch.
                 self.flush_readings_of(&rank.name);
                 self.readings.extend(readings);
             }
             PluginEvent::Updated => plugin.update.end(),
             PluginEvent::Ended => {
-                // `althing plugins remove` deletes the readings once the plugin has left the list.
+                // Flush first, since `althing plugins remove` deletes the readings as soon as the plugin is unlisted.
                 self.flush_readings_of(&rank.name);
                 self.roster.plugins.remove(rank);
             }
         }
     }
 
-    /// Lets all plugins save their state and end.
+    /// Stops all plugins, letting them save their state.
     fn end(mut self, events: &Receiver<Event>) {
         self.roster.plugins.values_mut().for_each(RunningPlugin::leave);
         let until = Instant::now() + limits::STOP_MAX;

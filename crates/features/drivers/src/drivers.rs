@@ -33,9 +33,9 @@ use std::{
 pub struct Options {
     /// The folder of plugins.
     pub dir: PathBuf,
-    /// Where compiled plugins are kept. Nothing else uses it.
+    /// A dedicated cache directory for compiled plugins.
     pub cache_dir: PathBuf,
-    /// `permission.toml`. If it is missing, it is written.
+    /// The path of `permission.toml`, which is created if missing.
     pub permission_file: PathBuf,
     /// The machine's name in readings.
     pub node: String,
@@ -47,7 +47,7 @@ pub struct Options {
     pub board: Arc<dyn Board>,
     /// The value of `board.kind`.
     pub board_kind: String,
-    /// The same board, if it is a simulated one.
+    /// The concrete handle to `board`, if it is simulated.
     pub simulated: Option<Arc<Simulated>>,
 }
 
@@ -57,16 +57,16 @@ pub struct Drivers {
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
-/// What the threads have in common.
+/// State shared between the plugin threads.
 pub(crate) struct Shared {
     pub(crate) options: Options,
     pub(crate) loader: Loader,
     pub(crate) permissions: Permissions,
     pub(crate) latest: LatestReadings,
     pub(crate) lights: Lights,
-    /// Locked while the board is written, so that no plugin overtakes a command.
+    /// Locked during fan writes, so a plugin cannot race with a user command.
     pub(crate) fan: Mutex<Fan>,
-    /// The receiver is gone after the last cycle.
+    /// Events for the scheduler. Sending fails after shutdown.
     events: Sender<Event>,
     pub(crate) overview: Mutex<Overview>,
 }
@@ -101,7 +101,7 @@ impl Drivers {
         Ok(Self { shared, thread: Mutex::new(Some(thread)) })
     }
 
-    /// Lets the plugins save their state, and ends them.
+    /// Stops the plugins, letting them save their state.
     pub fn stop(&self) {
         let _ = self.shared.events.send(Event::Stop);
         let thread = self.thread.lock().take();
@@ -110,7 +110,7 @@ impl Drivers {
         }
     }
 
-    /// Whether some plugin is switched on.
+    /// Whether any plugin is enabled.
     pub fn has_plugins(&self) -> bool {
         !self.shared.overview.lock().handles.is_empty()
     }

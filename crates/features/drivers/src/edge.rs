@@ -1,4 +1,4 @@
-//! Watches a line of the board for a plugin that is polled when the line changes.
+//! Triggers a plugin's poll on GPIO edges.
 
 use crate::{cycle::PluginEvent, limits::EDGE_PAUSE, loader::Version, permit::Access};
 use althing_board::Slope;
@@ -17,7 +17,7 @@ const WAIT: Duration = Duration::from_millis(250);
 /// The thread that waits for edges ends when this sender is dropped.
 pub(crate) type Watch = Sender<()>;
 
-/// Starts the thread. None if the settings of `version` name no edge.
+/// Starts the edge watcher thread. Returns `None` if no edge is configured.
 pub(crate) fn watch(version: &Arc<Version>) -> Result<Option<Watch>, String> {
     let Some((pin, slope)) = version.plan.settings.watched()? else { return Ok(None) };
     let version = Arc::clone(version);

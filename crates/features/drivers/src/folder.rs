@@ -12,23 +12,23 @@ use std::{
     time::SystemTime,
 };
 
-/// The interpreter for plugins in Python, below the folder.
+/// Path of the Python interpreter, relative to the plugin folder.
 pub(crate) const INTERPRETER: &str = "interpreters/python.wasm";
 /// The subfolder for the plugins' saved state.
 pub(crate) const SAVED: &str = "saved";
-/// Entries that the node, `althing plugins` or Python make.
+/// Directory entries created by the node, `althing plugins` or Python.
 const EXPECTED: [&str; 4] = ["interpreters", SAVED, "installed-once", "__pycache__"];
-/// A plugin's name becomes a part of its series, so the rule for series holds.
+/// Plugin names are part of series names, so the same restrictions apply.
 pub(crate) const NAME_RULE: &str = "use 1 to 64 of the characters a-z, 0-9, - and _";
 
-/// A file as one scan found it.
+/// A file's path and metadata at the time of a scan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct File {
     pub(crate) path: PathBuf,
     stamp: Stamp,
 }
 
-/// Reveals a change of content: a rewritten file differs in at least one of these.
+/// File metadata used to detect changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Stamp {
     modified: Option<SystemTime>,
@@ -58,7 +58,7 @@ pub(crate) struct Listing {
     pub(crate) programs: BTreeMap<String, File>,
     pub(crate) settings: BTreeMap<String, PathBuf>,
     pub(crate) interpreter: Option<File>,
-    /// Why each of the other files is ignored.
+    /// Warnings about ignored files.
     pub(crate) notices: Vec<String>,
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
         Listing { interpreter: File::at(dir.join(INTERPRETER)), ..Listing::default() };
     for path in paths {
         let whole = path.file_name().unwrap_or_default().to_string_lossy();
-        // Editors and copying programs keep their own files under such names.
+        // Skip temporary files from editors and copy tools.
         if whole.starts_with(['.', '#']) || whole.ends_with('~') || EXPECTED.contains(&&*whole) {
             continue;
         }
@@ -108,7 +108,7 @@ impl Listing {
 pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
     let failed = |error: io::Error| format!("{}: {error}", path.display());
     let metadata = fs::metadata(path).map_err(failed)?;
-    // Opening a pipe would wait for ever.
+    // Opening a FIFO would block forever.
     if !metadata.is_file() {
         return Err(format!("{}: is not a file", path.display()));
     }

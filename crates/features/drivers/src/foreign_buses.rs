@@ -1,4 +1,4 @@
-//! `i2c`, `spi` and `uart` of other packages: a fault is a string, and I²C passes hex text.
+//! Adapters for third-party `i2c`, `spi` and `uart` WIT interfaces, which use string errors and hex-encoded I²C data.
 //!
 //! Each function calls its counterpart of `wit/driver`, so the same permissions and limits hold.
 
@@ -10,7 +10,7 @@ use althing_plugins::interface_name;
 use data_encoding::HEXUPPER_PERMISSIVE as HEX;
 use wasmtime::component::Linker;
 
-/// Defines `import`, if it is such a bus.
+/// Links `import` if it is a third-party bus interface.
 pub(crate) fn define(linker: &mut Linker<HostState>, import: &str) -> wasmtime::Result<()> {
     match interface_name(import) {
         _ if import.starts_with("althing:driver/") => Ok(()),

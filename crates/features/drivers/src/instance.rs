@@ -20,7 +20,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The answer to a call, with its side effects and its cost.
+/// A call's return value, side effects and cost.
 pub(crate) struct CallOutput<T> {
     pub(crate) answer: T,
     pub(crate) lights: Colours,
@@ -63,7 +63,7 @@ impl Instance {
             memory: Memory::new(linked).ok(),
             world: None,
         };
-        // Only a call shows whether instantiation succeeded, and the old instance must stay until then.
+        // Make an empty call to confirm instantiation before the old instance is replaced.
         instance.guest.call(limits::START_MAX, |_, _| Ok(())).map_err(|ended| ended.to_string())?;
         if let Some(source) = source {
             instance.interpret(source.clone())?;
@@ -148,13 +148,13 @@ impl Instance {
         }))
     }
 
-    /// Asks for the state that the plugin wants to keep.
+    /// Calls the plugin's `save` export to get its state.
     pub(crate) fn save(&self) -> CallResult<String> {
         let memory = self.memory.clone()?;
         Some(self.call(move |store, instance| memory.load(&mut *store, instance)?.call_save(store)))
     }
 
-    /// Gives the plugin the state that an earlier instance saved.
+    /// Restores state saved by an earlier instance.
     pub(crate) fn restore(&self, saved: String) -> CallResult<()> {
         let memory = self.memory.clone()?;
         Some(self.call(move |store, instance| {
@@ -205,7 +205,7 @@ impl Instance {
     }
 }
 
-/// Fails if the call that has just ended flooded the board. The next call counts from 0.
+/// Resets the board request counter. Fails if the last call exceeded the limit.
 fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
     let max = limits::BOARD_CALLS_MAX;
     if std::mem::take(&mut instance_host.calls) > max {
@@ -214,8 +214,8 @@ fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
     Ok(())
 }
 
-/// The guest's last output is more useful than the engine's error: SDKs log an error, and Python writes a traceback to
-/// stderr.
+/// Returns the guest's last error or warning. It is more useful than the engine's error, since SDKs log failures and
+/// Python prints a traceback to stderr.
 fn last_words(said: &[Line]) -> Option<String> {
     let last = |level| said.iter().rev().take(limits::LAST_WORDS).find(|line| line.level == level);
     last(Level::Error).or_else(|| last(Level::Warn)).map(|line| line.text.clone())

@@ -30,9 +30,9 @@ pub(crate) type Answer<T> = Result<T, Fault>;
 /// The host's state for an instance: what it can access, and the effects of its current call.
 pub(crate) struct InstanceHost {
     pub(crate) version: Arc<Version>,
-    /// A row of [`WORLDS`].
+    /// The instance's entry in [`WORLDS`].
     world: (&'static str, &'static [&'static str]),
-    /// The pin that the setting `pin` replaces: the first one that the plugin asks for.
+    /// The first pin that the plugin used, which the `pin` setting remaps.
     replaced_pin: Option<u8>,
     pub(crate) lights: Colours,
     /// Whether any value came from simulated hardware.
@@ -42,7 +42,7 @@ pub(crate) struct InstanceHost {
 }
 
 impl InstanceHost {
-    /// Allows every interface, because a component can only call what it imports.
+    /// Creates host state that allows every interface, since a component can only call what it imports.
     pub(crate) fn new(version: Arc<Version>) -> Self {
         let world = ("driver-plugin", BOARD);
         let lights = Colours::new();
@@ -66,11 +66,11 @@ impl InstanceHost {
         let instance_host = &mut state.data;
         instance_host.calls += 1;
         if instance_host.calls > BOARD_CALLS_MAX {
-            // A plugin may catch the fault and go on. The next epoch stops it.
+            // The plugin could catch the error and continue, so interrupt it at the next epoch.
             state.stop.tell();
             instance_host.version.program.linked().engine().increment_epoch();
         }
-        // An instance that was ended must leave the board to its successor.
+        // A stopped instance must not touch the board, which its replacement may be using.
         if state.stop.is_told() {
             return Err(Fault::Broken("the plugin is being stopped".into()));
         }
@@ -81,21 +81,21 @@ impl InstanceHost {
         Ok(instance_host)
     }
 
-    /// The board, if the plugin has the permission for `access`.
+    /// Returns the board if the plugin has permission for `access`.
     pub(crate) fn may(&self, access: &Access) -> Answer<&dyn Board> {
         self.version.reach.check(access).map_err(Fault::Denied)?;
         Ok(&*self.version.board)
     }
 
-    /// The same for a call that measures.
+    /// Like [`Self::may`], but also records whether the measurement is simulated.
     pub(crate) fn measures(&mut self, access: &Access) -> Answer<&dyn Board> {
         self.is_simulated |= self.version.board.is_simulated();
         self.may(access)
     }
 
-    /// The real address for the one that the plugin `asked` for.
+    /// Maps the plugin's requested I²C address to the configured one.
     pub(crate) fn address(&self, asked: u8) -> Answer<u8> {
-        // No line of `permission.toml` could grant an address that does not exist.
+        // Reject invalid addresses first, since no permission could allow them.
         althing_board::check::i2c(asked, &[]).map_err(fault)?;
         Ok(self.version.plan.settings.address.map_or(asked, |address| address.0))
     }
@@ -108,7 +108,7 @@ impl InstanceHost {
         };
         match *instance_host.replaced_pin.get_or_insert(asked) {
             first if first == asked => Ok((instance_host, pin)),
-            // An output must never land on the line of an input.
+            // Never remap two pins to one line, which could drive an input as an output.
             first => Err(Fault::Invalid(format!(
                 "the plugin uses the pins {first} and {asked}, but the setting `pin` replaces one pin; \
                  remove the setting"

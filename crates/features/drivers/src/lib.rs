@@ -50,49 +50,48 @@ pub use shown::{Denial, LineShown, PluginShown};
 pub mod limits {
     use std::{ops::RangeInclusive, time::Duration};
 
-    /// Plugins of one machine. The folder's other files are left alone.
+    /// Maximum plugins per machine. Further files are ignored.
     pub const PLUGINS_MAX: usize = 200;
-    /// Size of a plugin's file. An interpreter of Python with its library has 18 MB.
+    /// Maximum plugin file size. The Python interpreter with its library is 18 MB.
     pub const FILE_BYTES_MAX: u64 = 64 << 20;
-    /// Size of `permission.toml`, and of a plugin's `NAME.toml`.
+    /// Maximum size of `permission.toml` and each `NAME.toml`.
     pub const TOML_BYTES_MAX: u64 = 64 << 10;
     /// Time between two scans of the files. A change takes effect once two scans agree.
     pub const LOOK_EVERY: Duration = Duration::from_millis(250);
-    /// A plugin must have started within this time.
+    /// Plugin startup timeout.
     pub const START_MAX: Duration = Duration::from_secs(20);
-    /// Each later call must end within this time, unless `call_ms_max` is set. One call of a board may take
-    /// seconds.
+    /// Default call timeout, overridden by `call_ms_max`. A single board request can take seconds.
     pub const CALL_MAX: Duration = Duration::from_secs(10);
-    /// Values of `call_ms_max`.
+    /// Allowed range of `call_ms_max`.
     pub const CALL_MS: RangeInclusive<u64> = 10..=60_000;
-    /// Values of `interval_seconds`. The history takes no interval of more than 31 days.
+    /// Allowed range of `interval_seconds`. The history supports at most 31 days.
     pub const INTERVAL_SECONDS: RangeInclusive<u64> = 1..=31 * 24 * 3_600;
-    /// Values of `memory_bytes_max`. The engine reserves no more address space.
+    /// Allowed range of `memory_bytes_max`, capped by the engine's address space reservation.
     pub const MEMORY_BYTES: RangeInclusive<u64> =
         1 << 20..=althing_plugins::limits::MEMORY_BYTES_MAX as u64;
-    /// The readings of a cycle wait this long for each other, or half an interval if that is shorter.
+    /// How long a cycle waits for all readings, capped at half the poll interval.
     pub const GATHER_MAX: Duration = Duration::from_secs(1);
     /// The minimum time between edge-triggered polls. Each poll is a log entry.
     pub const EDGE_PAUSE: Duration = Duration::from_millis(100);
-    /// A node that stops waits this long for its plugins to save their state.
+    /// How long shutdown waits for plugins to save their state.
     pub const STOP_MAX: Duration = Duration::from_secs(5);
-    /// Readings of one poll.
+    /// Maximum readings per poll.
     pub const READINGS_MAX: usize = 64;
-    /// Requests to the board within one call of a plugin.
+    /// Maximum board requests per plugin call.
     pub const BOARD_CALLS_MAX: usize = 10_000;
-    /// Denials of one plugin that are logged and shown.
+    /// Maximum permission denials logged and shown per plugin.
     pub const DENIALS_MAX: usize = 16;
-    /// Notices that are logged and shown.
+    /// Maximum number of notices logged and shown.
     pub const NOTICES_MAX: usize = 20;
-    /// Characters of a notice, or of the reason for a failure.
+    /// Maximum length of a notice or failure reason.
     pub const REASON_CHARS_MAX: usize = 2_000;
-    /// Size of a plugin's saved state.
+    /// Maximum size of a plugin's saved state.
     pub const SAVED_BYTES_MAX: usize = 64 << 10;
     /// A plugin's state is flushed to disk at this interval, so that it survives a power cut.
     pub const SAVED_EVERY: Duration = Duration::from_secs(600);
     /// How many of the last log lines are searched for the reason for a failure.
     pub const LAST_WORDS: usize = 10;
-    /// HTML of a page.
+    /// Maximum size of a page plugin's HTML.
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
     /// A plugin restarts from its saved state after this many calls, because language runtimes leak a few bytes per
     /// call.

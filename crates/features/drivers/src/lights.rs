@@ -5,22 +5,22 @@ use althing_board::{Board, Colour, Fault};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Colours by the numbers of their LEDs.
+/// Colours by LED index.
 pub(crate) type Colours = BTreeMap<usize, Colour>;
 
-/// The row, and the colours that plugins and commands want.
+/// The LED strip and the colours requested by plugins and commands.
 pub(crate) struct Lights {
     board: Arc<dyn Board>,
-    /// The colours of commands. Locked while the board is written. The row is not, so that a slow bus holds up no reader.
+    /// User overrides. Hardware writes hold this lock instead of `row`, so a slow bus does not block readers.
     commanded: Mutex<Colours>,
     row: Mutex<Row>,
 }
 
 #[derive(Default)]
 struct Row {
-    /// A colour lasts from cycle to cycle, so the winner does not depend on which poll ends last.
+    /// Each plugin's requested colours. They persist across cycles, so priority does not depend on poll timing.
     wishes: BTreeMap<Rank, Colours>,
-    /// None at first, because LEDs may still be lit from an earlier run.
+    /// The last colours written. Initially `None`, since LEDs may still be lit from an earlier run.
     shown: Option<Vec<Colour>>,
     fault: Option<Fault>,
 }
@@ -30,7 +30,7 @@ impl Lights {
         Self { board, commanded: Mutex::default(), row: Mutex::default() }
     }
 
-    /// Adds colours to those of `plugin`.
+    /// Merges `colours` into the plugin's requested colours.
     pub(crate) fn wish(&self, plugin: &str, colours: Colours) {
         if !colours.is_empty() {
             self.row.lock().wishes.entry(rank(plugin)).or_default().extend(colours);
@@ -48,7 +48,7 @@ impl Lights {
         }
     }
 
-    /// Holds an LED at `colour`, or gives it back to the plugins, and shows that at once.
+    /// Sets or clears an LED override, and updates the strip immediately.
     pub(crate) fn hold(&self, at: usize, colour: Option<Colour>) -> Result<(), Fault> {
         self.check(at)?;
         let mut commanded = self.commanded.lock();
@@ -62,7 +62,7 @@ impl Lights {
         Ok(())
     }
 
-    /// Fails if the row has no such LED.
+    /// Checks that the LED index is in range.
     pub(crate) fn check(&self, at: usize) -> Result<(), Fault> {
         let count = self.board.led_count();
         if at < count {
@@ -71,7 +71,7 @@ impl Lights {
         Err(Fault::Absent(format!("LED {at}: the board has {count} LEDs, counted from 0")))
     }
 
-    /// Writes the row, if it has changed.
+    /// Updates the strip if its colours have changed.
     pub(crate) fn show(&self) {
         let fault = self.write(&self.commanded.lock()).err();
         self.row.lock().fault = fault;
@@ -100,7 +100,7 @@ impl Lights {
         colours.iter().map(|c| format!("#{:02x}{:02x}{:02x}", c.red, c.green, c.blue)).collect()
     }
 
-    /// Reports a failing row, and each plugin that loses an LED to another.
+    /// Reports strip failures and LED conflicts between plugins.
     pub(crate) fn notices(&self) -> Vec<String> {
         let row = self.row.lock();
         let failed = |fault| format!("cannot set the LEDs: {fault}");

@@ -15,13 +15,13 @@ use parking_lot::Mutex;
 use std::sync::Arc;
 use wasmtime::component::{HasSelf, Linker};
 
-/// A plugin's file as it was loaded. Instances start from it, whatever becomes of the file.
+/// A loaded plugin from which instances are created, unaffected by later file changes.
 pub(crate) struct Version {
     pub(crate) plan: Plan,
     pub(crate) program: Program<InstanceHost>,
-    /// If `program` is the interpreter, the text that the interpreter runs.
+    /// The Python source, if `program` is the interpreter.
     pub(crate) source: Option<String>,
-    /// The board with the plugin's own bus.
+    /// The board, bound to the plugin's configured bus.
     pub(crate) board: Arc<dyn Board>,
     pub(crate) reach: Arc<Reach>,
 }
@@ -35,15 +35,15 @@ pub(crate) struct Loader {
 }
 
 impl Loader {
-    /// Fails if an interface is defined twice, which is a bug.
+    /// Creates the loader. Fails only if an interface is defined twice, which is a bug.
     pub(crate) fn new(engine: Engine) -> wasmtime::Result<Self> {
         let mut linker = engine.linker();
-        // The world of the interpreter imports each interface.
+        // The interpreter's world imports every interface, so this links them all.
         PythonPlugin::add_to_linker::<_, HasSelf<HostState>>(&mut linker, |state| state)?;
         Ok(Self { linker, engine, python: Mutex::default() })
     }
 
-    /// May be slow, because an uncached component is compiled first.
+    /// Loads a plugin. Slow if the component is not cached and must be compiled.
     pub(crate) fn load(&self, plan: Plan, reach: Arc<Reach>) -> Result<Version, String> {
         let options = &reach.shared.options;
         let board = match &plan.settings.bus {

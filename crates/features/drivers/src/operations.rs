@@ -30,20 +30,20 @@ pub struct Devices {
     pub plugins: Vec<PluginShown>,
     /// Devices of a simulated board.
     pub devices: Vec<Device>,
-    /// Colours of the row of LEDs, as #rrggbb.
+    /// The LED strip's colours, as #rrggbb.
     pub leds: Vec<String>,
-    /// Whether the board has a picture to show: GET /v1/board/screen.png.
+    /// Whether a display image is available at GET /v1/board/screen.png.
     pub screen: bool,
     /// The path of permission.toml on the machine.
     pub permission_file: Option<String>,
-    /// The error that keeps that file from taking effect.
+    /// Why permission.toml could not be applied.
     pub permission_error: Option<String>,
     /// Things that need attention, such as an ignored file, or two plugins that set the same LED.
     #[serde(default)]
     pub notices: Vec<String>,
 }
 
-/// The operations on `drivers`. They also exist on a machine without plugins, and report none.
+/// Returns the board operations. Without `drivers`, they still exist and report no plugins.
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
     vec![
@@ -66,7 +66,7 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
 fn devices(shared: &Shared) -> Devices {
     let options = &shared.options;
     let simulated = options.simulated.as_ref();
-    // Copied: the cycle waits for this lock.
+    // Clone to release the lock quickly, since the scheduler needs it.
     let Overview { handles, off: mut plugins, notices } = shared.overview.lock().clone();
     plugins.extend(handles.into_iter().map(|(rank, handle)| (rank, handle.shown())));
     Devices {

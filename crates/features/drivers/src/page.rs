@@ -1,4 +1,4 @@
-//! Asks a page plugin for its HTML.
+//! Renders page plugins to HTML.
 
 use crate::{
     drivers::Drivers,
@@ -50,7 +50,7 @@ impl Drivers {
     }
 }
 
-/// A reading with the fields of the list of readings.
+/// Converts a reading to the JSON format used by the readings list.
 fn shown(measured: &Measured) -> Value {
     let Measured { node, plugin, reading, simulated, stale } = measured;
     let (quality, reason) = match &reading.quality {

@@ -23,7 +23,7 @@ type Sections = BTreeMap<String, Section>;
 
 #[derive(Debug)]
 struct Section {
-    /// The number of its first line.
+    /// The section's starting line number.
     line: usize,
     permit: Permit,
 }
@@ -39,9 +39,9 @@ struct State {
     /// From the last valid version of the file.
     sections: Sections,
     error: Option<String>,
-    /// What the last read found.
+    /// The file's contents at the last read.
     seen: Option<FileContent>,
-    /// What was last parsed.
+    /// The contents that were last parsed.
     applied: Option<FileContent>,
 }
 
@@ -49,7 +49,7 @@ struct State {
 type FileContent = Result<Option<String>, String>;
 
 impl Permissions {
-    /// Nothing is allowed before the first refresh.
+    /// Creates permissions that deny everything until the first refresh.
     pub(crate) fn new(path: PathBuf) -> Self {
         Self { path, state: Mutex::default() }
     }
@@ -61,7 +61,7 @@ impl Permissions {
             _ => folder::read_text(&self.path, TOML_BYTES_MAX).map(Some),
         };
         let mut state = self.state.lock();
-        // While an editor saves, the file is empty or missing for a moment.
+        // Wait for two identical reads, since the file may be briefly empty or missing while an editor saves it.
         let previous = state.seen.replace(found.clone());
         let is_settled = previous.is_none_or(|previous| previous == found);
         if !is_settled || state.applied.as_ref() == Some(&found) {
@@ -113,7 +113,7 @@ impl Permissions {
             .unwrap_or_default()
     }
 
-    /// Why the file is not in force.
+    /// Returns the error that prevented the file from being applied.
     pub(crate) fn error(&self) -> Option<String> {
         self.state.lock().error.clone()
     }

@@ -1,4 +1,4 @@
-//! One section of `permission.toml`, and the line that would allow more.
+//! A plugin's section in `permission.toml`, and suggested edits for denied access.
 
 use crate::settings::Address;
 use serde::{
@@ -7,10 +7,10 @@ use serde::{
 };
 use std::{collections::BTreeSet, fmt};
 
-/// Something that needs a permission.
+/// A resource access that requires permission.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Access {
-    /// A bus that a file in the folder of plugins chose.
+    /// A bus selected by the plugin's `NAME.toml`.
     Bus(String),
     I2c(u8),
     Gpio(u8),
@@ -26,7 +26,7 @@ pub(crate) enum Access {
 }
 
 impl Access {
-    /// Its key in `permission.toml`, and its display name.
+    /// Returns the `permission.toml` key and the display name.
     fn names(&self) -> (&'static str, &'static str) {
         match self {
             Self::Bus(_) => ("allow_buses", "the bus"),
@@ -47,7 +47,7 @@ impl Access {
         self.names().0
     }
 
-    /// Its item in the key's list. None if the key must be `true`.
+    /// Returns the list entry that grants this access, or `None` for boolean keys.
     fn item(&self) -> Option<String> {
         match self {
             Self::Bus(name) => Some(toml::Value::from(name.as_str()).to_string()),
@@ -99,8 +99,7 @@ impl Permit {
         }
     }
 
-    /// The line of `key` that allows the `wanted` accesses of this key. It keeps what is allowed already,
-    /// since a section has each key once.
+    /// Builds the TOML line for `key` that allows `wanted`. Includes existing entries, since a key cannot be repeated.
     pub(crate) fn line<'a>(&self, key: &str, wanted: impl Iterator<Item = &'a Access>) -> String {
         let mut all: BTreeSet<Access> = wanted.cloned().collect();
         all.extend(self.allow_buses.listed.iter().cloned().map(Access::Bus));
@@ -134,7 +133,7 @@ impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for AllowList<T> {
     }
 }
 
-/// An untagged enum would hide which item of a list is wrong.
+/// A manual visitor, since an untagged enum would not report which list item is invalid.
 impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for AllowList<T> {
     type Value = AllowList<T>;
 

@@ -1,4 +1,4 @@
-//! Which plugins should run, and how: the folder and `host.toml`, taken together.
+//! Combines the plugin folder and `host.toml` into each plugin's desired state.
 
 use crate::{
     folder::{self, File, Listing},
@@ -12,7 +12,7 @@ use std::{
     path::Path,
 };
 
-/// These come first in the order of plugins. The others follow by name.
+/// Plugins that sort first. The rest are sorted by name.
 const FIRST: [&str; 3] = ["dht22", "bme680", "pi-monitor"];
 
 /// Orders the plugins. If two plugins set the same LED, the later one wins.
@@ -31,7 +31,7 @@ pub(crate) fn rank(name: &str) -> Rank {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Plan {
     pub(crate) file: File,
-    /// For a program in Python, if the folder has an interpreter.
+    /// The interpreter for a Python plugin, if installed.
     pub(crate) interpreter: Option<File>,
     pub(crate) settings: Settings,
     /// The bus, if `NAME.toml` chose it. That file grants nothing, so the bus needs a permission.
@@ -42,7 +42,7 @@ pub(crate) struct Plan {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum DesiredState {
     Off,
-    /// The error explains why its settings are invalid.
+    /// Enabled, with its plan or a settings error.
     On(Result<Box<Plan>, String>),
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum DesiredState {
 #[derive(Debug)]
 pub(crate) struct Plans {
     pub(crate) plugins: BTreeMap<Rank, DesiredState>,
-    /// Files and sections that lead to no plugin, each with the reason.
+    /// Warnings about files and sections that do not define a plugin.
     pub(crate) notices: Vec<String>,
 }
 
@@ -85,7 +85,7 @@ pub fn first_enabled(dir: &Path, sections: &BTreeMap<String, Settings>) -> Optio
     plugins.find(|(_, desired)| *desired != DesiredState::Off).map(|(rank, _)| rank.name)
 }
 
-/// None for a plugin that is switched off and has no file. The error is a notice.
+/// Resolves a plugin's desired state. Returns `None` if it is disabled and has no file. Errors become notices.
 fn desired_state(
     name: &str,
     section: Settings,
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_in_the_settings_is_named() {
+    fn invalid_settings_are_reported() {
         for (text, words) in [
             ("\nadress = 1", "line 2 (`adress = 1`): adress is not known; did you mean address?"),
             ("allow_i2c = [1]", "only permission.toml grants"),

@@ -39,11 +39,11 @@ pub(crate) enum Order {
     Poll,
     /// Answered with [`PluginEvent::Updated`].
     Update,
-    /// A plugin that is not a page drops `html`. The caller stops waiting at `until`.
+    /// Requests HTML by the deadline `until`. Plugins that are not pages just drop `html`.
     Render { json: String, until: Instant, html: Sender<Result<String, Ended>> },
     /// The file or the settings have changed.
     Change(Result<Box<Plan>, String>),
-    /// From the thread that loads a version.
+    /// The loader thread has finished.
     Loaded(Box<LoadResult>),
     /// The permissions have changed.
     Permit,
@@ -56,15 +56,15 @@ pub(crate) struct Plugin {
     shared: Arc<Shared>,
     handle: Arc<PluginHandle>,
     shown: PluginShown,
-    /// The last version that took over. It stays until another one does.
+    /// The most recently activated version.
     version: Option<Arc<Version>>,
-    /// An instance of `version`. None while the plugin fails.
+    /// The running instance, or `None` after a failure.
     instance: Option<Instance>,
     watch: Option<Watch>,
     /// The version in the folder, if it differs from `version`.
     next: Option<PendingVersion>,
     is_loading: bool,
-    /// The owner was told that `version` cannot hand over its state.
+    /// Whether the user was already warned that `version` cannot save its state.
     is_state_given_up: bool,
     /// When to restart a plugin that has no instance.
     retry: Option<Instant>,
@@ -100,7 +100,7 @@ impl Plugin {
             saved: SavedState::new(&shared.options.dir, name),
             report: Report::new(shared, name),
         };
-        // The cycle may read the handle before the thread runs.
+        // Publish now, since the scheduler may read the status before the thread starts.
         plugin.publish();
         thread::Builder::new()
             .name(format!("{name} lives"))
@@ -129,7 +129,7 @@ impl Plugin {
                 Order::Render { json, until, html } if Instant::now() < until => {
                     let page = self.call(|instance| instance.render(json));
                     if let Some(page) = page {
-                        // The reader may have given up.
+                        // The caller may have timed out.
                         let _ = html.send(page.map(|done| done.answer));
                     }
                 }
@@ -229,7 +229,7 @@ impl Plugin {
         Some(called)
     }
 
-    /// Asks the instance for its state, and keeps it. If `save` traps, the instance is gone afterwards.
+    /// Saves the instance's state. A trap in `save` destroys the instance.
     fn save(&mut self) -> Result<(), String> {
         self.saved.asked = Instant::now();
         match self.instance.as_ref().and_then(Instance::save) {
@@ -242,7 +242,7 @@ impl Plugin {
         }
     }
 
-    /// The plugin restarts after a pause, which grows with each failure.
+    /// Records a failure and schedules a restart with exponential backoff.
     fn fail(&mut self, reason: &str) {
         let reason = self.in_short(reason);
         self.failures = self.failures.saturating_add(1);
@@ -261,17 +261,17 @@ impl Plugin {
         tracing::warn!(plugin = self.name, "{text}");
     }
 
-    /// Shortens `reason` to one line for the list, using the file name that the author knows.
+    /// Condenses `reason` to one line, substituting the plugin's real file name.
     fn in_short(&self, reason: &str) -> String {
         let own = format!("\"{}\"", self.shown.file.as_deref().unwrap_or(&self.name));
-        // Python underlines the place of an error, which says nothing without the line above.
+        // Drop Python's `^^^` markers, which are meaningless on a single line.
         let has_words = |line: &&str| !line.trim_matches(['~', '^']).is_empty();
         let lines = reason.lines().map(str::trim).filter(has_words);
         let reason = lines.collect::<Vec<_>>().join(": ").replace("\"plugin.py\"", &own);
         on_one_line(&reason, limits::REASON_CHARS_MAX)
     }
 
-    /// A plugin that is granted a missing permission runs at once, without waiting for its pause or interval.
+    /// Applies changed permissions. If a denied access is now allowed, runs the plugin immediately.
     fn permit(&mut self) {
         let permit = self.shared.permissions.of(&self.name);
         self.shared.lights.retain(&self.name, |at| permit.allows(&Access::Led(at)));
@@ -328,7 +328,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pause_doubles_up_to_its_limit() {
+    fn backoff_doubles_up_to_its_limit() {
         assert_eq!([1, 2, 3, 9, u32::MAX].map(|n| back_off(n).as_secs()), [2, 4, 8, 300, 300]);
     }
 }

@@ -1,4 +1,4 @@
-//! What one version of a plugin can access: its permissions, and what it was denied.
+//! Permission checks and denial tracking for one plugin version.
 
 use crate::{drivers::Shared, limits::DENIALS_MAX, permit::Access, shown::Denial};
 use althing_plugins::{Level, Lines};
@@ -38,7 +38,7 @@ impl Reach {
         self.shared.permissions.allows(&self.name, access)
     }
 
-    /// The error is the denial, with the command that grants the access.
+    /// Checks permission for `access`. The error includes the command that grants it.
     pub(crate) fn check(&self, access: &Access) -> Result<(), String> {
         let is_on_bus =
             matches!(access, Access::I2c(_) | Access::Gpio(_) | Access::Spi | Access::Uart);
@@ -61,13 +61,13 @@ impl Reach {
         text
     }
 
-    /// Forgets the denials that are granted by now. Returns whether there were any.
+    /// Clears denials that have since been granted. Returns whether there were any.
     pub(crate) fn forget_granted(&self) -> bool {
         self.denied.lock().extract_if(.., |access| self.allows(access)).count() > 0
     }
 }
 
-/// The open denials of the versions of one plugin: one for each key of `permission.toml`.
+/// Returns unresolved denials across a plugin's versions, grouped by `permission.toml` key.
 pub(crate) fn denials(versions: &[Arc<Reach>]) -> Vec<Denial> {
     let Some(Reach { name, shared, .. }) = versions.first().map(Arc::as_ref) else {
         return Vec::new();

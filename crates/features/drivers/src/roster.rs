@@ -14,32 +14,32 @@ use std::{
     time::Instant,
 };
 
-/// A plugin that has a thread, as the cycle sees it.
+/// The scheduler's state for a running plugin.
 pub(crate) struct RunningPlugin {
     pub(crate) handle: Arc<PluginHandle>,
-    /// It was told to end. A plugin of the same name waits, because it needs the saved state.
+    /// Whether the plugin is stopping. A replacement with the same name must wait for its saved state.
     pub(crate) is_leaving: bool,
     pub(crate) poll: Call,
     pub(crate) update: Call,
-    /// A sensor needs a rest between its first poll and the next.
+    /// Earliest time for the second poll, since sensors need a pause after the first.
     pub(crate) rests_until: Instant,
 }
 
-/// One kind of call. A plugin never has two of a kind under way, so orders cannot pile up.
+/// Tracks one kind of plugin call. At most one is in flight, so requests cannot pile up.
 #[derive(Default)]
 pub(crate) struct Call {
     pub(crate) is_due: bool,
     pub(crate) is_under_way: bool,
-    /// The cycle waits a little for the answer.
+    /// Whether the cycle should briefly wait for the result.
     pub(crate) is_awaited: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Roster {
     pub(crate) plugins: BTreeMap<Rank, RunningPlugin>,
-    /// What the last scan found.
+    /// Desired states found by the last scan.
     seen: Option<BTreeMap<Rank, DesiredState>>,
-    /// What the plugins were last given.
+    /// Desired states last sent to the plugins.
     applied: BTreeMap<Rank, DesiredState>,
     off: BTreeMap<Rank, PluginShown>,
     /// The notices of the last scan.
@@ -78,7 +78,7 @@ impl Roster {
         };
     }
 
-    /// The plugins that still take calls.
+    /// Iterates over the plugins that are not stopping.
     pub(crate) fn staying(&mut self) -> impl Iterator<Item = &mut RunningPlugin> {
         self.plugins.values_mut().filter(|plugin| !plugin.is_leaving)
     }
@@ -136,7 +136,7 @@ impl Roster {
         Ok(())
     }
 
-    /// Logs each notice once. A notice that appears in only one scan is about a file that is still being written.
+    /// Logs each notice once. Skips those seen in only one scan, which come from partly written files.
     fn notice(&mut self, mut found: Vec<String>) {
         let more = found.len().saturating_sub(NOTICES_MAX);
         found.truncate(NOTICES_MAX);

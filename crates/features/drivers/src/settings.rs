@@ -6,7 +6,7 @@ use althing_protocol::limits::each_within;
 use althing_readings::transfer::is_name;
 use serde::{Deserialize, Serialize};
 
-/// The settings of one plugin. A key that is not set leaves the choice to the next source.
+/// One plugin's settings. Unset keys fall back to the next configuration source.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Settings {
@@ -14,17 +14,17 @@ pub struct Settings {
     pub enabled: Option<bool>,
     /// Its file name without the extension. Defaults to the plugin's name.
     pub plugin: Option<String>,
-    /// A bus of `[board]`, in place of the first bus of that kind.
+    /// A named bus from `[board]` to use instead of the default.
     pub bus: Option<String>,
-    /// The I²C address, in place of each address that the plugin asks for.
+    /// Overrides every I²C address that the plugin uses.
     pub address: Option<Address>,
-    /// The pin, in place of the pin that the plugin asks for.
+    /// Overrides the pin that the plugin uses.
     pub pin: Option<u8>,
-    /// Seconds from one poll to the next, in place of `polling.interval_seconds`.
+    /// Overrides `polling.interval_seconds` for this plugin.
     pub interval_seconds: Option<u64>,
-    /// The changes of a line that cause a poll.
+    /// The GPIO edges that trigger a poll.
     pub edge: Option<Slope>,
-    /// The line of `edge`. By default `pin`.
+    /// The pin to watch for `edge`. Defaults to `pin`.
     pub edge_pin: Option<u8>,
     /// The plugin's memory limit.
     pub memory_bytes_max: Option<u64>,
@@ -66,7 +66,7 @@ impl Settings {
     /// Validates the settings of the plugin `name`.
     ///
     /// # Errors
-    /// Names the key, the reason and the remedy.
+    /// A message with the invalid key, the reason and the fix.
     pub fn check(&self, name: &str) -> Result<(), String> {
         if !is_name(name) {
             return Err(format!("{name:?} is not a valid plugin name; {NAME_RULE}"));
@@ -84,7 +84,7 @@ impl Settings {
         each_within(ranges).map_err(|error| error.message)
     }
 
-    /// These settings, with those of `below` for the keys that are not set.
+    /// Fills unset keys from `below`.
     pub(crate) fn over(self, below: Self) -> Self {
         Self {
             enabled: self.enabled.or(below.enabled),
@@ -100,7 +100,7 @@ impl Settings {
         }
     }
 
-    /// The line whose changes cause a poll, if there is one.
+    /// Returns the pin and edge that trigger polls, if configured.
     pub(crate) fn watched(&self) -> Result<Option<(u8, Slope)>, String> {
         if self.edge.is_none() && self.edge_pin.is_none() {
             return Ok(None);

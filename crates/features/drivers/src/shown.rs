@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-/// Lines of a plugin's log in the list.
+/// Number of log lines included in a plugin's status.
 const LINES_SHOWN: usize = 50;
 
 /// A plugin.
@@ -26,7 +26,7 @@ pub struct PluginShown {
     pub file: Option<String>,
     /// What it does: driver, display, page.
     pub kinds: Vec<String>,
-    /// The world that it declares. A component declares none, and simply imports what it needs.
+    /// The declared WIT world. Null for components, which simply import what they need.
     pub world: Option<String>,
     /// `starting`, `running`, `failed` or `off`.
     pub state: String,
@@ -45,9 +45,9 @@ pub struct PluginShown {
     pub interval_us: u64,
     /// When it entered this state, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// Calls that it answered.
+    /// The number of completed calls.
     pub polls: u64,
-    /// Calls that it did not answer in time.
+    /// The number of calls that missed their deadline.
     pub late: u64,
     /// Duration of the last call, in microseconds.
     pub poll_us: u64,
@@ -66,7 +66,7 @@ pub struct Denial {
     pub what: String,
     /// The header of the plugin's section in permission.toml.
     pub section: String,
-    /// The line that grants it. It replaces a line with the same key.
+    /// The TOML line that grants access, replacing any line with the same key.
     pub line: String,
 }
 
@@ -98,7 +98,7 @@ pub(crate) struct PluginHandle {
 pub(crate) struct Status {
     pub(crate) shown: PluginShown,
     pub(crate) interval: Duration,
-    /// Its next call will probably take long, so nobody should wait for it.
+    /// Whether the next call is expected to be too slow to wait for.
     pub(crate) is_slow: bool,
     pub(crate) is_display: bool,
     /// Access state of the running version and of the pending one.
@@ -110,7 +110,7 @@ impl PluginHandle {
         Self { orders, lines: Arc::default(), status: Mutex::default() }
     }
 
-    /// An order to a plugin that has ended is dropped.
+    /// Sends `order` to the plugin's thread. Does nothing if it has exited.
     pub(crate) fn order(&self, order: Order) {
         let _ = self.orders.send(order);
     }

@@ -1,22 +1,22 @@
-//! Small TOML files that people edit while the node runs. An error has one line, for a list and a page.
+//! Parses user-edited TOML files, with one-line errors suitable for lists and the web page.
 
 use althing_operations::text::on_one_line;
 use althing_protocol::parser_words;
 use serde::de::DeserializeOwned;
 use std::path::Path;
 
-/// Characters of the faulty line that an error quotes.
+/// Maximum length of the source line quoted in an error.
 const QUOTE_CHARS_MAX: usize = 80;
 /// The maximum length of the parser's message, which quotes keys and values that may be long.
 const CAUSE_CHARS_MAX: usize = 300;
-/// A name that differs in more characters is probably not a typo.
+/// Maximum edit distance for typo suggestions.
 const TYPO_DISTANCE_MAX: usize = 2;
 
-/// A mistake in a file.
+/// A TOML parse error.
 pub(crate) struct ParseError {
-    /// Names the file, the line and the mistake.
+    /// The message, including file and line number.
     pub(crate) message: String,
-    /// The line of the file that has the mistake, trimmed.
+    /// The offending source line, trimmed.
     pub(crate) source_line: String,
 }
 
@@ -46,7 +46,7 @@ fn cause(error: &toml::de::Error) -> String {
     }
 }
 
-/// A key or an enum value that the type does not have.
+/// An unknown field or enum variant.
 struct UnknownName<'a> {
     name: &'a str,
     expected: Vec<&'a str>,
@@ -61,7 +61,7 @@ fn unknown_name(error: &toml::de::Error) -> Option<UnknownName<'_>> {
     Some(UnknownName { name, expected: quoted.collect() })
 }
 
-/// The name that was probably meant.
+/// Returns the closest match for a misspelt name.
 pub(crate) fn nearest<'a>(typo: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let typo = typo.to_lowercase();
     let (distance, name) =

@@ -1,4 +1,4 @@
-//! The interfaces of `wit/driver`, over a board.
+//! Implements the `wit/driver` interfaces on a board.
 
 use crate::{
     instance_host::{Answer, InstanceHost},

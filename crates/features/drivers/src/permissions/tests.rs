@@ -33,7 +33,7 @@ fn hexadecimal_and_decimal_mean_the_same() {
 }
 
 #[test]
-fn an_error_names_the_line_and_the_mistake() {
+fn parse_error_includes_the_line_and_cause() {
     for (line, words) in [
         ("alow_i2c = [0x3C]", "alow_i2c is not known; did you mean allow_i2c?"),
         ("ALLOW_GPIO = []", "did you mean allow_gpio?"),

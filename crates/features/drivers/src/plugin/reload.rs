@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A version that should run, but does not yet.
+/// A version waiting to be activated.
 pub(super) struct PendingVersion {
     plan: Result<Box<Plan>, String>,
     pub(super) reach: Arc<Reach>,
@@ -78,21 +78,21 @@ impl Plugin {
         }
         if let Err(reason) = instance.and_then(|instance| self.hand_over(instance, took)) {
             self.refuse(&reason);
-            // The permission may have come while the version started.
+            // Retry if the permission was granted during startup.
             if reach.forget_granted() {
                 self.load();
             }
         }
     }
 
-    /// No poll can run between `save` and the swap, because this thread also makes the polls.
+    /// Transfers state to `new` and activates it. Polls run on this thread, so none can occur between save and swap.
     fn hand_over(&mut self, new: Instance, took: Duration) -> Result<(), String> {
         if let Err(reason) = self.save() {
             if self.instance.is_none() {
-                // No instance survives a trap. The old version starts again at once.
+                // The trap destroyed the instance, so restart the old version immediately.
                 self.retry = Some(Instant::now());
             }
-            // If this always blocked the new version, a broken `save` could never be fixed.
+            // Only block the reload once, or a broken `save` could never be replaced.
             if !std::mem::replace(&mut self.is_state_given_up, true) {
                 return Err(format!(
                     "the old version could not save its state: {reason}; to continue from the last saved state, \

@@ -1,4 +1,4 @@
-//! The readings of a plugin: what it measured, or why it measures nothing.
+//! Converts a plugin's poll results and failures into readings.
 
 use crate::{
     drivers::Shared,
@@ -17,11 +17,11 @@ const RUNNING: &str = "running";
 pub(super) struct Report {
     shared: Arc<Shared>,
     plugin: String,
-    /// A series that stops looks like a silent sensor, so [`RUNNING`] continues once it exists. This file remembers
-    /// that across restarts.
+    /// Marker file that keeps [`RUNNING`] reported across restarts, since a discontinued series looks like a silent
+    /// sensor.
     marker: PathBuf,
     has_running: bool,
-    /// The known series are those of an earlier version.
+    /// Whether the cached series come from an earlier plugin version.
     is_outdated: bool,
 }
 
@@ -33,7 +33,7 @@ impl Report {
         Self { shared, plugin: plugin.into(), marker, has_running, is_outdated: false }
     }
 
-    /// The series of the next good poll replace the known ones.
+    /// Makes the next successful poll replace the cached set of series.
     pub(super) fn expect_other_series(&mut self) {
         self.is_outdated = true;
     }
@@ -56,7 +56,7 @@ impl Report {
         all
     }
 
-    /// Each series of the plugin, without a value and with the `reason`.
+    /// Returns a bad reading with `reason` for each of the plugin's series.
     pub(super) fn failed(&mut self, reason: &str, interval: Duration) -> Vec<Measurement> {
         let mut all = self.shared.latest.of(&self.plugin);
         if all.is_empty()

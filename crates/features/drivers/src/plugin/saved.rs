@@ -1,4 +1,4 @@
-//! The state of a plugin between two instances: the file `saved/NAME`.
+//! Persists plugin state across restarts in `saved/NAME`.
 
 use crate::{folder, instance::Instance, limits};
 use std::{
@@ -18,7 +18,7 @@ impl SavedState {
         Self { path: dir.join(folder::SAVED).join(name), unwritten: None, asked: Instant::now() }
     }
 
-    /// Whether the plugin should be asked for its state again.
+    /// Whether a periodic save is due.
     pub(super) fn is_due(&self) -> bool {
         self.asked.elapsed() >= limits::SAVED_EVERY
     }
@@ -42,7 +42,7 @@ impl SavedState {
         Ok(())
     }
 
-    /// Gives `instance` the state, if there is one.
+    /// Restores the saved state into `instance`, if there is any.
     pub(super) fn restore(&self, instance: &Instance) -> Result<(), String> {
         let restored = self.state().and_then(|state| {
             let done = state.and_then(|state| instance.restore(state)).transpose();

@@ -1,9 +1,9 @@
 use crate::instance_host::WORLDS;
 use std::collections::BTreeSet;
 
-/// The table has each world as `wit/driver` describes it.
+/// Checks that `WORLDS` matches `wit/driver`.
 #[test]
-fn worlds_import_what_the_table_says() {
+fn worlds_table_matches_the_wit_imports() {
     let mut resolve = wit_parser::Resolve::default();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../wit/driver");
     let (package, _) = resolve.push_dir(path).unwrap();

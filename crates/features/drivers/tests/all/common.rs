@@ -1,4 +1,4 @@
-//! A machine with plugins.
+//! A test harness that runs plugins on a simulated machine.
 #![allow(unreachable_pub, clippy::unwrap_used)]
 
 use althing_board::simulated::Simulated;
@@ -16,7 +16,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Compiling an interpreter is slow with a cold cache.
+/// Generous timeout, since compiling the interpreter is slow with a cold cache.
 const PATIENCE: Duration = Duration::from_secs(240);
 
 pub struct Machine {
@@ -56,7 +56,7 @@ pub fn checkout() -> PathBuf {
 
 pub const INTERVAL: Duration = Duration::from_millis(200);
 
-/// A program that adds `step` to its saved number at each poll, after it has run `first` once.
+/// Returns a Python plugin that runs `first` at startup, then adds `step` to a saved counter on each poll.
 pub fn counter(step: u32, first: &str) -> String {
     format!(
         "import time\nfrom althing.plugin import Reading, gpio, leds\nstate = {{'n': 0}}\ndef poll():\n    \
@@ -78,8 +78,8 @@ pub fn says(value: &Value, words: &str) -> bool {
 }
 
 impl Machine {
-    /// A machine with these `files` in its plugins folder. `host.toml` has the plugin sections, without `plugins.`.
-    /// That file and `permission.toml` are stored elsewhere.
+    /// Creates a machine with `files` in its plugins folder. `host.toml` (plugin sections without the `plugins.`
+    /// prefix) and `permission.toml` go elsewhere.
     pub fn with(files: &[(&str, &str)], interval: Duration) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let interpreter = althing_testing::built("plugins/python");
@@ -90,7 +90,7 @@ impl Machine {
         Self::start(dir, interval)
     }
 
-    /// Ends the plugins, and starts them again on the same machine.
+    /// Restarts the plugins with the same files.
     pub fn restart(self) -> Self {
         self.drivers.stop();
         Self::start(self.dir, self.interval)
@@ -134,12 +134,12 @@ impl Machine {
         }
     }
 
-    /// Waits until `field` of the plugin `name` has these `words`.
+    /// Waits until `field` in the plugin's status contains `words`.
     pub fn hear(&self, name: &str, field: &str, words: &str) {
         self.wait(words, || self.plugin(name)[field].to_string().contains(words));
     }
 
-    /// Waits for the next value of a series, after all that were recorded until now.
+    /// Discards queued readings, then waits for the next value of a series.
     pub fn fresh(&self, plugin: &str, name: &str) -> f64 {
         self.cycles.try_iter().for_each(drop);
         self.next(plugin, name)

@@ -69,7 +69,7 @@ fn a_bad_plugin_gives_a_bad_reading_with_the_reason() {
 }
 
 #[test]
-fn a_poll_or_a_save_that_hangs_holds_up_no_other_plugin() {
+fn hung_poll_or_save_does_not_block_other_plugins() {
     let hangs = "import time\ndef poll():\n    print('hangs')\n    time.sleep(10**6)";
     let slow = "class Slow(dict):\n    def items(self):\n        print('hangs')\n        \
                 time.sleep(10**6)\nstate = Slow(n=0)";

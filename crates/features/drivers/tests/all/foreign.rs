@@ -1,4 +1,4 @@
-//! Plugins that were written for another host of sensors.
+//! Tests plugins written for a third-party sensor host.
 
 use crate::common::{INTERVAL, Machine, checkout, reading, value};
 use althing_readings::Quality;
@@ -73,7 +73,7 @@ fn fails(machine: &Machine, plugin: &str, words: &str) {
 }
 
 #[test]
-fn buses_of_any_package_run_under_the_same_permissions() {
+fn third_party_bus_interfaces_use_the_same_permissions() {
     let machine = Machine::with(&[], INTERVAL);
     let plugins = [
         ("chip", hex(0x77, "D0", 1), "allow_i2c = [0x77]"),
@@ -100,7 +100,7 @@ fn buses_of_any_package_run_under_the_same_permissions() {
 }
 
 #[test]
-fn a_bad_transfer_is_an_error_of_that_call() {
+fn invalid_transfer_fails_only_that_call() {
     let cases = [
         ("odd", hex(0x77, "D00", 1), "is not valid hex (invalid length"),
         ("letter", hex(0x77, "G0", 1), "is not valid hex (invalid symbol"),
@@ -142,7 +142,7 @@ class Dht22Logic:
 ";
 
 #[test]
-fn python_with_foreign_names_measures_with_and_without_its_led() {
+fn third_party_python_plugin_works_with_and_without_its_led() {
     let pin = "[plugins.room]\nallow_gpio = [4]\n";
     let files = [("room.py", ROOM), ("permission.toml", pin)];
     let machine = Machine::with(&files, Duration::from_secs(2));
@@ -181,7 +181,7 @@ class DashboardLogic(DashboardLogic):
 ";
 
 #[test]
-fn python_for_the_bindings_of_the_other_host_runs_under_our_permissions() {
+fn third_party_python_bindings_enforce_permissions() {
     let files = [("attic.py", ATTIC), ("workshop.py", WORKSHOP), ("summary.py", SUMMARY)];
     let machine = Machine::with(&files, Duration::from_secs(2));
     machine.hear("attic", "denials", "allow_gpio = [4]");

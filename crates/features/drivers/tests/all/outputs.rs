@@ -13,7 +13,7 @@ fn doing(action: &str) -> String {
 
 #[test]
 fn the_later_plugin_wins_an_led_conflict_and_the_conflict_is_reported() {
-    // The loser answers last, and sets its LED more often.
+    // The lower-priority plugin finishes last and sets its LED more often, but must still lose.
     let a = doing("time.sleep(0.05); leds.all((255, 0, 0))");
     let b = counter(1, "leds.set(1, (0, 0, 255))");
     let permitted = ("permission.toml", "[plugins]\na.allow_leds = [0, 1]\nb.allow_leds = [1]");

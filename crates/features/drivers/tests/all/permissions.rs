@@ -1,7 +1,7 @@
 use crate::common::{INTERVAL, Machine, counter, says, value};
 use serde_json::{Value, json};
 
-/// Tries each interface, and reports whether it answered.
+/// A plugin that calls each interface and reports whether it succeeded.
 const TRIES: &str = "
 from althing.plugin import *
 from althing.plugin import buzzer, fan, gpio, i2c, leds, sensors, spi, system, uart
@@ -31,7 +31,7 @@ fn granted(plugin: &Value) -> String {
 }
 
 #[test]
-fn nothing_is_allowed_until_the_lines_of_the_denials_are_added() {
+fn access_is_denied_until_the_suggested_lines_are_added() {
     let machine = Machine::with(&[("a.py", TRIES)], INTERVAL);
     assert_eq!([(); 3].map(|()| machine.next("a", "answered")), [0.0; 3]);
     assert!(machine.board.last_beep().is_none() && machine.board.fan_speed() == 0.0);
@@ -57,7 +57,7 @@ fn nothing_is_allowed_until_the_lines_of_the_denials_are_added() {
 }
 
 #[test]
-fn a_version_that_is_denied_at_its_start_starts_when_it_is_granted() {
+fn plugin_denied_at_startup_starts_once_permitted() {
     let machine = Machine::with(&[("a.py", &counter(1, ""))], INTERVAL);
     machine.next("a", "n");
     machine.write("a.py", counter(1_000, "gpio.read(5)"));
@@ -67,7 +67,7 @@ fn a_version_that_is_denied_at_its_start_starts_when_it_is_granted() {
 }
 
 #[test]
-fn a_grant_is_followed_by_a_poll() {
+fn granting_a_permission_triggers_a_poll() {
     let source = counter(1, "count = poll\ndef poll():\n    gpio.read(5)\n    return count()");
     let machine = Machine::with(&[("a.py", &source)], std::time::Duration::from_secs(3_600));
     machine.hear("a", "denials", "pin 5");

@@ -1,4 +1,4 @@
-//! The interpreter for Python is a snapshot without files. A plugin must not notice that.
+//! Tests that the Python interpreter behaves normally despite being a snapshot with no file system.
 
 use crate::common::{INTERVAL, Machine, value};
 

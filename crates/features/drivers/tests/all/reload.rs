@@ -46,7 +46,7 @@ fn a_plugin_replaced_during_a_poll_finishes_the_poll() {
     let machine = Machine::with(&[("a.py", &counter(1, waits)), PINS, host], INTERVAL);
     machine.hear("a", "log", "polls");
     machine.write("a.py", counter(1_000, ""));
-    // Once the node has seen the later file, it has seen the earlier one.
+    // Use a second file as a barrier: once it loads, the first change has been seen.
     machine.write("later.py", counter(1, ""));
     machine.next("later", "n");
     machine.board.gpio_write(5, false).unwrap();
@@ -75,7 +75,7 @@ fn a_new_version_is_polled_at_once_and_a_removed_plugin_keeps_its_state() {
 }
 
 #[test]
-fn a_version_that_does_not_start_or_restore_leaves_the_old_one() {
+fn failed_start_or_restore_keeps_the_old_version() {
     let machine = Machine::with(&[("a.py", &counter(1, ""))], INTERVAL);
     machine.next("a", "n");
     let since = machine.plugin("a")["since_us"].clone();
@@ -99,7 +99,7 @@ fn a_version_that_does_not_start_or_restore_leaves_the_old_one() {
 }
 
 #[test]
-fn a_save_that_traps_leaves_the_old_version_until_the_owner_insists() {
+fn trap_in_save_blocks_only_the_first_reload() {
     let old = counter(1, "state['socket'] = object()");
     let new = counter(1_000, "");
     let machine = Machine::with(&[("a.py", &old)], INTERVAL);

@@ -7,7 +7,7 @@ const CHIP: &str = "from althing.plugin import Reading, i2c\ndef poll():\n    \
                     return [Reading('id', i2c.write_read(0x77, b'\\xd0', 1)[0])]";
 
 #[test]
-fn two_sections_of_one_file_reach_two_addresses_under_their_own_names() {
+fn one_plugin_file_can_run_twice_with_different_addresses() {
     let host = "chip.enabled = false\ncellar = { plugin = 'chip', address = 0x76 }";
     let permitted =
         "[plugins]\ncellar.allow_i2c = [0x76]\nchip.allow_i2c = true\nattic.allow_i2c = [0x77]";

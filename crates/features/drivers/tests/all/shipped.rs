@@ -4,7 +4,7 @@ use std::{fs, time::Duration};
 
 /// The models and the drivers were written independently, so they agree only if both are right.
 #[test]
-fn every_sensor_measures_the_same_room() {
+fn all_drivers_agree_on_the_simulated_conditions() {
     let names = ["dht22", "bme680", "pi-monitor", "aht20", "bmp280", "oled", "apa102", "dashboard"];
     let source = |name: &str| {
         fs::read_to_string(checkout().join("packages/plugins").join(name).with_extension("py"))

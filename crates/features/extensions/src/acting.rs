@@ -1,4 +1,4 @@
-//! Authorizes an extension's operations: first the fence, then the grant table.
+//! Authorises an extension's operations against the hard restrictions in `fence`, then the grant table.
 
 use crate::{fence, record::Version};
 use althing_capsules::attached;
@@ -19,18 +19,18 @@ pub(crate) struct Acting {
     pub(crate) realm: Arc<Realm>,
     pub(crate) version: Arc<Version>,
     pub(crate) key: SecretKey,
-    /// The last entry of the log that the instance wrote.
+    /// Log index of the instance's latest write.
     pub(crate) written: Arc<AtomicU64>,
 }
 
-/// Names the grant as the manifest asked for it, so that one command helps for the whole folder.
+/// Builds a permission error. It suggests the manifest's grant, so that one command covers the whole folder.
 pub(crate) fn denial(version: &Version, need: &RequiredGrant) -> Error {
     let name = &version.manifest.name;
     let path = String::from_utf8_lossy(&need.path);
     let path = attached::split(&path).map_or(&*path, |(entry, _)| entry);
     let asked = version.permits().find(|permit| permit.covers(need));
     let at = if path.is_empty() { String::new() } else { format!(" at {path:?}") };
-    // The guest chooses these texts, and a person pastes the command.
+    // Shell-quote these guest-controlled strings, since the user will paste the command.
     let method = shell_word(&format!("{}/{}", need.program, need.method));
     let prefix = match asked.map_or(path, |permit| &permit.prefix) {
         "" => String::new(),
@@ -74,18 +74,18 @@ impl Authority for Acting {
 }
 
 impl Acting {
-    /// Intake and apply check the grant table again, but the fence is checked only here.
+    /// Authorises `instructions`. Intake and apply recheck grants, but only this enforces the `fence` restrictions.
     fn check(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
         let (grants, now_us) = self.realm.grants()?;
         for instruction in instructions {
             fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
-            // The intake would refuse the session of such a key, and not name the grant.
+            // Intake would reject an unknown key without reporting which grant is missing.
             if !grants.knows(&caller.key, now_us) {
                 let need = RequiredGrant::new(&instruction.program_id, &instruction.method);
                 return Err(denial(&self.version, &need));
             }
         }
-        // The node would forward the write, though the next leader may run its own instance by now.
+        // Do not forward writes after losing leadership, since the new leader may already run its own instance.
         if self.version.manifest.placement == crate::Placement::Leader && !self.realm.leads() {
             return Err(Error::unavailable(
                 "this node is no longer the leader; the next leader will continue",

@@ -44,5 +44,5 @@ pub const EXTENSION_REVOKE: Op<GrantsInput, Extension> = Op::new("action:extensi
 pub const EXTENSION_REKEY: Op<Nothing, Nothing> = Op::new("action:extension.rekey.v1");
 /// Writes an event into the log.
 pub const EVENTS_PUBLISH: Op<PublishInput, EventLogged> = Op::new("action:events.publish.v1");
-/// Waits for events. The node admits it as a stream.
+/// Long-polls for events. Counts as a stream for admission control.
 pub const EVENTS_SUBSCRIBE: Op<SubscribeInput, EventPage> = Op::new("query:events.subscribe.v1");

@@ -84,7 +84,7 @@ impl Code {
 }
 
 impl Extensions {
-    /// A node starts all its extensions at once, so this limits how many components are in memory together.
+    /// Acquires a compile permit. This bounds memory use when a node starts all its extensions at once.
     pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
         let turn = Arc::clone(&self.compiling).acquire_owned().await;
         turn.map_err(|closed| Error::internal(closed.to_string()))
@@ -125,7 +125,7 @@ fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     gate::define(&mut linker).map_err(|error| Error::internal(error.to_string()))?;
     let program = engine.load(bytes, &linker)?;
     let component = program.linked().component();
-    // The engine finds an interface of any version 1.x under this name.
+    // The engine resolves this name to any 1.x version of the interface.
     let export = |interface: &str, function: &str| {
         let interface = component
             .get_export_index(None, format!("althing:extension/{interface}@1.0.0").as_str())?;

@@ -1,4 +1,4 @@
-//! The handle of the extensions on one node.
+//! The per-node extension service.
 
 use crate::{
     operations,
@@ -25,10 +25,10 @@ use std::{
 };
 use tokio::sync::{OnceCell, Semaphore, watch};
 
-/// Components that are read and compiled at once.
+/// Maximum number of components loaded and compiled concurrently.
 const COMPILING_MAX: usize = 2;
 
-/// The extensions of a realm, on one node. The node runs those whose placement names it.
+/// A node's extension service. Runs the extensions whose placement selects this node.
 pub struct Extensions {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
@@ -42,13 +42,13 @@ pub struct Extensions {
     pub(crate) standing: watch::Sender<PlacementFacts>,
     pub(crate) queues: Queues,
     pub(crate) trials: Trials,
-    /// Ends the backoff of every failing extension.
+    /// Signals all failing extensions to retry immediately.
     pub(crate) mended: watch::Sender<()>,
 }
 
 impl Extensions {
-    /// `cache_dir` is for compiled components. It is made with the first extension. If the node of a single instance
-    /// dies, another node waits at most `lease_ttl`.
+    /// Creates the service. `cache_dir` holds compiled components and is created lazily. `lease_ttl` bounds the
+    /// failover delay for single-instance extensions.
     pub fn new(
         node: NodeContext,
         capsules: &Arc<Capsules>,

@@ -39,7 +39,8 @@ fn closed(need: &RequiredGrant) -> Error {
     ))
 }
 
-/// An extension could write a package itself, and so define a job type. An empty name would grant all types.
+/// Allows only plain job type names. A path could point to a package that the extension wrote, and an empty name would
+/// grant all types.
 pub(crate) fn check_job_type(name: &str) -> Result<()> {
     if !name.is_empty() && !name.contains(['/', '*']) {
         return Ok(());
@@ -49,7 +50,8 @@ pub(crate) fn check_job_type(name: &str) -> Result<()> {
     )))
 }
 
-/// The grants that an instruction requires. An operation's name proves nothing, so every instruction is checked here.
+/// Returns the grants that an instruction requires. Each instruction is checked, since the operation's name does not
+/// constrain it.
 pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>> {
     let v1::Instruction { program_id, method, args, .. } = instruction;
     let at = |method: &str, key: Vec<u8>| RequiredGrant::new(SYS, method).at(key);
@@ -73,7 +75,7 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>>
             success.into_iter().chain(failure).filter_map(of_op).chain(conditions).collect()
         }
         (SYS, capsules::CALL) => {
-            // The machine refuses an inner instruction that calls no contract.
+            // The state machine only accepts contract calls as inner instructions.
             let inner = decode::<v1::CapsulesCall>(ARGS, args)?.instruction.unwrap_or_default();
             vec![RequiredGrant::new(inner.program_id, inner.method)]
         }
@@ -84,7 +86,7 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<RequiredGrant>>
         }
         (SYS, jobs::CANCEL | jobs::RETRY) => vec![RequiredGrant::new(SYS, method)],
         (SYS, _) => return Err(closed(&RequiredGrant::new(SYS, method))),
-        // Actors cannot call `sys`. Intake knows the paths that these grants apply to.
+        // Actors cannot call `sys`, and intake checks their path grants.
         (ACTOR, _) => Vec::new(),
         _ => vec![RequiredGrant::new(program_id, method)],
     })

@@ -30,7 +30,7 @@ use wasmtime::{
     component::{Linker, WasmStr},
 };
 
-/// Characters of a guest's text in the journal.
+/// Maximum length of guest-supplied text in the journal.
 const SHOWN_CHARS_MAX: usize = 300;
 /// Input fields that identify the target of a call for display.
 const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program", "topic"];
@@ -53,7 +53,7 @@ pub(crate) struct Gate {
 pub(crate) type Store<'a> = StoreContextMut<'a, State<Gate>>;
 type Texts = (WasmStr, Option<WasmStr>, WasmStr);
 
-/// The texts stay in the guest's memory until their size is checked.
+/// Links the host imports. Strings are size-checked before being copied out of guest memory.
 pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
     let mut host = linker.instance("althing:extension/host@1.0.0")?;
     host.func_wrap("call", |store: Store<'_>, (method, realm, payload): Texts| {
@@ -76,13 +76,13 @@ pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
 
 pub(crate) fn error_json(error: Error) -> String {
     let mut document = error.to_json();
-    // Released extensions get this field also when it is null.
+    // Always include this field, even if null, for compatibility with released extensions.
     document["error"]["retry_after_ms"] = json!(error.retry_after_ms);
     document.to_string()
 }
 
 impl Gate {
-    /// Once `ended` is cancelled, no call begins and no call waits.
+    /// Creates the host state. Cancelling `ended` rejects new calls and aborts pending ones.
     pub(crate) fn new(
         extensions: &Arc<Extensions>,
         shared_state: &Arc<SharedState>,
@@ -169,14 +169,15 @@ impl Gate {
         let acting = self.acting(yields)?;
         let context = Context {
             caller: Caller { key: acting.key.public(), name: self.role.clone() },
-            // This node has applied the event already. A write may have gone to another node in an election.
+            // The event is already applied locally, but wait for our own writes, which may have gone to another node in
+            // an election.
             read: Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
             authority: acting,
         };
         self.wait(self.extensions.running_node()?.call(context, operation, input), yields)
     }
 
-    /// After a rotation, the role shows that the grants have moved to another key.
+    /// Returns the current signing authority, using the extension's role to detect key rotation.
     fn acting(&self, yields: bool) -> Result<Arc<Acting>> {
         let realm = self.extensions.realm();
         let (grants, _) = realm.grants()?;

@@ -1,4 +1,4 @@
-//! One instance of an extension on its thread, and the calls of its exports.
+//! Runs an extension instance on its own thread and calls its exports.
 
 use crate::{
     Extensions,
@@ -25,8 +25,7 @@ use wasmtime::{
     component::{self, ComponentNamedList, ComponentType, Lift, Lower},
 };
 
-/// The events of a batch share the limits of one call, so no event starts after this time, or once this fraction of a
-/// limit is used.
+/// A batch shares one call's limits, so it ends after this time or after using 1/`BATCH_SHARE` of a limit.
 const BATCH_MAX: Duration = Duration::from_millis(10);
 const BATCH_SHARE: u32 = 100;
 
@@ -41,7 +40,7 @@ pub(crate) enum Handled {
     More,
 }
 
-/// The guest ends when this is dropped, even in the middle of a call.
+/// A running extension. Dropping it terminates the guest, even mid-call.
 pub(crate) struct Instance {
     pub(crate) code: Arc<Code>,
     guest: Guest<Gate>,
@@ -80,7 +79,7 @@ impl Instance {
     /// Delivers events in order, and counts the completed ones in `done`. Stops at the first other result, or when the
     /// batch runs out of time.
     ///
-    /// The inner error is the guest's answer. After the outer error, the instance is poisoned.
+    /// The inner error comes from the guest. An outer error poisons the instance.
     pub(crate) async fn on_events(
         &self,
         letters: Vec<Arc<Letter>>,
@@ -118,7 +117,7 @@ impl Instance {
         self.run("on-event", Duration::MAX, run).await
     }
 
-    /// No code of the guest runs after its `cleanup`.
+    /// Calls `cleanup` and drops the instance, so no guest code runs afterwards.
     pub(crate) async fn clean_up(self, shared_state: &SharedState) {
         if let Some(export) = self.code.compiled.cleanup.clone()
             && let Err(error) =

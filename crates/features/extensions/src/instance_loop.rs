@@ -33,7 +33,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
     let instance_loop = Arc::new(InstanceLoop { extensions, shared_state });
     let ahead = Arc::clone(&instance_loop).compile_ahead().boxed();
     instance_loop.extensions.node.tracker().spawn(ended.clone().run_until_cancelled_owned(ahead));
-    // A disabled extension needs no lease. Its last holder says that it has stopped.
+    // A disabled extension needs no lease. The last lease holder reports that it stopped.
     let is_called = |duty: Option<Duty>, record: &Record| {
         duty.filter(|duty| *duty != Duty::Single || record.running().is_some())
     };
@@ -53,7 +53,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>, shared_state: Arc<SharedSta
 }
 
 impl InstanceLoop {
-    /// Fills the cache of compiled code on a node that may take over, because compiling an interpreter takes minutes.
+    /// Precompiles the extension on standby nodes, since compiling an interpreter takes minutes.
     async fn compile_ahead(self: Arc<Self>) {
         let mut cached = String::new();
         let mut backoff = Backoff::new(PAUSE, PAUSE_MAX);
@@ -66,7 +66,7 @@ impl InstanceLoop {
             let loaded = Code::load(&self.extensions, &Record::default(), &version).await.map(drop);
             drop(loading);
             match loaded {
-                // After a start, the members that have the code may not answer yet.
+                // Retry, since members that store the code may still be starting.
                 Err(error) if error.kind != Kind::Invalid => sleep(backoff.pause()).await,
                 _ => cached = version.image,
             }
@@ -96,7 +96,7 @@ impl InstanceLoop {
         self.shared_state.ended.run_until_cancelled(moved).await;
     }
 
-    /// The instance has ended before the lease does.
+    /// Runs the single instance under a lease, stopping it before the lease ends.
     async fn serve_alone(&self) -> Result<()> {
         let node = &self.extensions.node;
         let name = lease_name(&self.shared_state.name);
@@ -132,7 +132,7 @@ impl InstanceLoop {
         Ok(())
     }
 
-    /// The progress to resume from. Another node may have held the duty last.
+    /// Loads the progress to resume from, which another node may have written.
     async fn resume(&self, duty: Duty) -> Result<Progress> {
         let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
         let name = &self.shared_state.name;
@@ -142,7 +142,7 @@ impl InstanceLoop {
         let (newest, progress) = both.await?;
         // A node that was offline must not start a version that has since been disabled.
         self.until(|_, known| (known.revision >= newest.revision).then_some(())).await;
-        // A slow member may have written for an earlier extension of this name.
+        // Ignore progress that a slow member wrote for an earlier extension with this name.
         let progress = progress.filter(|progress| progress.cursor >= newest.created);
         Ok(progress.unwrap_or(Progress { cursor: newest.revision, ..Progress::default() }))
     }

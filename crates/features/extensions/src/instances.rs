@@ -22,7 +22,7 @@ pub struct InstanceShown {
     pub trouble: Option<String>,
     /// Events that it has skipped since the last reload.
     pub skipped: u64,
-    /// Only `query:extension.list.v1` asks the member for this. None if the member is not responding.
+    /// How far behind the instance is. Only set by `query:extension.list.v1`, and only if the member responds.
     pub lag: Option<Lag>,
 }
 

@@ -6,19 +6,18 @@ use althing_protocol::{
     Error, Kind, RequiredGrant, Result, SYS, decode, jobs, limits::BATCH_PAYLOADS_MAX, v1,
 };
 
-/// A guest at its limit asks again after this time.
+/// Retry delay suggested to a guest that has reached its job limit.
 const RETRY_AFTER_MS: u64 = 500;
 
 impl Acting {
-    /// Refuses `instructions` if they change a job of another key, or open too many jobs.
+    /// Rejects `instructions` that modify another key's job or exceed the open job limit.
     pub(crate) async fn check_jobs(&self, instructions: &[v1::Instruction]) -> Result<()> {
         let mut new = 0;
         for v1::Instruction { program_id, method, args, .. } in instructions {
             let called = (program_id.as_str(), method.as_str());
             if let (SYS, jobs::CANCEL | jobs::RETRY) = called {
                 let v1::JobId { id } = decode(fence::ARGS, args)?;
-                // Only the state shows that a job belongs to another key. A grant for `any` must not give access to
-                // such a job.
+                // Look up the job's owner, since a grant for `any` must not expose other keys' jobs.
                 if !self.realm.is_job_of(self.key.public(), id).await? {
                     fence::check(&RequiredGrant::new(SYS, jobs::MANAGE))?;
                 }
@@ -49,7 +48,7 @@ impl Acting {
 }
 
 impl Extensions {
-    /// Cancels the open jobs of the extension, also the jobs of its keys from before a rotation.
+    /// Cancels the extension's open jobs, including those created before a key rotation.
     pub(crate) async fn cancel_jobs(&self, context: &Context, name: &str) -> Result<()> {
         let mut authors = self.realm().open_job_counts().await?;
         if authors.is_empty() {

@@ -1,4 +1,4 @@
-//! The last calls and lines of an extension, in the memory of the node that runs it.
+//! In-memory history of an extension's recent calls and log lines.
 
 use crate::limits::JOURNAL_CALLS_MAX;
 use althing_plugins::Line;
@@ -17,17 +17,17 @@ pub struct Audit {
 /// A call of an operation. The journal keeps no payload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Called {
-    /// The end of the call, in microseconds since the Unix epoch.
+    /// When the call finished, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The operation, as the guest named it.
+    /// The operation name passed by the guest.
     pub operation: String,
-    /// The path, entry, actor or program that the input named.
+    /// The path, entry, actor or program that the call targeted.
     pub target: Option<String>,
     /// If the call wrote an entry of the log, its index.
     pub index: Option<u64>,
     /// If the call failed, the kind and the message, like `denied: ...`.
     pub error: Option<String>,
-    /// The number of such calls in a row.
+    /// The number of consecutive identical calls.
     pub count: u64,
 }
 
@@ -35,7 +35,7 @@ pub struct Called {
 pub(crate) struct Journal(Mutex<VecDeque<Called>>);
 
 impl Journal {
-    /// Merges consecutive identical calls, so that a loop does not evict its cause.
+    /// Records a call. Merges consecutive duplicates, so a loop cannot evict the calls that led to it.
     pub(crate) fn add(&self, mut call: Called) {
         let mut calls = self.0.lock();
         let same = calls.pop_back_if(|last| {
@@ -54,7 +54,7 @@ impl Journal {
     }
 }
 
-/// The last lines of an extension on one node, since that node started.
+/// An extension's recent log lines on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Logs {
     /// The lines, oldest first.

@@ -33,7 +33,7 @@ pub(crate) struct Letter {
     pub(crate) time_us: u64,
 }
 
-/// `need` is the grant that a consumer must have. Its path is the entry's path, or the topic.
+/// The source of an event. `need` is the grant required to receive it, at the entry's path or the topic.
 pub(crate) enum Cause {
     Entry { need: RequiredGrant, author: PublicKey },
     Published { need: RequiredGrant, publisher: String },
@@ -44,7 +44,7 @@ pub(crate) enum Cause {
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Reason {
     Start,
-    /// With a new model, an extension can do work that it had to put off.
+    /// A model was installed, so the extension can retry deferred work.
     Model,
     Gap,
 }
@@ -159,7 +159,7 @@ pub(crate) fn letters(
     Ok(all)
 }
 
-/// The last write of each key. Keys that disappear with leases may have several authors in one entry.
+/// Keeps the last write to each key, grouped by author. One entry can have several authors when leases delete keys.
 fn last_by_author(changes: Vec<ChangedKey>) -> Vec<ChangedKey> {
     let mut last = BTreeMap::new();
     last.extend(changes.into_iter().map(|change| (change.key.clone(), change)));

@@ -12,7 +12,7 @@
 //!   raw                 a core module in place of a component, between instance and gate
 //! ```
 //!
-//! Does not know: any other operation, HTTP, tokens.
+//! Out of scope: specific operations, HTTP and tokens.
 
 mod acting;
 pub mod api;
@@ -55,23 +55,23 @@ pub use queue::Lag;
 pub use record::FOLDER;
 pub use shown::{Extension, Granted, RequestShown, State, VersionShown};
 
-/// Limits of all extensions. A manifest sets the [`Limits`] of one. Units come last.
+/// Global extension limits. Per-extension [`Limits`] come from the manifest.
 pub mod limits {
     use std::time::Duration;
 
-    /// Extensions of a realm.
+    /// Maximum extensions per realm.
     pub const EXTENSIONS_MAX: usize = 1_024;
-    /// A manifest as JSON, and the owner's settings, in bytes.
+    /// Size limit for the JSON manifest and for the owner's settings.
     pub const MANIFEST_BYTES_MAX: usize = 16 << 10;
-    /// Single grants that one manifest asks for.
+    /// Maximum individual grants that a manifest may request.
     pub const PERMITS_MAX: usize = 100;
-    /// Calls that the journal of one extension keeps.
+    /// Number of calls kept in each extension's journal.
     pub const JOURNAL_CALLS_MAX: usize = 500;
     /// The timeout for `init`, unless the manifest sets a lower one.
     pub const INIT_MAX: Duration = Duration::from_secs(10);
     /// The timeout for the current event when the owner changes the extension, and for `cleanup`.
     pub const DRAIN_MAX: Duration = Duration::from_secs(5);
-    /// The longest pause after a failure.
+    /// Maximum backoff after a failure.
     pub const PAUSE_MAX: Duration = Duration::from_secs(60);
     /// An event is skipped after crashing this many instances.
     pub const CRASHES_MAX: u32 = 3;

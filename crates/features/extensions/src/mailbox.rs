@@ -17,7 +17,7 @@ const BATCH_LETTERS_MAX: usize = 256;
 
 pub(crate) struct Mailbox {
     pub(crate) queue: Arc<Queue>,
-    /// Kept while the grants stay the same, because deriving the keys takes longer than an event.
+    /// Cached until the grants change, since deriving keys costs more than handling an event.
     pub(crate) signer: Option<Signer>,
 }
 
@@ -46,7 +46,7 @@ impl Mailbox {
         {
             return Err(denial(version, &first));
         }
-        // The owner may have refused one path, or an exclusive grant may hide a part of one.
+        // Check each event: the owner may have declined a path, or an exclusive grant may hide part of one.
         let is_open = |letter: &Letter| match &letter.cause {
             Cause::Entry { need, author } => !signer.is_own(author) && may(need),
             Cause::Published { need, publisher } => *publisher != writer && may(need),

@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, iter::zip};
 
-/// The name of an extension, and what it asks for.
+/// An extension's name, configuration and requested permissions.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
@@ -31,13 +31,13 @@ pub struct Manifest {
     /// The nodes on which it may run. Default: the leader.
     #[serde(default, skip_serializing_if = "is_default")]
     pub placement: Placement,
-    /// Exactly one instance runs, on one of the nodes that `placement` names.
+    /// Whether to run exactly one instance among the nodes selected by `placement`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub single: bool,
-    /// The grants that it asks for.
+    /// The requested grants.
     #[serde(default)]
     pub grants: Vec<Request>,
-    /// Its limits.
+    /// Resource limits.
     #[serde(default)]
     pub limits: Limits,
     /// The settings that the owner may change, with their defaults.
@@ -58,12 +58,12 @@ pub enum Placement {
     Labels(BTreeMap<String, String>),
 }
 
-/// A field that keeps its default is not stored. So the id of a version stays, and an older binary can read it.
+/// Used to omit default fields, keeping version ids stable and manifests readable by older binaries.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// One request for the owner to approve.
+/// A permission request for the owner to approve.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Request {
@@ -73,15 +73,15 @@ pub struct Request {
     pub path: Option<String>,
     /// The program, for operations that call one.
     pub program: Option<String>,
-    /// The method of that program. Default: all.
+    /// The method of `program` to allow. Default: all.
     pub method: Option<String>,
-    /// The job types, for operations that dispatch jobs. `path` is then the place for their results.
+    /// The job types, for operations that dispatch jobs. Their results go under `path`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub job_types: Vec<String>,
-    /// The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`.
+    /// Allowed HTTP destinations, like `api.example.com` or `GET https://*.example.com:8443/v1`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allowed_domains: Vec<String>,
-    /// These places may have loopback, private or link-local addresses.
+    /// Whether HTTP destinations may resolve to loopback, private or link-local addresses.
     #[serde(default, skip_serializing_if = "is_default")]
     pub private_addresses: bool,
     /// The names of the credentials that the operations may use.
@@ -104,17 +104,17 @@ pub struct Request {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
-    /// Calls of operations in a minute. They may all come at once.
+    /// Maximum operation calls per minute. They may be made in one burst.
     pub calls_per_minute: u32,
-    /// Linear memory.
+    /// Maximum linear memory size.
     pub memory_bytes_max: u32,
     /// CPU time for one call of an export.
     pub cpu_ms_max: u32,
     /// Elapsed time for one call of an export, including any waiting.
     pub wall_ms_max: u32,
-    /// The input of an operation.
+    /// Maximum size of an operation's input.
     pub payload_bytes_max: u32,
-    /// The output of an operation.
+    /// Maximum size of an operation's output.
     pub reply_bytes_max: u32,
     /// The number of its jobs that may be waiting or running at once.
     #[serde(skip_serializing_if = "is_default_jobs_max")]
@@ -168,7 +168,7 @@ impl Limits {
 }
 
 impl Manifest {
-    /// Checks all but the names of operations, which only a node knows.
+    /// Validates everything except operation names, which need a node's registry.
     ///
     /// # Errors
     /// `invalid`, naming the key.
@@ -202,7 +202,7 @@ impl Manifest {
     }
 }
 
-/// The name is a part of a role and of keys.
+/// Validates an extension name for use in role names and keys.
 pub(crate) fn check_name(name: &str) -> Result<()> {
     const BYTES_MAX: usize = PROGRAM_ID_BYTES_MAX - EXTENSION_ROLE.len();
     if name.len() <= BYTES_MAX && ProgramId::new(name).is_ok() {

@@ -27,31 +27,31 @@ use tokio::{
 
 /// The topic of the peer service.
 pub(crate) const TOPIC: &str = "extensions";
-/// Long enough for a small node to compile a large component, even when queued after others.
+/// Request timeout. Allows a small node to compile a large component, even when queued behind others.
 const ANSWER_WAIT: Duration = Duration::from_secs(3_600);
-/// Long enough for an election and the new leader's first poll.
+/// How long to wait for an election and the new leader's first poll.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
 /// How long a listing waits for a member's lag figures.
 const LAGS_WAIT: Duration = Duration::from_secs(1);
-/// An instance that has passed its trial waits this long for its record.
+/// How long a test-started instance is kept while waiting for its record to commit.
 const RECORD_WAIT: Duration = Duration::from_secs(60);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Question {
     Audit,
     Logs,
-    /// Does the active version of this record start? The realm does not have the record yet.
+    /// Test-starts the active version of a record that is not yet committed.
     Trial(Box<Record>),
 }
 
 #[derive(Serialize, Deserialize)]
 enum Message {
-    /// The lags of all instances of a node, by name.
+    /// Requests the lag of every instance on a node, by name.
     Lags,
     About(String, Question),
 }
 
-/// The instances that have passed their trial, by [`Record::run`]. A timer ends when its sender is dropped.
+/// Successfully test-started instances, by [`Record::run`]. Dropping a sender cancels its expiry timer.
 #[derive(Default)]
 pub(crate) struct Trials(Mutex<HashMap<u64, (Instance, oneshot::Sender<()>)>>);
 
@@ -62,7 +62,7 @@ impl Trials {
 }
 
 impl Extensions {
-    /// Asks a node that runs the extension `name`: the `chosen` member, else the first one that answers.
+    /// Sends a request about extension `name` to the `chosen` member, or else the first responsive one that runs it.
     pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         name: &str,
@@ -84,7 +84,7 @@ impl Extensions {
             return self.ask_at(chosen, &message).await;
         }
         members.sort_by_key(|member| *member != me);
-        // If no instance answers, there is none to protect, so the leader accepts the new version.
+        // If no instance responds, there is none to disrupt, so the leader accepts the new version.
         let last = if is_trial { None } else { members.pop() };
         for member in members {
             match self.ask_at(Some(member), &message).await {
@@ -95,7 +95,7 @@ impl Extensions {
         self.ask_at(last, &message).await
     }
 
-    /// Asks `member`, else the leader.
+    /// Sends `message` to `member`, or to the leader if `None`.
     async fn ask_at<T: DeserializeOwned>(&self, member: Option<u64>, message: &Bytes) -> Result<T> {
         let realm = self.realm();
         let begun = Instant::now();
@@ -113,10 +113,10 @@ impl Extensions {
         }
     }
 
-    /// Asks each member that runs one of the `extensions` once. If a member is silent, its lags stay unknown.
+    /// Fills in instance lags, with one request per member. Unresponsive members' lags stay unset.
     pub(crate) async fn add_lags(&self, extensions: &mut [Extension]) {
         let instances = extensions.iter().flat_map(|extension| &extension.instances);
-        // A member that has written no progress may run a binary without this peer service.
+        // Skip members without recorded progress, whose binary may lack this peer service.
         let started = instances.filter(|instance| instance.state != crate::State::Starting);
         let members: BTreeSet<_> = started.map(|instance| instance.member).collect();
         let ask = |member| async move {
@@ -143,7 +143,7 @@ impl Extensions {
         self.shared_states.lock().values().filter_map(lag).collect()
     }
 
-    /// A trial is a second instance, and needs a node that runs both versions.
+    /// Test-starts a second instance. The node must be eligible to run both versions.
     async fn try_out(
         self: &Arc<Self>,
         shared_state: Arc<SharedState>,
@@ -160,7 +160,7 @@ impl Extensions {
         if new.single || has_moved || is_elsewhere {
             return Ok(());
         }
-        // The component and the grants were written a moment ago.
+        // Catch up first, since the component and grants were only just written.
         self.realm().view(Freshness::Linearizable).await?;
         let started =
             Instance::start(self, &shared_state, Code::load(self, record, version).await?).await;

@@ -27,14 +27,14 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Permit {
     /// The program, like `sys`.
     pub program: String,
-    /// The method, like `put`. Several have `|` between them.
+    /// The method, like `put`. Separate several with `|`.
     pub method: String,
     /// The grant applies at this path and below it. Default: everywhere.
     #[serde(default)]
     pub prefix: String,
 }
 
-/// A request of a manifest, as grants.
+/// A manifest's permission request, resolved to grants.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct GrantRequest {
     pub(crate) reason: String,
@@ -61,8 +61,8 @@ impl Permit {
             && (reaches(need) || place::wider(need).iter().any(reaches))
     }
 
-    /// One permit for each method, so that the owner can revoke each. Large files reach OCR and the reader of
-    /// mails as uploads.
+    /// Splits this into one permit per method, so each can be revoked separately. OCR and mail parsing also get upload
+    /// access, for large files.
     pub(crate) fn singles(&self) -> Vec<Self> {
         let singles =
             self.method.split('|').map(|method| Self::new(&self.program, method, &self.prefix));
@@ -72,7 +72,7 @@ impl Permit {
         singles.chain(uploads).collect()
     }
 
-    /// Refuses a single permit that no extension can use, or that the owner could misread.
+    /// Rejects a single-method permit that is unusable or could mislead the owner.
     pub(crate) fn check(&self) -> Result<()> {
         let methods = "The methods for the tree are get, list, put and delete";
         fence::check(&self.need())
@@ -155,7 +155,7 @@ pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<St
     outside::words_for_requests(&requests).into_iter().chain(others).collect()
 }
 
-/// `a, b and c`.
+/// Joins words in the form `a, b and c`.
 fn listed(words: impl IntoIterator<Item = impl Into<String>>) -> String {
     let mut words: Vec<String> = words.into_iter().map(Into::into).collect();
     let last = words.pop().unwrap_or_default();
@@ -202,7 +202,7 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Gr
     Ok(all)
 }
 
-/// A pattern skips operations that the request cannot be granted, unless none would be left.
+/// Resolves an operation pattern to permits. Skips operations that cannot be granted, unless none would remain.
 fn of_pattern(
     pattern: &str,
     request: &Request,
@@ -214,7 +214,7 @@ fn of_pattern(
     };
     let matching =
         registry.operations().filter(|operation| operation.descriptor().name.starts_with(start));
-    // A manifest from before jobs must not ask for more than it did.
+    // Wildcards in manifests that predate jobs must not gain job permissions.
     let means_jobs = start.contains(":jobs") || !request.job_types.is_empty();
     let matching =
         matching.filter(|operation| means_jobs || !operation.descriptor().name.contains(":jobs."));
@@ -241,7 +241,7 @@ fn lacks(line: &str) -> Error {
     Error::invalid(format!("the request is incomplete; add a line like {line}"))
 }
 
-/// Dispatching a job needs a grant for the job type and for each result path.
+/// Returns the permits for dispatching jobs: one per job type and result path.
 fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
     if request.job_types.is_empty() {
         return Err(lacks("job_types = [\"photo-thumbnails\"]"));
@@ -265,7 +265,7 @@ fn of_grant(grant: &Requirement, request: &Request) -> Result<Vec<Permit>> {
             if method == "{method}" { request.method.as_deref().unwrap_or("*") } else { method };
         let is_on_tree = program == SYS
             && (matches!(grant.scope, Scope::Input(_)) || matches!(method, "get" | "put"));
-        // A reserved path makes the fence refuse the request. Anywhere else, the manifest's own path decides.
+        // Keep a reserved path, so that `fence` rejects the request. Otherwise use the manifest's path.
         let reserved = grant.scope.sample_path().filter(|fixed| fixed.starts_with(path::RESERVED));
         let prefix = match (reserved, request.path.as_deref()) {
             (Some(fixed), _) => fixed,

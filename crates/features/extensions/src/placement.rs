@@ -7,7 +7,7 @@ use althing_protocol::v1;
 #[derive(Default)]
 pub(crate) struct PlacementFacts {
     pub(crate) leads: bool,
-    /// None until the supervisor has read it.
+    /// This node's membership record, or `None` until the supervisor loads it.
     pub(crate) member: Option<v1::Member>,
 }
 
@@ -18,7 +18,7 @@ pub(crate) enum Duty {
     Leader,
     /// The node holds the lease. The next holder resumes from its progress.
     Single,
-    /// The node is one of several. Each has a progress of its own.
+    /// The node runs one of several instances, each with its own progress.
     Each,
 }
 
@@ -32,7 +32,7 @@ impl Duty {
     }
 }
 
-/// Whether `member` may run an extension with this placement, if not now then after an election.
+/// Whether `member` is eligible for this placement, now or after an election.
 pub(crate) fn suits(placement: &Placement, member: &v1::Member) -> bool {
     match placement {
         Placement::Leader | Placement::EveryNode => true,
@@ -54,7 +54,7 @@ impl PlacementFacts {
         is_placed.then(|| Duty::of(manifest))
     }
 
-    /// Whether an election or a free lease may give this node the extension.
+    /// Whether the extension could fail over to this node through an election or lease.
     pub(crate) fn may_take_over(&self, record: &Record) -> bool {
         let votes = self.member.as_ref().is_some_and(|it| it.role() == v1::MemberRole::Voter);
         let is_leaders =

@@ -1,13 +1,13 @@
 //! Problems with extensions.
 //!
-//! A guest's messages may name private files, so only the command shows them.
+//! Guest messages may mention private files, so problems omit them and point to a command instead.
 
 use crate::{Extension, State};
 use althing_context::Problem;
 
 impl Extension {
-    /// Whether this is the extension `photos`, and has run in the version that wrote thumbnails to a folder of
-    /// their own. They stay there after an update.
+    /// Whether this is `photos` and once ran the version that wrote thumbnails to a separate folder, where they remain
+    /// after an upgrade.
     pub fn has_left_open_thumbnails(&self) -> bool {
         let versions = self.active.iter().chain(&self.earlier).filter(|it| it.version == "0.1.0");
         let mut grants = versions.flat_map(|it| &it.requests).flat_map(|request| &request.grants);

@@ -1,6 +1,6 @@
 //! Bounded queues between a node's single log reader and its consumers: extensions and subscribers.
 //!
-//! A full queue loses nothing. It keeps its log position, and the reader returns to it when there is room.
+//! A full queue does not drop events. It keeps its log position, and the reader resumes there once it has capacity.
 
 use crate::letter::{Interests, Letter, Reason};
 use althing_realm::now_us;
@@ -18,7 +18,7 @@ use tokio::sync::{Notify, watch};
 const QUEUE_LETTERS_MAX: usize = 4_096;
 const QUEUE_BYTES_MAX: usize = 1 << 20;
 
-/// None while the consumer is disabled. Its events then wait in the log.
+/// A consumer's event filter, or `None` while it is disabled. Its events then remain in the log.
 pub(crate) type Listening = Option<Arc<Interests>>;
 
 /// How far an instance is behind.
@@ -26,7 +26,7 @@ pub(crate) type Listening = Option<Arc<Interests>>;
 pub struct Lag {
     /// The events in its queue, including the one being handled.
     pub events: u64,
-    /// The entries of the log that the node has not yet searched for its events.
+    /// The number of log entries not yet scanned for events.
     pub entries: u64,
     /// The time of the oldest event in its queue, in microseconds since the Unix epoch.
     pub oldest_us: Option<u64>,
@@ -42,7 +42,7 @@ pub(crate) struct Page {
 #[derive(Default)]
 pub(crate) struct Queues {
     all: Mutex<Vec<Weak<Queue>>>,
-    /// Wakes the reader when a queue is added or has room again.
+    /// Wakes the reader when a queue is added or regains capacity.
     pub(crate) hungry: Arc<Notify>,
 }
 
@@ -93,7 +93,7 @@ impl Backlog {
         self.letters.len() >= QUEUE_LETTERS_MAX || self.bytes >= QUEUE_BYTES_MAX
     }
 
-    /// Another log read is worthwhile only once the queue is half empty.
+    /// Whether the queue is at most half full, making another log read worthwhile.
     fn is_roomy(&self) -> bool {
         self.letters.len() <= QUEUE_LETTERS_MAX / 2 && self.bytes <= QUEUE_BYTES_MAX / 2
     }
@@ -115,13 +115,13 @@ impl Backlog {
     }
 }
 
-/// The reader's side.
+/// Methods used by the log reader.
 impl Queue {
     pub(crate) fn listening(&self) -> Listening {
         self.listening.borrow().clone()
     }
 
-    /// The next entry that the queue lacks, unless the queue is full.
+    /// Returns the next log index to read, or `None` if the queue is full.
     pub(crate) fn wants(&self) -> Option<u64> {
         let held = self.held.lock();
         (!held.is_full()).then_some(held.read_to + 1)
@@ -173,9 +173,9 @@ impl Queue {
     }
 }
 
-/// The consumer's side.
+/// Methods used by the consumer.
 impl Queue {
-    /// All events up to this entry of the log are done.
+    /// Returns the log index up to which all events have been handled.
     pub(crate) fn cursor(&self) -> u64 {
         self.held.lock().cursor()
     }
@@ -228,7 +228,7 @@ impl Queue {
         self.shrink(|held| held.pop(count));
     }
 
-    /// Takes `count` events and the rest of the last one's entry. Also returns the cursor after them.
+    /// Takes `count` events, rounded up to a whole log entry. Also returns the new cursor.
     pub(crate) fn take(&self, count: usize) -> (Vec<Arc<Letter>>, u64) {
         self.shrink(|held| {
             let last = held.letters.iter().take(count).next_back().map(|letter| letter.cursor);
@@ -254,7 +254,7 @@ mod tests {
     use crate::{letter::Cause, topic};
     use futures::FutureExt;
 
-    /// Each of the entries 1 to `last` has two events.
+    /// Builds a page with two events for each entry from 1 to `last`.
     fn page(last: u64, bytes: usize) -> Page {
         let letter = |cursor| {
             let cause = Cause::Published { need: topic::need("", "a"), publisher: String::new() };

@@ -1,4 +1,4 @@
-//! The raw ABI: a core module in place of a component. This file only moves texts into and out of the module's memory.
+//! The raw ABI, for core modules instead of components. This file only copies strings to and from guest memory.
 
 use crate::{
     code::{Compiled, Export},
@@ -11,7 +11,7 @@ use data_encoding::HEXLOWER;
 use std::ops::Range;
 use wasmtime::{AsContextMut, Caller, Instance, Linker, Memory, Result as OrTrap, Val};
 
-/// A guest needs a component. The module joins the store of this one, and so has its thread and its limits.
+/// A placeholder for the component that every guest needs. The module shares its store, thread and limits.
 const EMPTY_COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
 const PAGE_BYTES: usize = 64 << 10;
 
@@ -23,9 +23,9 @@ type Answer<T = ()> = Result<T, String>;
 /// The host's side of a module's instance.
 #[derive(Default)]
 pub(crate) struct RawState {
-    /// None while the start function or the allocator runs. A reply to an allocator would need the allocator again.
+    /// `None` while the start function or allocator runs, since replying to a host call would re-enter the allocator.
     instance: Option<(Instance, Memory)>,
-    /// The pages that the host has added to a module without an allocator.
+    /// Pages allocated by the host for a module that has no allocator.
     pages: Range<usize>,
 }
 
@@ -91,12 +91,12 @@ fn call(
     let memory = instance(state)?.1.data(&caller);
     let texts = text(memory, "method", method_at, method_bytes).and_then(|method| {
         let library = (library_at != 0).then(|| bytes(memory, "library id", library_at, 16));
-        // A library id is the first half of a realm's id. The gate refuses each other realm.
+        // A library id is the first half of a realm id. The gate rejects other realms.
         let is_other = |id: &String| !own.to_string().starts_with(id);
         let realm = library.transpose()?.map(|id| HEXLOWER.encode(id)).filter(is_other);
         Ok((method, realm, text(memory, "payload", payload_at, payload_bytes)?))
     });
-    // Such a call never reaches the audit.
+    // Log malformed calls here, since they never reach the audit journal.
     let texts = texts.inspect_err(|error| {
         state.lines.add(Level::Warn, &format!("spacedrive_call: {}", error.message))
     });

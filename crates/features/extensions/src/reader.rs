@@ -61,7 +61,7 @@ impl Extensions {
         all
     }
 
-    /// Reads for the queues that lag behind `position` and have room. Returns whether there were any.
+    /// Refills queues that lag behind `position` and have capacity. Returns whether there were any.
     ///
     /// Reading for the queue furthest behind also serves the others as it reaches them. The queue furthest ahead gets a
     /// read too, so that it does not wait for their backlog.
@@ -85,7 +85,8 @@ impl Extensions {
         let kept = self.realm().first_kept()?;
         for (queue, interests) in self.consumers(position) {
             if queue.wants() == Some(first) {
-                // A resync replaces lost entry changes, but nothing replaces a published event.
+                // A resync makes up for missed changes but not published events, so topic subscribers resume at the
+                // oldest retained entry.
                 let goes_on = first < kept && !interests.topics.is_empty();
                 queue.lose(if goes_on { kept - 1 } else { position });
             }

@@ -1,4 +1,4 @@
-//! The keys of an extension in the realm. Owners write the record, and the nodes that run it write the progress.
+//! An extension's stored state: the record, written by owners, and the progress, written by the nodes that run it.
 
 use crate::{
     Limits, Manifest, Permit,
@@ -11,18 +11,18 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 
-/// A component is uploaded for this path.
+/// The upload path for components.
 pub const FOLDER: &str = "/.althing/extensions";
 pub(crate) const RECORDS: &str = "/.althing/extensions/records/";
 
-/// A package that the realm keeps.
+/// A stored version of an extension.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Version {
     pub(crate) manifest: Manifest,
     /// BLAKE3 of the component.
     pub(crate) image: String,
     pub(crate) publisher: Option<String>,
-    /// Resolved by the node that staged it, so that operations added later do not widen the owner's approval.
+    /// The requested grants, resolved at staging so that operations added later cannot widen the approval.
     pub(crate) asked: Vec<GrantRequest>,
 }
 
@@ -67,7 +67,7 @@ impl Version {
     }
 }
 
-/// The owner's decisions about one extension.
+/// An extension's owner-controlled configuration.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Record {
     /// A random number. Changing it makes the nodes replace the instance.
@@ -75,13 +75,13 @@ pub(crate) struct Record {
     pub(crate) is_disabled: bool,
     pub(crate) active: Option<Version>,
     pub(crate) staged: Option<Version>,
-    /// The version that was active last comes first.
+    /// Previous versions, most recently active first.
     pub(crate) earlier: Vec<Version>,
     /// Only the settings that the owner changed.
     pub(crate) settings: BTreeMap<String, String>,
     #[serde(skip)]
     pub(crate) revision: u64,
-    /// The entry that made the record.
+    /// The log index at which the record was created.
     #[serde(skip)]
     pub(crate) created: u64,
     /// The keys of per-member progress. They are deleted with the extension.
@@ -90,7 +90,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Blocks.
+    /// Loads the record of the extension `name`, if installed. Blocking.
     pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
         let key = format!("{RECORDS}{name}");
         let Some(stored) = kv::get(view, &key)? else { return Ok(None) };
@@ -103,7 +103,7 @@ impl Record {
         }))
     }
 
-    /// Blocks.
+    /// Like [`Self::get`], but fails if the extension is not installed. Blocking.
     pub(crate) fn require(view: &View, name: &str) -> Result<Self> {
         crate::manifest::check_name(name)?;
         Self::get(view, name)?.ok_or_else(|| {
@@ -141,7 +141,7 @@ impl Record {
         defaults.map(|(name, default)| (name.clone(), value(name, default))).collect()
     }
 
-    /// A value of `None` restores the default.
+    /// Applies setting changes. `None` restores the default.
     pub(crate) fn set(&mut self, changes: BTreeMap<String, Option<String>>) -> Result<()> {
         let known: Vec<_> = self.settings().into_keys().collect();
         for (name, value) in changes {
@@ -185,7 +185,7 @@ impl Record {
 pub(crate) struct Progress {
     /// The [`Record::run`] that the other fields refer to.
     pub(crate) run: u64,
-    /// All events up to this entry of the log are done.
+    /// The log index up to which all events have been handled.
     pub(crate) cursor: u64,
     /// Whether the first `resync` of this run is done.
     pub(crate) has_listed: bool,
@@ -196,34 +196,34 @@ pub(crate) struct Progress {
     pub(crate) member: u64,
 }
 
-/// A progress, and the entry that wrote it.
+/// A progress record with the log index that wrote it.
 type Written = (u64, Progress);
 
 impl Progress {
-    /// The key of a member's own progress, or of the one progress that leaders and holders of the lease share.
+    /// Returns the key of `member`'s progress, or of the progress shared by leaders and lease holders.
     pub(crate) fn key(name: &str, member: Option<u64>) -> String {
         let own = member.map(|member| format!("/{member}")).unwrap_or_default();
         format!("{NODES}/extensions/{name}{own}")
     }
 
-    /// Progress that cannot be read counts as none: the extension then lists its entries again.
+    /// Decodes progress. Corrupt data counts as missing, which triggers a resync.
     fn read(stored: &kv::Stored) -> Option<Written> {
         Some((stored.modify, serde_json::from_slice(&stored.value).ok()?))
     }
 
-    /// Blocks.
+    /// Loads the progress shared by leaders and lease holders. Blocking.
     pub(crate) fn shared(view: &View, name: &str) -> Result<Option<Written>> {
         Ok(kv::get(view, &Self::key(name, None))?.as_ref().and_then(Self::read))
     }
 
-    /// Blocks.
+    /// Loads each member's own progress. Blocking.
     pub(crate) fn of_members(view: &View, name: &str) -> Result<BTreeMap<u64, Written>> {
         let all = kv::below(view, &(Self::key(name, None) + "/"))?;
         Ok(all.iter().filter_map(|(_, it)| Self::read(it)).map(|it| (it.1.member, it)).collect())
     }
 
-    /// The progress that `member` resumes from, or any node if there is one instance. After a placement change, it may
-    /// be progress of the other kind. Blocks.
+    /// Loads the progress to resume from, for `member` or for a single instance if `None`. After a placement change,
+    /// shared and per-member progress substitute for each other. Blocking.
     pub(crate) fn resumed(view: &View, name: &str, member: Option<u64>) -> Result<Option<Self>> {
         let mut all = Self::of_members(view, name)?;
         all.retain(|writer, _| member.is_none_or(|member| member == *writer));
@@ -232,7 +232,7 @@ impl Progress {
     }
 }
 
-/// All maps in this crate have string keys, so encoding cannot fail.
+/// Encodes `value` as JSON. Cannot fail, since all maps in this crate have string keys.
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }

@@ -29,13 +29,13 @@ use tokio::{
     time::{Instant, sleep, sleep_until, timeout},
 };
 
-/// The pause after the first failure. It doubles with each further one.
+/// Initial backoff after a failure. Doubles each time.
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
 /// The pause between steps of long work, so that a guest that is always busy does not starve others.
 const STEP_PAUSE: Duration = Duration::from_millis(2);
-/// The cursor is written at most this often. An instance that ends waits as long for the last write.
+/// Minimum interval between cursor writes. Also the timeout for the final write on shutdown.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
-/// The cursor of an extension without events follows the log in steps of this many entries.
+/// An idle extension saves its cursor once per this many log entries.
 const CURSOR_LAG_MAX: u64 = 16_384;
 
 pub(crate) struct Runner {
@@ -92,7 +92,7 @@ impl Runner {
         }
     }
 
-    /// Runs the extension until this node is `relieved` of it.
+    /// Runs the extension until `relieved` completes.
     pub(crate) async fn run(mut self, relieved: impl Future<Output = ()>) {
         let shared_state = Arc::clone(&self.shared_state);
         select! {
@@ -172,7 +172,7 @@ impl Runner {
         self.deliver(&letters).await.map(|()| Step::Worked)
     }
 
-    /// Takes the instance that has passed its trial, if there is one. Then the old instance cleans up.
+    /// Swaps in the test-started instance, if any, then cleans up the old one.
     async fn swap(&mut self, record: &Record) {
         let tried = self.extensions.trials.take(record.run);
         self.code = tried.as_ref().map(|instance| Arc::clone(&instance.code));
@@ -202,7 +202,7 @@ impl Runner {
     }
 
     async fn deliver(&mut self, letters: &[Arc<Letter>]) -> Result<()> {
-        // If this future is dropped, the guest must end with it.
+        // Take the instance, so that cancelling this future terminates the guest.
         let Some(instance) = self.instance.take() else { return Ok(()) };
         let answer = instance.on_events(letters.to_vec(), Arc::clone(&self.done)).await;
         // The call may have timed out just after handling its last event.
@@ -234,15 +234,15 @@ impl Runner {
     }
 
     fn finish(&mut self, count: usize) {
-        // The first resync of a run is in no queue.
+        // A run's initial resync does not come from the queue.
         if self.progress.has_listed {
             self.mailbox.queue.pop(count);
         }
         (self.progress.has_listed, self.crashes, self.is_unsaved) = (true, 0, true);
     }
 
-    /// One file that makes the guest trap must not hold up all later files for ever. A resync is never skipped,
-    /// because it stands for all files.
+    /// Counts a crash and eventually skips the event, so one bad file cannot block the rest. Never skips a resync,
+    /// which covers all files.
     fn crash(&mut self, letter: &Letter, error: &Error) -> Error {
         self.crashes = self.crashes.saturating_add(1);
         let mut event = letter.subject();

@@ -18,11 +18,11 @@ pub(crate) struct SharedState {
     pub(crate) name: String,
     pub(crate) record: watch::Sender<Arc<Record>>,
     pub(crate) listening: watch::Sender<Listening>,
-    /// Lives while this node runs the extension.
+    /// The event queue, while this node runs the extension.
     pub(crate) queue: Mutex<Weak<Queue>>,
-    /// Lives while this node runs the single instance.
+    /// The lease, while this node runs the single instance.
     pub(crate) lease: Mutex<Weak<Lease>>,
-    /// Held while the code loads, so that a node which takes over does not compile the same code twice at once.
+    /// Held while loading code, to avoid compiling it twice concurrently during failover.
     pub(crate) loading: tokio::sync::Mutex<()>,
     pub(crate) lines: Arc<Lines>,
     pub(crate) journal: Journal,
@@ -41,7 +41,7 @@ impl SharedState {
         Arc::clone(&self.record.borrow())
     }
 
-    /// The record has changed.
+    /// Publishes an updated record and its event filter.
     pub(crate) fn set_record(&self, record: Record) {
         let interests = record.running().map(|version| Interests::of(&version.manifest));
         self.listening.send_replace(interests.map(Arc::new));
@@ -52,7 +52,7 @@ impl SharedState {
         self.lease.lock().upgrade().is_some_and(|lease| lease.is_fresh())
     }
 
-    /// Adds a line of the host to the extension's log.
+    /// Appends a host message to the extension's log.
     pub(crate) fn note(&self, level: Level, text: &str) {
         self.lines.add(level, &format!("[host] {text}"));
     }

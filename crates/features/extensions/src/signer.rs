@@ -19,7 +19,7 @@ pub(crate) fn role(name: &str) -> String {
     format!("{EXTENSION_ROLE}{name}")
 }
 
-/// The extension as the publisher of an event.
+/// Returns the extension's publisher name for events.
 pub(crate) fn writer(name: &str) -> String {
     format!("extension:{name}")
 }
@@ -35,14 +35,14 @@ pub(crate) fn grants_of<'a>(
 /// An extension's keys, and a snapshot of the grant table.
 pub(crate) struct Signer {
     role: String,
-    /// The newest first. There is at least one.
+    /// Signing keys, newest first. Never empty.
     keys: Vec<SecretKey>,
     table: Arc<GrantTable>,
     now_us: u64,
 }
 
 impl Signer {
-    /// Blocks.
+    /// Derives the extension's keys and snapshots the grant table. Blocking.
     pub(crate) fn of(capsules: &Capsules, view: &View, name: &str) -> Result<Self> {
         let (role, (table, now_us)) = (role(name), capsules.realm().grants()?);
         let keys = capsules.signing_keys(view, &role)?;
@@ -54,7 +54,7 @@ impl Signer {
         Ok(Self { role, keys, table, now_us })
     }
 
-    /// The same signer at the present time. None if the grants have changed.
+    /// Refreshes the signer's timestamp. Returns `None` if the grants have changed.
     pub(crate) fn renewed(self, realm: &Realm) -> Option<Self> {
         let (table, now_us) = realm.grants().ok()?;
         Arc::ptr_eq(&table, &self.table).then_some(Self { now_us, ..self })
@@ -75,7 +75,7 @@ impl Signer {
         move |need| is_shown(&self.table, &key, need, self.now_us)
     }
 
-    /// Whether a key from before the last rotation still counts.
+    /// Whether a pre-rotation key still holds the extension's role.
     pub(crate) fn is_stale(&self) -> bool {
         self.keys[1..].iter().any(|key| self.has_role(&key.public()))
     }
@@ -84,7 +84,7 @@ impl Signer {
         self.table.roles(key).any(|role| role == self.role)
     }
 
-    /// The keys with the extension's role. After an import of old realm keys, no node can derive them all.
+    /// Returns all keys with the extension's role. After importing old realm keys, some may not be derivable.
     pub(crate) fn holders(&self) -> Vec<PublicKey> {
         let alike = self.table.with_role(&self.role).into_iter();
         alike.filter(|(role, _)| *role == self.role).map(|(_, key)| key).collect()
@@ -114,8 +114,8 @@ impl Signer {
         grants_of(grants, key).map(|(id, _)| sys::revoke(*id)).chain(roles).collect()
     }
 
-    /// Two steps: the newest key gets the grants and roles of older keys, and these lose them. If the second step
-    /// fails, both can be repeated.
+    /// Returns two batches: one copies grants and roles to the newest key, the other revokes them from older keys. Both
+    /// are safe to retry if the second fails.
     pub(crate) fn rekeying(&self, grants: &Grants) -> [Vec<v1::Instruction>; 2] {
         let newest = self.keys[0].public();
         let mut give = Vec::new();

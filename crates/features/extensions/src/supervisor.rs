@@ -27,7 +27,7 @@ const REST_MAX: Duration = Duration::from_millis(100);
 
 struct Supervisor {
     extensions: Arc<Extensions>,
-    /// The shared states know the records as of this entry.
+    /// The log index up to which the cached records are current.
     position: u64,
     grants: Arc<GrantTable>,
     /// The time and log position at which the labels were last read.
@@ -40,7 +40,7 @@ pub(crate) async fn run(extensions: Arc<Extensions>) {
     let stopping = extensions.node.stopping().clone();
     let mut supervisor =
         Supervisor { extensions, position: 0, grants: Arc::default(), labelled: None, woken: 0 };
-    // A read is not cancelled, because its thread would hold the realm past the stop.
+    // Let each read finish, since a cancelled read's thread would keep the realm alive after shutdown.
     while !stopping.is_cancelled() {
         match supervisor.step().await {
             Ok(true) => {}
@@ -73,7 +73,7 @@ impl Supervisor {
         Ok(extensions.catch_up(self.position).await? || applied > self.position)
     }
 
-    /// A node without consumers avoids the cost of reading each entry, except a leader that is about to start a staged
+    /// Whether to tail the log. Nodes without consumers skip that cost, except a leader about to start a staged
     /// extension.
     fn follows(&self) -> bool {
         let Extensions { queues, shared_states, .. } = &*self.extensions;
@@ -128,7 +128,7 @@ impl Supervisor {
 }
 
 impl Extensions {
-    /// Blocks.
+    /// Refreshes the extensions affected by `changes`. Blocking.
     fn follow(self: &Arc<Self>, view: &View, changes: &[Vec<ChangedKey>]) -> Result<()> {
         let keys = || changes.iter().flatten().map(|change| &change.key);
         let names: BTreeSet<_> =

@@ -4,12 +4,12 @@ use crate::fence::NODE;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, RequiredGrant, Result};
 
-/// A topic, in bytes.
+/// Maximum length of a topic.
 pub(crate) const TOPIC_BYTES_MAX: usize = 200;
 pub(crate) const PUBLISH: &str = "events_publish";
 pub(crate) const SUBSCRIBE: &str = "events_subscribe";
 
-/// Grants and subscriptions cover all subtopics, so each topic must have a single spelling.
+/// Validates a topic. Grants and subscriptions match by prefix, so only one spelling is allowed.
 pub(crate) fn check(topic: &str) -> Result<()> {
     let fits = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(fits);
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_is_words_between_slashes() {
+    fn topics_must_be_slash_separated_words() {
         let longest = "a".repeat(TOPIC_BYTES_MAX);
         for good in ["a", "orders/new", "v1.2/a-b_c", &longest] {
             assert!(check(good).is_ok(), "{good}");

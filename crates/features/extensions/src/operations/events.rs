@@ -1,4 +1,4 @@
-//! Publishing events at topics, and waiting for them.
+//! Operations to publish and subscribe to topics.
 
 use crate::{
     Extensions, Published, api,
@@ -20,13 +20,13 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// A payload as JSON, in bytes.
+/// Maximum size of a JSON payload.
 const PAYLOAD_BYTES_MAX: usize = 64 << 10;
 /// The maximum nesting depth. Parsers have limits, and one event must not break every subscriber.
 const PAYLOAD_DEPTH_MAX: usize = 32;
 const WAIT_MS_MAX: u64 = 30_000;
 const EVENTS_MAX: usize = 1_000;
-/// One call searches old entries for this long.
+/// Time limit for scanning past log entries in one call.
 const SEARCH_MAX: Duration = Duration::from_secs(10);
 
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
@@ -74,28 +74,28 @@ pub struct EventLogged {
 pub struct SubscribeInput {
     /// The topic. Default: all topics.
     pub topic: Option<String>,
-    /// Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
+    /// Return events after this log index, usually the previous response's `next`. Default: only new events.
     pub after: Option<u64>,
     /// If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
     #[serde(default)]
     pub wait_ms: u64,
-    /// The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
+    /// Stop after the log entry that brings the event count to this limit: 1 to 1,000. Default: 1,000.
     pub limit: Option<usize>,
 }
 
-/// The next events of a subscriber.
+/// A page of events.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct EventPage {
     /// The events, in the order of the log.
     pub events: Visible<Published>,
-    /// The `after` of the next call, at any member.
+    /// Pass as `after` in the next call, to any member.
     pub next: u64,
-    /// Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    /// Whether events between `after` and `next` may be missing, because they are no longer in the log or predate the
     /// caller's grant.
     pub gap: bool,
 }
 
-/// The node signs, so a publisher needs no grant on the tree and cannot impersonate another.
+/// Publishes an event. The node signs it, so publishers need no grant on the tree and cannot impersonate each other.
 async fn publish(
     extensions: Arc<Extensions>,
     context: Context,
@@ -135,7 +135,7 @@ fn depth(value: &Value) -> usize {
     }
 }
 
-/// The subscriber tracks its own cursor, so the node keeps no state between calls.
+/// Returns the next page of events. The subscriber holds the cursor, so the node is stateless between calls.
 async fn subscribe(
     extensions: Arc<Extensions>,
     context: Context,
@@ -157,7 +157,7 @@ async fn subscribe(
     let need = topic::need(topic::SUBSCRIBE, &topic);
     let interests = Interests { paths: Vec::new(), topics: vec![topic] };
     let queue = extensions.queues.open(watch::channel(Some(Arc::new(interests))).1, after);
-    // If time runs out, `next` still tells how far the search has come.
+    // On timeout, `next` still records the scan's progress.
     let _ = timeout(SEARCH_MAX, queue.wait(newest)).await;
     let _ = timeout_at(ends, queue.wait(u64::MAX)).await;
     context.allow(&need).await?;

@@ -1,4 +1,4 @@
-//! The grants of an extension, by its name. The caller's key signs each change of the grant table.
+//! Operations that change an extension's grants. Each change is signed with the caller's key.
 
 use super::{Edit, Owner};
 use crate::{
@@ -28,7 +28,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     ]
 }
 
-/// An extension, and some grants.
+/// The grants to add to or revoke from an extension.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GrantsInput {
@@ -104,10 +104,10 @@ impl Edit {
         submit(&self.context, &signer.giving(&lacking)).await.map(|()| lacking)
     }
 
-    /// Revokes the grants that `is_meant` picks, and counts them.
+    /// Revokes the grants matching `is_meant` and returns their count.
     pub(super) async fn revoke(&self, is_meant: impl Fn(&Permit) -> bool) -> Result<usize> {
         let (signer, grants) = self.signer().await?;
-        // A grant left on an old key would return at the next rekey.
+        // Include old keys, or the next rekey would restore their grants.
         let keys: BTreeSet<_> =
             signer.holders().into_iter().chain([signer.key().public()]).collect();
         let held = keys.iter().flat_map(|key| grants_of(&grants, key));

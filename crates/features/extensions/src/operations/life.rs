@@ -33,8 +33,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
 }
 
 impl Edit {
-    /// Assigns `new` a fresh run id. If an instance may be running, its node must first start the next one alongside
-    /// it.
+    /// Assigns `new` a fresh run id. If the extension is running, first test-starts the new version alongside it.
     async fn try_run(&self, new: Record) -> Result<Record> {
         let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
@@ -82,7 +81,7 @@ impl Edit {
         self.revoke(|held| given.contains(held)).await.and(Err(refusal))
     }
 
-    /// A copy of the record, for a change of an extension that has an active version.
+    /// Clones the record for editing. Fails if there is no active version.
     fn draft(&self) -> Result<Record> {
         let Self { name, old, .. } = self;
         if old.active.is_none() {
@@ -104,7 +103,7 @@ impl Edit {
 pub struct ActivateInput {
     /// The name of the extension.
     pub name: String,
-    /// The `id` of the staged version, to say that the owner has seen its `waits_for`.
+    /// The staged version's `id`, confirming that the owner has reviewed its `waits_for`.
     pub accept: Option<String>,
     /// The grants to add, from the `requests` of the version.
     #[serde(default)]
@@ -131,7 +130,7 @@ async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     }
     new.activate(staged);
     new.set(settings)?;
-    // A task, because a client that hangs up must not leave the new grants with the old version.
+    // Run in a task, so a client disconnect cannot leave the old version with the new grants.
     let tasks = edit.extensions.node.tracker().clone();
     let stopping = edit.extensions.node.stopping().clone();
     let upgrade = async move { edit.upgrade(new, &grants).await };
@@ -162,7 +161,7 @@ async fn reload(owner: Owner, input: ReloadInput) -> Result<Extension> {
     edit.run(new).await
 }
 
-/// An earlier version.
+/// The version to roll back to.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RollbackInput {

@@ -41,11 +41,11 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     ]
 }
 
-/// All extensions, or one.
+/// An optional filter for the extension list.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
-    /// Only this extension. If the realm does not have it, the answer is `not-found`.
+    /// List only this extension. Fails with `not-found` if it is not installed.
     pub name: Option<String>,
 }
 

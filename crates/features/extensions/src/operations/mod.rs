@@ -34,13 +34,13 @@ pub struct NameInput {
     pub name: String,
 }
 
-/// An owner of the realm, during one action.
+/// Context for an action called by a realm owner.
 struct Owner {
     extensions: Arc<Extensions>,
     context: Context,
 }
 
-/// An owner's change of one installed extension.
+/// An edit in progress on an installed extension.
 struct Edit {
     extensions: Arc<Extensions>,
     context: Context,
@@ -50,7 +50,7 @@ struct Edit {
 }
 
 impl Extensions {
-    /// An action for the owners of the realm.
+    /// Defines an action restricted to realm owners.
     fn action<I, O, F>(
         self: &Arc<Self>,
         op: Op<I, O>,
@@ -70,7 +70,7 @@ impl Extensions {
 }
 
 impl Owner {
-    /// Fails if the extension `name` is not installed.
+    /// Starts editing the extension `name`. Fails if it is not installed.
     async fn edit(self, name: &str) -> Result<Edit> {
         let require = |_: &_, view: &_, name: &_| Record::require(view, name);
         let old = self.extensions.inspect(Freshness::Linearizable, name, require).await?;

@@ -74,7 +74,7 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
     let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
-    // A binary without jobs cannot read such a manifest, and may run until the switch.
+    // Older binaries cannot read such a manifest, and may still be running until the semantics switch.
     let has_jobs = manifest.grants.iter().any(|request| !request.job_types.is_empty());
     if let Some(family) = has_jobs.then_some("jobs").or(manifest.single.then_some("leases")) {
         let realm = extensions.realm();
@@ -105,7 +105,7 @@ fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
             "extensions: the realm has {EXTENSIONS_MAX}, which is the limit; remove one"
         )));
     }
-    // A rotation would mistake such a key for an old key of the extension, and move its grants.
+    // Reject unrelated keys that hold the role: a rotation would treat them as old keys and move their grants.
     let signer = Signer::of(capsules, view, name)?;
     match signer.holders().iter().find(|key| !signer.is_own(key)) {
         Some(key) => Err(Error::conflict(format!(

@@ -1,4 +1,4 @@
-//! The grants that reach beyond the realm: HTTP, credentials, mail, models and topics.
+//! Grants for external resources: HTTP, credentials, mail, models and topics.
 //!
 //! A request must name its targets, and never gets such a grant for all targets.
 
@@ -19,8 +19,8 @@ use std::{
 const HTTP_QUERY: &str = "query:http.request.v1";
 const CREDENTIAL_GET: &str = "query:credentials.get.v1";
 
-/// Whether a pattern starting with `start` includes `operation`, which needs `permits`. A pattern like `query:*`
-/// predates these grants, and must not request more than it used to. No pattern requests a secret.
+/// Whether a pattern starting with `start` includes `operation`, which needs `permits`. Broad patterns like `query:*`
+/// predate these grants and must not gain them. Patterns never grant reading secrets.
 pub(super) fn is_meant(start: &str, operation: &str, permits: &[Permit]) -> bool {
     let family = operation.split_once('.').map_or(operation, |(family, _)| family);
     let is_new = |permit: &Permit| phrase(permit).is_some() || is_request(permit);
@@ -59,7 +59,7 @@ pub(super) fn of(
 }
 
 fn at_each(method: &str, places: &[String], line: &str) -> Result<Vec<Permit>> {
-    // An empty prefix would grant all places.
+    // An empty prefix would match every target.
     if places.is_empty() || places.iter().any(String::is_empty) {
         return Err(lacks(line));
     }
@@ -92,7 +92,7 @@ fn of_http(operation: &Operation, request: &Request) -> Result<Vec<Permit>> {
         permits.extend(methods.iter().map(|method| Permit::new(NODE, method, &prefix)));
         permits.extend(request.private_addresses.then(|| Permit::new(NODE, PRIVATE, &origin)));
     }
-    // The action can store its answer.
+    // The HTTP action can store the response as a file.
     let folder = request.path.as_deref().filter(|_| !is_query);
     permits.extend(folder.into_iter().flat_map(|folder| on_tree(&["put"], folder)));
     Ok(permits)
@@ -116,7 +116,7 @@ pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Re
         ("topics", !request.topics.is_empty(), "events_", "action:events.publish.v1"),
         ("prompts", request.prompts, "ai_prompt", "query:ai.classify_text.v1"),
     ];
-    // No line asks for the extension's own credentials.
+    // Exclude the extension's own credentials, which are granted implicitly.
     let named = || permits.iter().filter(|it| it.program == NODE && owner(&it.prefix).is_none());
     let has = |start| named().any(|permit| permit.method.starts_with(start));
     match lines.into_iter().find(|(_, is_given, start, _)| *is_given && !has(*start)) {
@@ -128,7 +128,7 @@ pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Re
     }
 }
 
-/// The extension, if `prefix` stands for all its own credentials.
+/// Returns the extension's name if `prefix` is its private credential namespace.
 fn owner(prefix: &str) -> Option<&str> {
     let (_, name) = prefix.strip_suffix('/')?.split_once(':')?;
     (credentials::own_prefix(name) == prefix).then_some(name)
@@ -138,7 +138,7 @@ pub(super) fn is_request(permit: &Permit) -> bool {
     permit.program == NODE && permit.method.starts_with(place::METHODS) && permit.method != PRIVATE
 }
 
-/// The table compares bytes, so a grant for `Example.com` would look right but allow nothing.
+/// Requires a canonical target. Grants match bytewise, so `Example.com` would look right but allow nothing.
 pub(super) fn check_place(permit: &Permit) -> Result<()> {
     let Permit { method, prefix, .. } = permit;
     let refused = |right: &str| {

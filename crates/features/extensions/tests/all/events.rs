@@ -1,4 +1,4 @@
-//! Events come in order and at least once, and only from the paths of the grants.
+//! Tests that events are delivered in order, at least once, and only for granted paths.
 
 use crate::{
     PUT, alone,
@@ -9,7 +9,7 @@ use althing_test_host::{OWNER, key, until};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_change_of_another_writer_is_one_event() {
+async fn each_change_by_another_writer_delivers_one_event() {
     let node = alone().await;
     let owner = format!("key:{}", key(OWNER).public());
     let get = |key| ask("query:kv.get.v1", &json!({"key": key}));

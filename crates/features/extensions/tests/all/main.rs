@@ -1,5 +1,5 @@
-//! The host of extensions, with a realm in this process. The guest is `packages/extensions/probe`, which does what its
-//! settings say.
+//! Tests the extension host in an in-process realm. The guest, `packages/extensions/probe`, is scripted through its
+//! settings.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod authority;

@@ -1,4 +1,4 @@
-//! One extension, as its owner sees it.
+//! Helpers for installing and inspecting the probe extension.
 
 use althing_extensions::{FOLDER, Logs};
 use althing_operations::text::encode_base64;
@@ -37,7 +37,7 @@ impl<'a> Probe<'a> {
         self.action("activate", json!({"accept": staged["id"], "grants": grants})).await;
     }
 
-    /// The settings of `manifest` are lists of steps.
+    /// Stages `component`. Each setting in `manifest` is a list of probe steps.
     pub(crate) async fn try_stage(&self, component: &[u8], mut manifest: Value) -> Result<Value> {
         manifest["name"] = self.name.into();
         let settings = manifest.get_mut("settings").and_then(Value::as_object_mut);
@@ -57,7 +57,7 @@ impl<'a> Probe<'a> {
         self.node.call(&format!("query:extension.{verb}.v1"), json!({"name": self.name})).await
     }
 
-    /// The lines of this level, each of which is JSON.
+    /// Returns the log lines at `level`, parsed as JSON.
     pub(crate) async fn logged(&self, level: &str) -> Vec<Value> {
         let logs: Logs = serde_json::from_value(self.query("logs").await).unwrap();
         let lines = logs.lines.iter().filter(|line| line.level == level);

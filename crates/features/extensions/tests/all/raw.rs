@@ -9,7 +9,7 @@ const ALLOC: &str = r#"(func (export "alloc") (param i32) (result i32) (i32.cons
 /// The arguments of a call that writes `/raw/a`.
 const WRITE: [i64; 5] = [16, 16, 0, 64, 28];
 
-/// A module whose `plugin_init` runs `init`. `$show` logs a text of the host as info.
+/// Builds a module whose `plugin_init` runs `init`. `$show` logs a host-supplied string at info level.
 pub(crate) fn module(init: &str, fields: &str) -> Vec<u8> {
     let text = format!(
         r#"(module
@@ -51,7 +51,7 @@ async fn until_troubled(raw: &Probe<'_>, words: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_raw_module_calls_under_its_grants_and_its_rate() {
+async fn raw_module_calls_obey_grants_and_the_rate_limit() {
     let node = alone().await;
     let id = node.realm.id().to_string();
     let library: String = (0..16).map(|at| format!("\\{}", &id[2 * at..][..2])).collect();
@@ -102,7 +102,7 @@ async fn a_raw_module_gets_its_settings_its_events_and_a_cleanup() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
+async fn invalid_raw_call_returns_an_error() {
     let node = alone().await;
     let cases = [
         ([65_530, 16, 0, 64, 28], "method: 16 bytes at 65530 are outside"),
@@ -130,7 +130,7 @@ async fn a_bad_call_of_a_raw_module_gets_an_error_as_its_reply() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fault_of_a_raw_module_ends_only_its_instance() {
+async fn raw_module_fault_kills_only_its_instance() {
     let node = alone().await;
     let write = call(WRITE);
     let allocator = |body: &str| ALLOC.replace("(i32.const 4096)", body);

@@ -1,4 +1,4 @@
-//! A member that may take over an extension has its compiled code beforehand.
+//! Tests that standby members precompile extensions.
 
 use crate::{probe::Probe, raw::module};
 use althing_extensions::Extensions;

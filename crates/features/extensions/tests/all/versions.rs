@@ -1,4 +1,4 @@
-//! The packages that the host keeps.
+//! Tests staging of extension packages.
 
 use crate::{
     alone,
@@ -8,7 +8,7 @@ use althing_protocol::Kind::Invalid;
 use althing_test_host::refused;
 use serde_json::{Value, json};
 
-/// Only `init`, in a later version of its interface.
+/// A component that exports only `init`, using a newer interface version.
 const MINIMAL: &str = r#"(component
     (core module $code (memory (export "memory") 1)
         (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 16))

@@ -1,7 +1,7 @@
-//! Lets the page install the packages that ship with the node's binary.
+//! Lets the web page install the packages that ship with the node's binary.
 //!
-//! This crate has the operations and the queue. The packages and their build tools are in the binary, so the binary
-//! says what it ships ([`Catalog`]) and does each installation ([`Installer::work`]).
+//! This crate provides the operations and the queue. The binary contains the packages and build tools, so it supplies
+//! the [`Catalog`] and performs installations through [`Installer::work`].
 
 pub mod api;
 
@@ -17,9 +17,9 @@ use tokio::sync::watch;
 /// The packages that a binary ships.
 #[derive(Clone, Debug)]
 pub struct Catalog {
-    /// Their names.
+    /// The package names.
     pub names: Vec<&'static str>,
-    /// Whether the binary includes them ready-built.
+    /// Whether the packages are prebuilt.
     pub is_bundled: bool,
 }
 
@@ -55,7 +55,7 @@ impl Installer {
         }
     }
 
-    /// Asking again for a queued package changes nothing.
+    /// Queues a package, unless it is already queued.
     fn enqueue(&self, name: String) -> Result<Nothing> {
         if !self.names.contains(&name.as_str()) {
             let names = self.names.join(", ");
@@ -81,7 +81,7 @@ impl Feature for Installer {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
-        // The binary installs as the caller `local`, so only an owner may ask for it.
+        // Require an owner, since installation runs as the caller `local`.
         let owner = RequiredGrant::new(SYS, "put").at(RESERVED);
         let install = Operation::needing(
             PACKAGE_INSTALL,
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_package_that_is_not_shipped_is_refused() {
+    fn unknown_package_is_rejected() {
         let installer = installer();
         assert_eq!(installer.enqueue("other".into()).err().map(|it| it.kind), Some(Kind::NotFound));
         assert!(installer.status().open.is_empty());

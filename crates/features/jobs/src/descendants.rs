@@ -1,6 +1,6 @@
-//! All processes below this process, also those that have left its group or its session.
+//! Manages all descendant processes, including those that left the process group or session.
 //!
-//! These functions reach and reap every child, so they suit only a process that looks after one command.
+//! These functions signal and reap every child, so only use them in a process that supervises a single command.
 
 use althing_protocol::Backoff;
 use rustix::process::{self, Pid, Signal, WaitOptions, WaitStatus};
@@ -12,7 +12,7 @@ const PAUSE_MAX: Duration = Duration::from_millis(500);
 /// Makes this process adopt its orphaned descendants.
 ///
 /// # Errors
-/// When the kernel refuses.
+/// If the `prctl` call fails.
 pub fn adopt() -> io::Result<()> {
     Ok(process::set_child_subreaper(Some(process::getpid()))?)
 }
@@ -45,7 +45,7 @@ pub fn reap(mut ended: impl FnMut(Pid, WaitStatus)) -> bool {
     }
 }
 
-/// Blocks until no descendant is left. A process may fork before it dies, so the kills come in rounds.
+/// Kills all descendants and blocks until they exit. Repeats, since a process may fork before it dies.
 pub fn kill_all() {
     let mut backoff = Backoff::new(Duration::from_millis(1), PAUSE_MAX);
     while reap(|_, _| {}) {
@@ -54,7 +54,7 @@ pub fn kill_all() {
     }
 }
 
-/// The number in a file `/proc/PID/stat`. Fields count from 1, as in proc_pid_stat(5).
+/// Parses a numeric field of `/proc/PID/stat`. Fields count from 1, as in proc_pid_stat(5).
 pub fn stat_field(stat: &[u8], field: usize) -> Option<i32> {
     // Field 2 is a name in parentheses, which may have any bytes.
     let behind_name = stat.rsplit(|byte| *byte == b')').next()?;

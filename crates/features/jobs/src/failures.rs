@@ -1,8 +1,8 @@
-//! The failures of this worker, by job type. A broken worker fails at once and is free again first, so it would use up
-//! the attempts of jobs that another worker can do.
+//! Tracks this worker's failures by job type. A broken worker fails fast and claims again first, so it would exhaust
+//! the attempts of jobs that other workers could run.
 //!
-//! So it hands back a job whose last attempt failed here, and backs off from a job type after several consecutive
-//! failures. It does neither if no other worker can run the job, because then the jobs are the likely cause.
+//! To prevent that, it releases jobs whose last attempt failed here, and backs off from a job type after repeated
+//! failures. Neither applies if no other worker can run the job, since the job itself is then the likely cause.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const STREAK_MIN: u32 = 3;
 const REST_FIRST: Duration = Duration::from_secs(1);
 const REST_MAX: Duration = Duration::from_secs(60);
-/// The worker may have been fixed while it was idle.
+/// Failures expire after this time, since the worker may have been fixed while idle.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 /// How many failed attempts and job types are remembered. Each type uses one of a claim's limits.
 const ATTEMPTS_MAX: usize = 1_024;
@@ -79,8 +79,8 @@ impl Failures {
         self.attempts.contains(&attempt)
     }
 
-    /// Records that the job of `attempt` was handed back, and backs off so that another worker gets it. Only a failing
-    /// worker does so repeatedly, because the other worker may be dead but not yet marked as away.
+    /// Records that a job was released, and backs off so another worker can claim it. Only a failing worker releases it
+    /// repeatedly, since the other worker may be down but not yet marked offline.
     pub(crate) fn handed_back(&mut self, job_type: &str, attempt: Failed) {
         let streak = self.types.get_mut(job_type);
         if !streak.as_ref().is_some_and(|streak| streak.is_failing()) {
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn three_failures_in_a_row_slow_one_type_until_a_job_succeeds() {
+    fn three_consecutive_failures_throttle_a_job_type_until_success() {
         let mut failures = Failures::default();
         let first = |job| Failed { job, attempt: 1 };
         (1..STREAK_MIN).for_each(|job| failures.failed("scan", first(job.into())));

@@ -7,8 +7,8 @@
 //!              └─> signer ──> link ──> one of the nodes
 //! ```
 //!
-//! A worker is a client, also inside a node. The realm's fence decides which result counts. The worker's own clock
-//! only keeps two attempts of a job from running at the same time.
+//! A worker is always a client, even when embedded in a node. The realm's fencing token decides which result is
+//! accepted. The worker's clock only prevents overlapping attempts.
 
 mod attempt;
 mod command;

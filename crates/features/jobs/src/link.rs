@@ -1,4 +1,4 @@
-//! The connection to one of the realm's nodes. If that node fails, the next node takes its place.
+//! A connection to the realm that fails over between nodes.
 
 use althing_client::{Client, Endpoint, Options, RetryPolicy};
 use althing_operations::{Freshness, Op};
@@ -24,7 +24,7 @@ const REPORT_OUTAGE_AFTER: Duration = Duration::from_secs(2);
 
 pub(crate) struct Link {
     pub(crate) key: SecretKey,
-    /// A node that is silent for this long counts as lost. The leases leave time for another node.
+    /// Response timeout. Short enough to fail over before leases expire.
     pub(crate) patience: Duration,
     endpoints: Vec<Endpoint>,
     current: Mutex<Current>,
@@ -34,7 +34,7 @@ pub(crate) struct Link {
 #[derive(Default)]
 struct Current {
     client: Option<Arc<Client>>,
-    /// Connections that were tried; chooses the next endpoint.
+    /// Number of connection attempts, used to pick the next endpoint.
     tries: usize,
 }
 
@@ -87,7 +87,7 @@ impl Link {
         let client = self.client().await?;
         let answer = request(Arc::clone(&client)).await;
         if answer.as_ref().is_err_and(is_of_node) {
-            // Requests that fail together must not skip a node each.
+            // Only drop this same client, so concurrent failures cause a single failover.
             self.current.lock().await.client.take_if(|now| Arc::ptr_eq(now, &client));
         }
         answer
@@ -112,14 +112,14 @@ impl Link {
             ..Options::default()
         };
         let connect = Client::connect_with(endpoint, Some(self.key.clone()), options);
-        // An unrelated server at one address says nothing about the other addresses.
+        // Make every connection error retryable, since other addresses may work even if this is the wrong server.
         let client = within(self.patience, connect).await;
         let client = client.map_err(|error| Error::unavailable(error.message))?;
         Ok(Arc::clone(current.client.insert(Arc::new(client))))
     }
 }
 
-/// Whether another node may give another answer.
+/// Whether the error is node-specific, so another node may succeed.
 pub(crate) fn is_of_node(error: &Error) -> bool {
     matches!(error.kind, Kind::Unavailable | Kind::Internal)
 }

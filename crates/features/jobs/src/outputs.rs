@@ -1,7 +1,7 @@
 //! Collects the output files of a host command or WASI command.
 //!
-//! An input may make a program create links, as an archive does. So each step opens one name in an open folder,
-//! and follows no link.
+//! Inputs such as archives can make a program create symlinks, so the walk opens each name relative to its directory
+//! and never follows links.
 
 use crate::{
     command::no_place,
@@ -14,7 +14,7 @@ use rustix::{
 };
 use std::{collections::BTreeMap, fs::File, os::fd::AsFd, path::Path};
 
-/// Levels of folders in a result.
+/// Maximum directory depth of the output.
 const DEPTH_MAX: usize = 32;
 
 /// The destination folder in the realm, without a trailing slash.

@@ -1,7 +1,7 @@
-//! Keeps the lease of an attempt. Progress and logs travel with the renewals.
+//! Renews an attempt's lease. Renewals also carry progress and logs.
 //!
-//! The worker counts a lease from the moment before it sent the instruction. The realm counts from the entry, which
-//! is later. So the worker gives up first, unless the log's clock jumps ahead.
+//! The worker times a lease from just before its request, and the realm from the later log entry. The worker therefore
+//! sees it expire first, unless the log's clock jumps ahead.
 
 use super::Attempt;
 use althing_operations::uptime;
@@ -30,7 +30,7 @@ impl Attempt {
         )))
     }
 
-    /// Returns when the attempt is over, or may be over.
+    /// Keeps renewing the lease. Returns once the attempt has ended or the lease may have expired.
     pub(super) async fn hold_lease(&self) -> Error {
         let lapse = async {
             loop {

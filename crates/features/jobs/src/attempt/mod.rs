@@ -1,6 +1,6 @@
-//! One attempt of a job, from the claim to the realm's verdict on its result.
+//! Runs one job attempt, from the claim until the realm accepts or rejects its result.
 //!
-//! An error of the kind `invalid` or `not-found` is permanent. After any other error, the job gets its next attempt.
+//! `invalid` and `not-found` errors are permanent. Other errors cause a retry.
 
 mod lease;
 mod news;
@@ -24,19 +24,19 @@ use tokio_util::sync::CancellationToken;
 use transfer::Ticket;
 use v1::job_fail::Cause;
 
-/// A process in a system call that hangs must not keep its slot for ever.
+/// How long to wait for cancelled work, so a hung system call cannot hold a slot forever.
 const HALT_WAIT: Duration = Duration::from_secs(4);
 const DISK_CHECK_EVERY: Duration = Duration::from_millis(250);
 
 /// An instruction for the next envelope.
 pub(crate) struct Report {
     pub(crate) instruction: v1::Instruction,
-    /// The attempt whose slot is free from now on.
+    /// The attempt that this report finishes, freeing its slot.
     pub(crate) ends: Option<v1::JobHeld>,
     pub(crate) verdict: oneshot::Sender<Verdict>,
 }
 
-/// The result of a command or task, still on this machine. The maps are by path in the realm.
+/// A command's or task's output before upload. The maps are keyed by realm path.
 pub(crate) struct Product {
     pub(crate) value: String,
     pub(crate) keys: BTreeMap<String, Vec<u8>>,
@@ -48,14 +48,14 @@ pub(crate) struct Attempt {
     pub(crate) job: v1::Job,
     pub(crate) spec: v1::JobSpec,
     pub(crate) held: v1::JobHeld,
-    /// The private directory. It exists only once the work needs a file.
+    /// The attempt's private directory, created on demand.
     pub(crate) dir: PathBuf,
     pub(crate) news: Mutex<News>,
     /// The uptime after which the lease may have expired.
     pub(crate) safe_until: watch::Sender<Duration>,
     /// Cancelled when the realm ends the attempt.
     pub(crate) over: CancellationToken,
-    /// Tells the work to end, for any reason.
+    /// Cancels the running work.
     pub(crate) halt: CancellationToken,
     tickets: Mutex<Vec<Ticket>>,
     post: mpsc::UnboundedSender<Report>,
@@ -115,23 +115,23 @@ impl Attempt {
         is_for_another
     }
 
-    /// Ends the attempt so that it does not count. The job keeps the error of its last attempt.
+    /// Releases the job without counting this attempt, preserving the previous error.
     async fn hand_back(&self) {
         let held = Some(self.held);
         let error = self.job.error.clone();
         let fail =
             v1::JobFail { held, error, log: String::new(), cause: Cause::WorkerStops.into() };
-        // If the realm refuses, the attempt is over, or its lease ends it.
+        // Ignore rejection: the attempt is already over, or will be when its lease expires.
         let _ = self.report(jobs::fail(&fail), held).await;
     }
 
-    /// Called before the report, so that the claim in the same envelope respects any backoff.
+    /// Updates failure tracking. Must run before reporting, so a claim in the same envelope respects any backoff.
     async fn note(&self, result: &Result<v1::JobComplete, Failure>) {
         let worker = &self.worker;
         let job_type = &self.spec.job_type;
         match result {
             Ok(_) => worker.failures.lock().succeeded(job_type),
-            // A job that the realm has ended says nothing about this worker.
+            // Cancelled jobs do not count against this worker.
             Err(Failure::Passing(_)) if !self.halt.is_cancelled() => {
                 if polls::has_other_worker(worker, self.held).await {
                     let attempt = Failed { job: self.held.id, attempt: self.job.attempt };
@@ -146,7 +146,7 @@ impl Attempt {
         self: &Arc<Self>,
         stop: &CancellationToken,
     ) -> Result<v1::JobComplete, Failure> {
-        // The answer to a claim may come late, as after an election.
+        // The claim's response may have been delayed, for example by an election.
         self.refresh_lease().await?;
         if stop.is_cancelled() {
             return Err(Failure::Stopped);
@@ -165,7 +165,8 @@ impl Attempt {
         Err(failure)
     }
 
-    /// A full disk and an ended lease look like any other failure of a program.
+    /// Attributes `failure` to an expired lease or full disk if either applies, since both look like ordinary program
+    /// errors.
     fn root_of(&self, failure: Failure) -> Failure {
         self.check_lease().and(self.worker.workspace.check_room()).err().map_or(failure, Into::into)
     }
@@ -216,7 +217,7 @@ impl Attempt {
     }
 
     async fn complete(&self, result: v1::JobComplete) -> Result<(), Failure> {
-        // If the realm refuses the result, the failure carries the same text.
+        // Keep a copy of the log for the failure report, in case the result is rejected.
         let log = self.news.lock().log.clone().take();
         let complete = jobs::complete(&v1::JobComplete { held: Some(self.held), log, ..result });
         let verdict = self.report(complete, Some(self.held)).await;
@@ -234,7 +235,7 @@ impl Attempt {
         tracing::info!(job = self.held.id, attempt = self.job.attempt, reason = ?error, "no result");
         let held = Some(self.held);
         let News { mut log, checkpoint, advance, .. } = std::mem::take(&mut *self.news.lock());
-        // If the realm refuses these reports, the attempt is over, or its lease ends it.
+        // Ignore rejection: the attempt is already over, or will be when its lease expires.
         if checkpoint.is_some() {
             let last = v1::JobProgress { held, advance, log: String::new(), checkpoint };
             let _ = self.report(jobs::progress(&last), None).await;

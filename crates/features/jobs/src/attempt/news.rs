@@ -6,7 +6,7 @@ use std::{collections::VecDeque, time::Duration};
 /// Leaves room for the line that counts the dropped bytes.
 const TAIL_BYTES_MAX: usize = limits::JOB_LOG_BYTES_MAX - 64;
 const _: () = assert!(limits::JOB_LOG_BYTES_MAX <= limits::JOB_VALUE_BYTES_MAX);
-/// Each checkpoint is an entry on the disks of all nodes.
+/// Minimum checkpoint interval, since each one is written to every node's log.
 const CHECKPOINT_EVERY: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub(crate) struct News {
 }
 
 impl News {
-    /// The report at the uptime `now`, if there is anything to report.
+    /// Takes any pending progress report. `now` is the system uptime.
     pub(super) fn take(&mut self, held: v1::JobHeld, now: Duration) -> Option<v1::JobProgress> {
         let checkpoint = self.checkpoint.take_if(|_| now >= self.next_checkpoint);
         if checkpoint.is_some() {
@@ -31,7 +31,7 @@ impl News {
     }
 }
 
-/// The end of a stream of bytes. Its text fits into a report, and into the value of a job.
+/// The last bytes of a stream, limited to fit in a progress report or job value.
 #[derive(Clone, Default)]
 pub(crate) struct Tail {
     bytes: VecDeque<u8>,
@@ -46,7 +46,7 @@ impl Tail {
         self.dropped += excess as u64;
     }
 
-    /// Empties the tail. If bytes were dropped, the first line says so.
+    /// Drains the buffer as text, prefixed with a note if bytes were dropped.
     pub(crate) fn take(&mut self) -> String {
         let Self { mut bytes, dropped } = std::mem::take(self);
         let mut text = match dropped {
@@ -54,7 +54,7 @@ impl Tail {
             _ => format!("[{dropped} bytes left out]\n"),
         };
         for chunk in bytes.make_contiguous().utf8_chunks() {
-            // The usual replacement character would make the text three times as long.
+            // Use `?`, since U+FFFD could triple the length.
             text.extend([chunk.valid(), &"?".repeat(chunk.invalid().len())]);
         }
         text
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_any_bytes_fits_into_a_report() {
+    fn arbitrary_output_is_truncated_to_fit_a_report() {
         let mut tail = Tail::default();
         tail.push(&[0xff; TAIL_BYTES_MAX]);
         tail.push(b"end");

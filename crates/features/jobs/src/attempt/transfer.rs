@@ -30,7 +30,7 @@ pub(super) struct Ticket {
     path: String,
 }
 
-/// The output of `action:capsule.put.v1`, whose real type is in a layer above `realm`.
+/// A local copy of the `action:capsule.put.v1` output type, which is defined in a layer above `realm`.
 #[derive(Deserialize)]
 struct Sealed {
     unsigned: Unsigned,
@@ -54,7 +54,7 @@ enum Step {
 }
 
 impl Attempt {
-    /// A node that is behind must first apply the claim, and with it the inputs.
+    /// Requires the serving node to have applied the claim, and therefore the job's inputs.
     fn freshness(&self) -> Freshness {
         Freshness::AtLeast(self.held.fence)
     }
@@ -83,7 +83,7 @@ impl Attempt {
         done.map_err(|error| error.at(format!("reading {path}")))
     }
 
-    /// Uploads the files of `product`. The result has the transaction that writes their records and the keys.
+    /// Uploads the product's files. Returns a completion whose transaction writes their records and the output keys.
     pub(super) async fn seal(&self, product: Product) -> Result<v1::JobComplete> {
         let Product { value, mut keys, files } = product;
         let length = |file: &File| file.metadata().map(|it| it.len()).map_err(disk_error);
@@ -102,8 +102,8 @@ impl Attempt {
         Ok(v1::JobComplete { value, txn, ..Default::default() })
     }
 
-    /// A node refuses capsules long before it refuses claims. If each attempt failed at once then, the whole queue
-    /// would turn into dead letters.
+    /// Uploads one file, retrying while the realm is full. Nodes reject uploads long before claims, so failing fast
+    /// would exhaust every queued job's attempts.
     async fn store(&self, upload: &Upload, file: &Arc<File>, size: u64) -> Result<Txn> {
         let request = |client| self.upload(client, upload, file, size);
         for round in 0..ROOM_TRIES {

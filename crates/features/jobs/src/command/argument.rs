@@ -14,17 +14,17 @@ pub struct Argument {
     /// The type of the value.
     #[serde(rename = "type")]
     pub kind: ArgumentType,
-    /// A line for the catalogue of job types.
+    /// A one-line description for the job type catalogue.
     pub description: Option<String>,
-    /// Without a default, each job must give the argument.
+    /// The default value. Without one, the argument is required.
     pub default: Option<Value>,
-    /// The lowest number; 0 if absent.
+    /// The minimum value. Defaults to 0.
     pub min: Option<Number>,
-    /// The highest number.
+    /// The maximum value.
     pub max: Option<Number>,
-    /// All allowed values. The owner wrote them, so they may be options or paths.
+    /// The allowed values. They come from the owner, so options and paths are permitted.
     pub choices: Option<Vec<Value>>,
-    /// A regular expression for the whole string, in place of the usual set of characters.
+    /// A regular expression that the whole string must match, replacing the default character allowlist.
     pub pattern: Option<String>,
 }
 
@@ -32,7 +32,7 @@ pub struct Argument {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ArgumentType {
-    /// A text.
+    /// A string.
     String,
     /// A whole number.
     Integer,
@@ -63,7 +63,7 @@ impl Argument {
         Err(Error::invalid(fault))
     }
 
-    /// Whether a job can make the text begin with a minus.
+    /// Whether negative numbers are allowed, so the value could start with `-`.
     pub(super) fn may_be_negative(&self) -> bool {
         self.lowest().is_some_and(|lowest| compare(&lowest, &0.into()).is_lt())
     }
@@ -74,7 +74,7 @@ impl Argument {
     }
 
     fn regex(&self) -> Result<Option<Regex>> {
-        // A pattern like `a)|(b` is valid only between the anchors, and would escape them.
+        // Also compile the bare pattern, to reject ones like `a)|(b` that would escape the anchors.
         let whole = |pattern| Regex::new(pattern).and_then(|_| Regex::new(&anchored(pattern)));
         let regex = self.pattern.as_deref().map(whole).transpose();
         regex.map_err(|error| Error::invalid(format!("pattern: {error}")))
@@ -122,9 +122,9 @@ impl Argument {
         }
     }
 
-    /// Programs give a meaning to `-x`, `+x`, `@file`, `|program`, `/path` and `scheme:`.
+    /// Rejects strings that programs treat specially, such as `-x`, `+x`, `@file`, `|program`, `/path` and `scheme:`.
     fn check_text(&self, text: &str) -> Result<()> {
-        // Such syntax is ASCII, and many languages need non-ASCII marks that are not letters.
+        // Allow all non-ASCII characters: special syntax is ASCII, and many languages need marks that are not letters.
         let is_plain = |c: char| !c.is_ascii() || c.is_alphanumeric() || " _-.,".contains(c);
         let remedy = match self.regex()? {
             _ if !text.starts_with(char::is_alphanumeric) => {
@@ -158,7 +158,7 @@ fn anchored(pattern: &str) -> String {
     format!("^(?:{pattern})$")
 }
 
-/// Without an exponent, and without the minus of -0.
+/// Formats a number without an exponent, normalising -0 to 0.
 fn digits(number: &Number) -> String {
     match number.as_f64() {
         Some(float) if number.is_f64() => (float + 0.0).to_string(),
@@ -183,7 +183,7 @@ pub(super) fn schema(all: &BTreeMap<String, Argument>) -> Value {
     })
 }
 
-/// The text of each declared argument, for a job with the JSON object `given`.
+/// Validates the JSON object `given` and returns each declared argument as a string.
 pub(super) fn texts(
     all: &BTreeMap<String, Argument>,
     given: &str,

@@ -1,4 +1,4 @@
-//! Limits for all processes of a job together, by cgroup v2.
+//! Per-job resource limits using cgroup v2.
 //!
 //! A writable cgroup may still belong to systemd or to a terminal. So the worker changes only its own group, and
 //! only if the group is marked as delegated and has no other process.
@@ -17,7 +17,7 @@ const MARKS: [&str; 2] = ["user.delegate", "trusted.delegate"];
 #[derive(Clone, Debug)]
 pub(super) struct Cgroups {
     dir: PathBuf,
-    /// Raspberry Pi OS boots without the controller `memory`. The number of processes can still be limited.
+    /// Whether the `memory` controller is available. Raspberry Pi OS boots without it, but process limits still work.
     limits_memory: bool,
 }
 
@@ -25,7 +25,7 @@ pub(super) struct Cgroups {
 pub(super) struct Cgroup(PathBuf);
 
 impl Cgroups {
-    /// The error says why this process has no such group.
+    /// Finds this process's delegated cgroup, or explains why there is none.
     pub(super) fn find() -> Result<Self, String> {
         let membership = read(Path::new("/proc/self"), "cgroup");
         Self::adopt(delegated(Path::new("/sys/fs/cgroup"), &membership)?, std::process::id())
@@ -42,7 +42,7 @@ impl Cgroups {
         if read(&dir, "cgroup.procs").trim() != pid {
             return Err("other processes share the worker's group".into());
         }
-        // A group that passes controllers on may have no process itself.
+        // Move to a leaf, since a cgroup that enables controllers for children cannot contain processes.
         let leaf = dir.join("worker");
         let enable = if limits_memory { "+memory +pids" } else { "+pids" };
         fs::create_dir_all(&leaf)
@@ -73,7 +73,7 @@ impl Cgroups {
     }
 }
 
-/// The group that `membership` names below `root`, if it is delegated.
+/// Resolves the `/proc/self/cgroup` text `membership` under `root`. Fails unless the cgroup is delegated.
 pub(super) fn delegated(root: &Path, membership: &str) -> Result<PathBuf, String> {
     let own = membership.lines().find_map(|line| line.strip_prefix("0::/"));
     let own = own.map(|own| root.join(own)).filter(|dir| dir.join("cgroup.controllers").exists());
@@ -101,7 +101,7 @@ impl Cgroup {
         processes_max.map_or(Ok(()), |count| set("pids.max", count))
     }
 
-    /// A process that writes `0` into this file joins the group.
+    /// Returns the path of `cgroup.procs`. A process joins by writing `0` to it.
     pub(super) fn entrance(&self) -> PathBuf {
         self.0.join("cgroup.procs")
     }

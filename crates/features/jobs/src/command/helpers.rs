@@ -26,12 +26,12 @@ use std::{
     time::Duration,
 };
 
-/// Names the running binary, even after an upgrade has replaced its file.
+/// Path to the running binary. Stays valid after an upgrade replaces the file.
 pub(super) const OWN_BINARY: &str = "/proc/self/exe";
-/// This argument is followed by [`Limits`] as JSON, the program, and its arguments.
+/// Flag that starts the warden. Followed by [`Limits`] as JSON, the program and its arguments.
 pub(super) const WARDEN: &str = "--job-warden";
 const LAUNCHER: &str = "--job-launcher";
-/// The exit code of shells for a program that cannot start.
+/// The conventional shell exit code for a program that cannot be executed.
 const CANNOT_START: i32 = 126;
 
 #[derive(Serialize, Deserialize)]
@@ -48,7 +48,7 @@ enum Event {
     End(Option<i32>),
 }
 
-/// If a worker started this process as the helper of a command, does that work and exits. Call it first in `main`.
+/// Runs the helper and exits, if a worker spawned this process as one. Call it first in `main`.
 pub fn serve_if_helper() {
     let mut arguments = env::args_os().skip(1);
     let served = match arguments.next() {
@@ -67,7 +67,7 @@ fn ward(arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let safe_until = read_uptime()?;
     let mut launcher = Command::new(OWN_BINARY);
     let command = launcher.arg(LAUNCHER).args(arguments).stdin(Stdio::null()).spawn()?;
-    // If the worker has hung up, `watch` finds that out.
+    // Ignore errors, since `watch` detects a disconnected worker.
     let _ = rustix::io::write(io::stdin(), &command.id().to_be_bytes());
     let status = watch(Pid::from_child(&command), safe_until);
     descendants::kill_all();
@@ -114,22 +114,22 @@ fn launch(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let limits: Limits = serde_json::from_slice(next()?.as_encoded_bytes())?;
     let mut command = Command::new(next()?);
     command.args(arguments);
-    // A script's `kill 0` must spare the warden, and a prompt for a password must find no terminal.
+    // Start a new session, so `kill 0` spares the warden and password prompts have no terminal.
     setsid()?;
     set_parent_process_death_signal(Some(Signal::KILL))?;
     if let Some(entrance) = &limits.cgroup_entrance {
         fs::write(entrance, "0")?;
     }
-    // If memory runs out, the kernel should end the job and not the node. A container may forbid this.
+    // Make the OOM killer prefer the job to the node. Containers may forbid this.
     let _ = fs::write("/proc/self/oom_score_adj", "1000");
     lower(Resource::Core, 0, 0)?;
     lower(Resource::Fsize, limits.file_bytes, limits.file_bytes)?;
     if let Some(seconds) = limits.cpu_seconds {
-        // Only the soft limit sends a signal that names the cause.
+        // Hit the soft limit first, since its SIGXCPU identifies the cause.
         lower(Resource::Cpu, seconds, seconds + 1)?;
     }
     if let Some(bytes) = limits.memory_bytes {
-        // Not the address space: many runtimes reserve far more than they use.
+        // Limit data instead of address space, since many runtimes reserve far more than they use.
         lower(Resource::Data, bytes, bytes)?;
     }
     Err(command.exec())

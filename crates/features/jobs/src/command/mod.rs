@@ -26,12 +26,12 @@ use cgroup::Cgroups;
 use rustix::fs::{Access, access};
 use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf};
 
-/// The folder of an attempt that is working directory, `HOME` and `TMPDIR`.
+/// The attempt's subdirectory used as working directory, `HOME` and `TMPDIR`.
 const SCRATCH: &str = "tmp";
 
 pub(crate) struct Commands {
     pub(crate) offered: BTreeMap<String, Command>,
-    /// Lines for the owner about the programs and their limits.
+    /// Diagnostics about the configured programs and their limits.
     pub(crate) notes: Vec<String>,
 }
 
@@ -44,7 +44,7 @@ pub(crate) struct Command {
 }
 
 impl Commands {
-    /// A missing program is not an error, because it must not keep a node from starting.
+    /// Locates the configured programs. Missing ones are not errors, so the node can still start.
     pub(crate) fn find(all: &Settings) -> Result<Self> {
         let mut offered = BTreeMap::new();
         let mut notes = Vec::new();
@@ -87,7 +87,7 @@ impl Commands {
     }
 }
 
-/// A relative folder in `PATH` would mean the job's directory.
+/// Searches `PATH` for `program`. Skips relative entries, which would resolve inside the job's directory.
 fn locate(program: &str, search_path: &OsString) -> Option<PathBuf> {
     let mut places = env::split_paths(search_path).map(|folder| folder.join(program));
     places
@@ -106,7 +106,7 @@ impl Command {
             attempt.download(path, file).await?;
         }
         let ended = self.execute(attempt, line).await;
-        // Each program fails differently when it hits the file size limit.
+        // Check the output size first, since programs report the file size limit inconsistently.
         attempt.measure_output().await?;
         let value = ended?;
         let spec = spec.clone();

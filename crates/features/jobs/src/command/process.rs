@@ -31,7 +31,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// For the warden's kills, and for the last bytes in the pipes.
+/// How long to wait for the warden to kill processes and for the pipes to drain.
 const END_WAIT: Duration = Duration::from_secs(3);
 const REASON_CHARS_MAX: usize = 300;
 
@@ -72,7 +72,7 @@ impl Command {
         let limits = Limits {
             memory_bytes: self.settings.memory_bytes_max,
             cpu_seconds: self.settings.cpu_seconds_max,
-            // One byte more, so that a file that was cut off never passes as a result.
+            // Allow one extra byte, so a truncated file exceeds the output limit and is rejected.
             file_bytes: attempt.worker.settings.output_bytes_max + 1,
             cgroup_entrance: cgroup.map(Cgroup::entrance),
         };
@@ -110,7 +110,7 @@ impl Command {
         let tell = async move {
             loop {
                 let time = safe_until.borrow_and_update().as_nanos() as u64;
-                // If the warden has ended, the other half of the socket says how.
+                // Ignore write errors. The read half reports how the warden exited.
                 let _ = to_warden.write_u64(time).await;
                 if safe_until.changed().await.is_err() {
                     return halted();
@@ -181,7 +181,7 @@ async fn copy_to_log(
 async fn status_from(warden: &mut (impl AsyncRead + Unpin)) -> io::Result<ExitStatus> {
     let group = Pid::from_raw(warden.read_i32().await?);
     let status = warden.read_i32().await;
-    // A warden that was killed has left the children of the command behind.
+    // If the warden was killed, kill the processes that it orphaned.
     if let Some(group) = group.filter(|_| status.is_err()) {
         let _ = kill_process_group(group, Signal::KILL);
     }

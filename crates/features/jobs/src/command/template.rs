@@ -60,7 +60,7 @@ pub(crate) struct Template {
 pub(super) struct Line {
     pub(super) words: Vec<OsString>,
     pub(super) stdout: Option<PathBuf>,
-    /// The files in which the program expects the inputs.
+    /// The local paths at which the program expects its inputs.
     pub(super) inputs: Vec<PathBuf>,
 }
 
@@ -225,13 +225,13 @@ pub(crate) fn file_name(path: &str) -> Result<&str> {
     })
 }
 
-/// Without its extension, the name `...jpg` would refer to the parent folder.
+/// Strips the extension, unless that leaves only dots: `...jpg` would become `..`.
 pub(crate) fn stem(name: &str) -> &str {
     name.rsplit_once('.').map(|(stem, _)| stem).filter(|stem| !is_dots(stem)).unwrap_or(name)
 }
 
-/// Programs interpret `a[0].png`, `%d.png` and `a,b` specially. The extension is kept, because it identifies the
-/// format.
+/// Sanitises a file name, since programs treat `a[0].png`, `%d.png` and `a,b` specially. Keeps the extension, which
+/// identifies the format.
 fn plain(name: &str) -> String {
     let name = name.replace(|c: char| !c.is_alphanumeric() && !".-".contains(c), "_");
     let name = &name[name.ceil_char_boundary(name.len().saturating_sub(FILE_NAME_BYTES_MAX))..];

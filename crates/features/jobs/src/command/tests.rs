@@ -67,7 +67,7 @@ fn a_value_must_fit_its_declaration() {
 }
 
 #[test]
-fn a_risky_or_mistaken_template_is_refused() {
+fn unsafe_or_invalid_templates_are_rejected() {
     for (text, part) in [
         ("run = []", "must begin"),
         ("run = ['wc -l']", "each word"),
@@ -109,7 +109,7 @@ proptest! {
     }
 
     #[test]
-    fn any_word_can_be_escaped_and_none_panics(word in "(\\{|\\}|é|out|/){0,8}") {
+    fn any_word_can_be_escaped_and_parsing_never_panics(word in "(\\{|\\}|é|out|/){0,8}") {
         let _ = template(&format!("run = ['p', '{word}']"));
         let text = format!("run = ['p', '{}']", word.replace('{', "{{").replace('}', "}}"));
         prop_assert_eq!(words(&text, &json!({}), &[]).unwrap(), [word]);
@@ -117,7 +117,7 @@ proptest! {
 }
 
 #[test]
-fn a_result_has_regular_files_only_and_not_too_many() {
+fn outputs_must_be_regular_files_within_the_count_limit() {
     let dir = tempfile::tempdir().unwrap();
     let (out, link) = (dir.path().join("out"), dir.path().join("out/a/link"));
     let spec = v1::JobSpec { folder: "june".into(), ..spec(&json!({}), &[]) };
@@ -137,7 +137,7 @@ fn a_result_has_regular_files_only_and_not_too_many() {
     assert!(refusal(&dir.path().join("deep")).contains("32 levels"));
 }
 
-/// A directory stands in for the kernel's files, so this shows the writes and not their effect.
+/// Uses a plain directory as a fake cgroupfs, so this checks the writes but not their effect.
 #[test]
 fn only_a_delegated_cgroup_without_other_processes_is_changed() {
     let root = tempfile::tempdir().unwrap();
@@ -149,7 +149,7 @@ fn only_a_delegated_cgroup_without_other_processes_is_changed() {
     assert!(find().unwrap_err().contains("does not use cgroup v2"));
     write("cgroup.controllers", "cpu memory\n");
     assert!(find().unwrap_err().contains("not delegated"));
-    // Some file systems have no attributes.
+    // Some file systems do not support extended attributes.
     if rustix::fs::setxattr(&own, "user.delegate", b"1", rustix::fs::XattrFlags::CREATE).is_ok() {
         assert_eq!(find().unwrap(), own);
     }
@@ -173,7 +173,7 @@ fn only_a_delegated_cgroup_without_other_processes_is_changed() {
 }
 
 #[test]
-fn processes_are_limited_without_the_controller_for_memory() {
+fn process_limit_works_without_the_memory_controller() {
     let own = tempfile::tempdir().unwrap();
     let read = |file: &str| fs::read_to_string(own.path().join(file)).unwrap();
     fs::write(own.path().join("cgroup.controllers"), "cpuset cpu io pids\n").unwrap();

@@ -1,10 +1,10 @@
-//! The files that a host command reads and writes. A worker offers these facts as a keyword of the
-//! command's schema, so that a client can refuse a job that must fail.
+//! A host command's input and output requirements. Published in its schema, so clients can reject jobs that are bound
+//! to fail.
 
 use althing_protocol::{Error, Result};
 use serde::{Deserialize, Serialize};
 
-/// The inputs and the place that each job of a host command needs.
+/// How many inputs a host command takes, and whether it needs an output path.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Usage {
     pub(super) inputs: Inputs,
@@ -33,7 +33,7 @@ impl Usage {
         }
     }
 
-    /// Checks the numbers of a job's inputs and places.
+    /// Validates the number of input and output paths.
     ///
     /// # Errors
     /// `invalid`, naming the flag.

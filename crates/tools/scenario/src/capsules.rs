@@ -1,4 +1,4 @@
-//! The steps of a scenario that set up capsules for the contract.
+//! Scenario steps that set up capsules for the contract.
 
 use althing_capsules::api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput};
 use althing_client::{Bytes, Client, Upload};
@@ -6,7 +6,7 @@ use althing_operations::{Freshness, api::GRANT_ADD, sys::AddInput};
 use althing_protocol::{ProgramId, Result, SYS};
 use futures::stream;
 
-/// Lets `program` reach every path. The realm holds only the capsules of the scenario.
+/// Grants `program` access to every path. The realm contains only the scenario's capsules.
 pub(super) async fn grant(client: &Client, program: &ProgramId) -> Result<()> {
     let grant = AddInput {
         subject: format!("program:{program}"),

@@ -5,7 +5,7 @@ use serde_json::Value;
 /// How much of a value must match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Extent {
-    /// All of it.
+    /// The entire value.
     Whole,
     /// Only the listed fields of objects. Lists must still have the same length.
     Part,

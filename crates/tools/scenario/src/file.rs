@@ -1,4 +1,4 @@
-//! `tests/*.toml`.
+//! Parses contract scenarios from `tests/*.toml`.
 
 use super::compare::Extent;
 use althing_protocol::{Error, Result, parser_words, read_text};
@@ -12,7 +12,7 @@ use toml::Spanned;
 
 /// The default signer, which deploys the contract.
 pub(super) const OPERATOR: &str = "me";
-/// How often one step may be repeated.
+/// Maximum repeat count for a step.
 const TIMES_MAX: usize = 1_000;
 
 /// A scenario.
@@ -20,9 +20,9 @@ const TIMES_MAX: usize = 1_000;
 pub struct Scenario {
     /// The scenario's file.
     pub path: PathBuf,
-    /// Names of keys, besides `OPERATOR`.
+    /// Signer names other than `OPERATOR`.
     pub(crate) signers: Vec<String>,
-    /// The package that runs at first, when it is not the one that was built.
+    /// The package to deploy first, if different from the newly built one.
     pub(crate) from: Option<PathBuf>,
     pub(crate) steps: Vec<Step>,
 }
@@ -39,9 +39,9 @@ pub(crate) struct Step {
 /// What a step does.
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
-    /// An instruction. With `capsules`, the contract may open these and create others.
+    /// Calls a method. If `capsules` is set, the contract may open the listed capsules and create new ones.
     Call { method: String, args: Value, signer: String, capsules: Option<Vec<String>> },
-    /// A query, by [`OPERATOR`].
+    /// Runs a query as [`OPERATOR`].
     Query { method: String, args: Value },
     /// Upgrades to the newly built package.
     Upgrade,
@@ -54,9 +54,9 @@ pub(crate) enum Action {
 /// The expected result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum Expected {
-    /// It succeeds.
+    /// The step succeeds.
     Success { output: Option<(Value, Extent)>, events: Option<Value> },
-    /// It fails, and the error contains this.
+    /// The step fails with an error containing this text.
     Failure(String),
 }
 
@@ -91,7 +91,7 @@ struct WrittenStep {
 }
 
 impl Scenario {
-    /// The scenarios in the folder `tests` of a project, by name.
+    /// Reads all scenarios in a project's `tests` directory, sorted by name.
     pub fn read_all(project: &Path) -> Result<Vec<Self>> {
         let files = super::files(&project.join("tests"), &["toml"])?;
         files.iter().map(|file| Self::read(file)).collect()
@@ -181,7 +181,7 @@ impl WrittenStep {
         Ok(Step { line, action, expected: self.expected()? })
     }
 
-    /// The action of a step that puts or removes a capsule.
+    /// Returns the step's action if it puts or removes a capsule.
     fn on_capsule(&self) -> Result<Option<Action>> {
         let has_more = [&self.args, &self.expect, &self.contains].iter().any(|part| part.is_some())
             || self.call.is_some()
@@ -229,7 +229,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_scenario_is_read_with_its_lines() {
+    fn parsed_steps_keep_their_line_numbers() {
         let text = "signers = [\"ada\"]\n\n[[step]]\ncall = \"add\"\nas = \"ada\"\nargs = { by = 2 }\nexpect = 2\n\n\
                     [[step]]\nquery = \"value\"\nfails = \"no\"\n[[step]]\nupgrade = true\ntimes = 2\n";
         let scenario = Scenario::parse(Path::new("x"), text).unwrap();

@@ -1,8 +1,8 @@
-//! Scenarios: what a built program must do, step by step.
+//! Scenario tests, which check a built program's behaviour step by step.
 //!
 //! ```text
 //!   file      tests/*.toml: contract scenarios
-//!   run       a node in a temporary directory, and the steps through a client
+//!   run       runs the steps against a node in a temporary directory
 //!   capsules  the steps that put and remove capsules
 //!   actors    tests/*.yaml: actor scenarios, run without a node
 //!   compare   compares actual and expected values

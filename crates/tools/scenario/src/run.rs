@@ -22,26 +22,26 @@ use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 /// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
-/// Long, because a response may have to wait for compilation.
+/// Response timeout. Generous, because a request may have to wait for compilation.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
 
-/// The package that a scenario wants to run.
+/// Selects the package to deploy.
 #[derive(Clone, Copy, Debug)]
 pub enum Deployment<'a> {
     /// The package that was built.
     Built,
     /// An earlier version, in this file.
     Earlier(&'a Path),
-    /// The package that was built, as a new version even if it runs already.
+    /// The newly built package, deployed as a new version even if it is already active.
     Upgrade,
 }
 
-/// How a scenario went.
+/// The result of running a scenario.
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// Its file.
+    /// Path of the scenario file.
     pub scenario: String,
-    /// Whether all went as expected.
+    /// Whether every step passed.
     pub passed: bool,
     /// The steps that ran, up to and including the first failure.
     pub steps: Vec<Done>,
@@ -74,11 +74,11 @@ pub struct Done {
     pub line: usize,
     /// A description of the step.
     pub does: String,
-    /// Whether all went as expected.
+    /// Whether the step produced the expected result.
     pub passed: bool,
     /// The fuel that the program used.
     pub fuel: Option<u64>,
-    /// A line for each thing that was not as expected.
+    /// One line per mismatch between the expected and actual result.
     pub differences: Vec<String>,
     /// The tail of the program's log, if the step failed.
     pub log: Vec<String>,
@@ -109,7 +109,7 @@ pub async fn run(
     let overrides = Overrides {
         flags: vec![
             ("http.listen".to_owned(), "127.0.0.1:0".to_owned()),
-            // A person waits for the compiler, and no other client waits for this log.
+            // Compile at normal priority: the user is waiting, and the node has no other clients.
             ("node.background_niceness".to_owned(), "0".to_owned()),
         ],
         ..Overrides::default()
@@ -136,14 +136,14 @@ fn move_cache(from: &Path, to: &Path) {
     }
 }
 
-/// The connections to the node, and the names in the scenario.
+/// Client connections and signer placeholders for one scenario run.
 struct Session<'a, D> {
     program: &'a ProgramId,
     endpoint: Endpoint,
     deploy: D,
-    /// By the name of their signer.
+    /// Clients keyed by signer name.
     clients: BTreeMap<String, Client>,
-    /// `{NAME}` and the public key that it stands for.
+    /// Maps each `{NAME}` placeholder to its public key.
     names: Vec<(String, String)>,
 }
 
@@ -272,7 +272,7 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
         }
     }
 
-    /// `value` with the keys in place of the names of signers.
+    /// Replaces signer placeholders in `value` with their public keys.
     fn named(&self, value: &Value) -> Value {
         match value {
             Value::String(text) => self.names_in(text).into(),
@@ -301,7 +301,7 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
 /// The result of a step that succeeded.
 #[derive(Default)]
 struct Got {
-    /// The program's answer: JSON, or its bytes in base64.
+    /// The program's output, as JSON or base64-encoded bytes.
     output: Value,
     fuel: Option<u64>,
     events: Vec<Emitted>,

@@ -20,7 +20,7 @@ use std::thread;
 
 /// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
-/// Characters of a message that are shown.
+/// Messages are truncated to this many characters in the report.
 const WIDTH: usize = 60;
 
 /// The component under test, and its limits.
@@ -68,7 +68,7 @@ impl Cast {
 /// # Errors
 /// If this machine cannot run the component. Failed steps go into the report instead.
 pub fn run(scenario: &Scenario, cast: &Cast) -> Result<Report> {
-    // Guests need the stack that they have in a realm.
+    // Give guests the same stack size as on a node.
     thread::scope(|scope| {
         let play = || play(scenario, cast);
         let thread =

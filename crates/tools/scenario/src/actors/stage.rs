@@ -1,5 +1,5 @@
-//! The actors of a scenario and their mailboxes. A realm delivers in the same order: the actors that
-//! have mail take turns, one message a turn.
+//! A scenario's actors and their mailboxes. Delivery is round-robin, one message per actor, in the same order as in a
+//! realm.
 
 use super::{
     file::{Actor, InitialState},
@@ -16,29 +16,29 @@ pub(super) const DELIVERIES_MAX: usize = 10_000;
 /// Log lines kept per external message.
 const LOG_LINES_MAX: usize = 1_000;
 
-/// The actors.
+/// The states and mailboxes of a scenario's actors.
 pub(super) struct Stage<'a> {
     cast: &'a Cast,
     states: BTreeMap<String, Vec<u8>>,
     inboxes: BTreeMap<String, VecDeque<Mail>>,
-    /// Actors that have mail, each once.
+    /// Round-robin queue of actors with pending mail, without duplicates.
     turns: VecDeque<String>,
 }
 
 struct Mail {
     message: Vec<u8>,
-    /// Messages before it, of which each made an actor send the next.
+    /// Number of earlier messages in the causal chain.
     hops: u32,
 }
 
 /// The result of an external message, including everything it caused.
 #[derive(Debug, Default)]
 pub(super) struct Delivery {
-    /// Why it was refused.
+    /// The error, if the message was rejected.
     pub(super) error: Option<Error>,
     /// The messages that the receiver sent.
     pub(super) sends: Vec<Sent>,
-    /// Fuel that its receiver used.
+    /// Fuel used by the receiving actor.
     pub(super) fuel: u64,
     /// Log lines, each with the actor that wrote it.
     pub(super) logs: Vec<(String, String)>,
@@ -86,7 +86,7 @@ impl<'a> Stage<'a> {
         self.states.get(actor).map_or(b"null", Vec::as_slice)
     }
 
-    /// Delivers a message to an actor, and then all that actors send each other, until none is left.
+    /// Delivers a message to an actor, then delivers follow-up messages until all mailboxes are empty.
     pub(super) fn deliver(&mut self, to: &str, message: &[u8]) -> Result<Delivery> {
         let mut came = Delivery::default();
         match self.turn(to, message, 0, &mut came)? {

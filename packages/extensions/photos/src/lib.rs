@@ -1,4 +1,4 @@
-//! The extension `photos`: keeps the thumbnail of each picture below `/photos` as a sidecar.
+//! The `photos` extension, which stores a thumbnail sidecar for each picture under `/photos`.
 //!
 //! A sidecar shares its picture's permissions, and is moved and deleted with it.
 
@@ -6,14 +6,14 @@ use althing_sdk::{extension, extension::*, warn};
 use serde::Deserialize;
 use serde_json::json;
 
-/// The nodes look for a tile under this name before they make one.
+/// Nodes check for a sidecar with this name before generating a thumbnail themselves.
 const SIDECAR: &str = "thumbnail.jpg";
 const TYPES: [&str; 5] = ["image/heic", "image/heif", "image/jpeg", "image/png", "image/webp"];
-/// Some clients give each file the type `application/octet-stream`.
+/// Picture file extensions, needed because some clients upload everything as `application/octet-stream`.
 const ENDINGS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
 
 struct Photos {
-    /// The last path that a resync has finished.
+    /// Resync cursor: the last path processed.
     after: Option<String>,
 }
 
@@ -43,7 +43,7 @@ impl Extension for Photos {
 
 impl Photos {
     fn resync(&mut self, client: &Client) -> Result<Progress> {
-        // A small page stays within the time for one event.
+        // Keep the page small to stay within the per-event time limit.
         let page = client.send(&ops::ListEntries {
             path: "/photos".into(),
             after: self.after.clone(),

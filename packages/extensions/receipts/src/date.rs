@@ -15,7 +15,7 @@ pub struct Date {
 impl Date {
     pub(crate) fn new(year: u32, month: u32, day: u32) -> Option<Self> {
         let days = match month {
-            // This rule has no exception in the supported range of years.
+            // The simple leap year rule is exact for the supported range of years.
             2 if year.is_multiple_of(4) => 29,
             2 => 28,
             4 | 6 | 9 | 11 => 30,

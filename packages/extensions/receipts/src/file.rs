@@ -1,4 +1,4 @@
-//! One file of the folder, with its sidecars and its metadata.
+//! Processes one receipt file and updates its sidecars and metadata.
 //!
 //! The summary is written last, so if an instance stops halfway, the next one reprocesses the file.
 
@@ -17,7 +17,7 @@ use althing_sdk::warn;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-/// The namespaces of the metadata.
+/// Metadata namespaces.
 const SUMMARY: &str = "receipts";
 const CORRECTION: &str = "receipts_correction";
 /// The error cause that a node reports when the OCR program is missing.
@@ -37,7 +37,7 @@ struct Reading {
 
 #[derive(Default)]
 pub(crate) struct Updated {
-    /// None if the file is gone.
+    /// `None` if the file no longer exists.
     pub(crate) summary: Option<Summary>,
     /// The paths of an email's additional receipts.
     pub(crate) unpacked: Vec<String>,
@@ -56,7 +56,7 @@ impl File<'_> {
         (summary.content == self.entry.hash).then_some(summary)
     }
 
-    /// Whether `summary` comes from this edition of the reader and includes the current correction.
+    /// Returns whether `summary` matches the current reader version, settings and correction.
     pub(crate) fn is_current(&self, summary: &Summary) -> bool {
         summary.edition == Some(self.settings.edition()) && summary.correction == self.correction()
     }
@@ -65,7 +65,7 @@ impl File<'_> {
         self.entry.metadata.get(CORRECTION).cloned().into_iter().flatten().collect()
     }
 
-    /// Brings sidecars and summary up to date. If OCR fails at the last try, the file waits.
+    /// Updates the sidecars and summary. If OCR fails on the last attempt, the file is marked as waiting.
     pub(crate) fn update(&self, ledger: &Ledger, is_last_try: bool) -> Result<Updated> {
         let Reading { content, edition, mut receipt, unpacked } = self.reading(is_last_try)?;
         let (stored, correction) = (self.summary(), self.correction());
@@ -106,11 +106,11 @@ impl File<'_> {
             Ok(read) => (read, edition),
             Err(error) if error.kind() == Kind::Invalid => (unread(error), edition),
             Err(error) if error.kind() == Kind::Denied => return Err(error),
-            // No event announces that the program is back, so this event must be redelivered.
+            // Installing the OCR program triggers no event, so fail to have this event redelivered.
             Err(error) if error.cause() == Some(NO_PROGRAM) => {
                 return Err(Error::new(error.message()));
             }
-            // A conflict means that the model is missing. Later files may need no model.
+            // A conflict means that the OCR model is missing. Carry on, since later files may not need it.
             Err(error) if error.kind() == Kind::Conflict || is_last_try => match older {
                 Some(older) => return Ok(older),
                 None => (unread(error), None),
@@ -121,7 +121,7 @@ impl File<'_> {
             warn!("{}: is read without a model until the next reload: {error}", self.entry.path);
             edition = Some(Settings { asks_model: false, ..self.settings.clone() }.edition());
         }
-        // This edition matches no reader, so the file is read again once the OCR model is installed.
+        // The suffix marks the result as stale, so the file is read again once the OCR model is installed.
         if is_guess(&scan) {
             edition = edition.map(|edition| edition + " guess");
         }

@@ -1,7 +1,7 @@
-//! The summaries of all receipts, in memory. The ledger decides which receipts count.
+//! In-memory index of all receipt summaries. Decides which receipts count towards the totals.
 //!
-//! A change looks only at files with the same bytes, or with the same date and total.
-//! Only a corrected merchant looks at all files.
+//! An update only examines files with the same content, or the same date and total. Only a merchant correction scans
+//! all files.
 
 use crate::{
     date::Date,
@@ -16,18 +16,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum number of receipts with the same date and total to compare against.
 const TWINS_MAX: usize = 100;
 
-/// Content, whether uncorrected, age, path. Among identical files, the first one counts.
+/// Sort key: (content hash, is uncorrected, revision, path). Only the first of several identical files is counted.
 type ContentKey = (String, bool, u64, String);
-/// Date and total, age, path.
+/// Sort key: ((date, total), revision, path).
 type PurchaseKey = ((Date, Money), u64, String);
 
 #[derive(Default)]
 pub(crate) struct Ledger {
     files: BTreeMap<String, Summary>,
     by_content: BTreeSet<ContentKey>,
-    /// Without copies and ignored files.
+    /// Index by date and total. Excludes copies and ignored files.
     by_purchase: BTreeSet<PurchaseKey>,
-    /// The sellers that a user has named, by age and path.
+    /// User-entered seller names, keyed by revision and path.
     named: BTreeMap<(u64, String), (Seller, String)>,
     pub(crate) totals: Totals,
 }
@@ -56,7 +56,7 @@ impl Ledger {
         old
     }
 
-    /// Like `set`. Returns the other files whose verdict the change overturns.
+    /// Like `set`, but returns the other files whose status must be recomputed.
     pub(crate) fn change(&mut self, path: &str, new: Option<Summary>) -> Vec<String> {
         let old = self.set(path, new);
         let mut touched = Vec::new();
@@ -76,7 +76,7 @@ impl Ledger {
         touched.into_iter().filter(|path| self.is_misjudged(path)).cloned().collect()
     }
 
-    /// All files whose verdict is out of date.
+    /// Returns all files whose stored status is stale.
     pub(crate) fn misjudged(&self) -> impl Iterator<Item = String> {
         self.files.keys().filter(|path| self.is_misjudged(path)).cloned()
     }
@@ -89,14 +89,14 @@ impl Ledger {
         })
     }
 
-    /// The name that a user gave this seller on the newest other receipt.
+    /// Returns the most recent user-entered name for this seller from another receipt.
     pub(crate) fn taught(&self, path: &str, summary: &Summary) -> Option<String> {
         let mut others = self.named.iter().rev().filter(|((_, other), _)| other != path);
         let (_, (_, name)) = others.find(|(_, (seller, _))| seller.is_same(&summary.seller))?;
         (!summary.corrected.contains(&Subject::Merchant)).then(|| name.clone())
     }
 
-    /// The status that `summary` has at `path`, and the file that counts instead.
+    /// Computes the status of the receipt at `path`. For a copy or duplicate, also returns the original's path.
     pub(crate) fn verdict(&self, path: &str, summary: &Summary) -> (Status, Option<String>) {
         if summary.answer("ignore") == Some(true) {
             return (Status::Ignored, None);
@@ -120,13 +120,13 @@ impl Ledger {
         self.by_content.range(first..).take_while(move |key| key.0 == content)
     }
 
-    /// Another file with the same bytes that comes first.
+    /// Finds an identical file that takes precedence over `path`.
     fn original(&self, path: &str, summary: &Summary) -> Option<&String> {
         let first = self.copies(&summary.content).find(|key| key.3 != path)?;
         (*first < content_key(path, summary)).then_some(&first.3)
     }
 
-    /// An older file of the same purchase.
+    /// Finds an older file showing the same purchase.
     fn twin(&self, path: &str, summary: &Summary) -> Option<&String> {
         let purchase = summary.date.zip(summary.total)?;
         let older = (purchase, 0, String::new())..(purchase, summary.since, path.to_owned());
@@ -146,7 +146,7 @@ fn purchase_key(path: &str, summary: &Summary) -> Option<PurchaseKey> {
     Some((summary.date.zip(summary.total).filter(|_| is_purchase)?, summary.since, path.into()))
 }
 
-/// Date and total already match. A value that is missing from either photo is ignored.
+/// Compares two receipts whose date and total already match. Ignores values missing from either one.
 fn is_same_purchase(a: &Summary, b: &Summary) -> bool {
     let same = |a: &Option<String>, b: &Option<String>| Some(a.as_ref()? == b.as_ref()?);
     // OCR misreads a long number more often than a time.

@@ -1,11 +1,11 @@
-//! The extension `receipts`: reads the pictures, PDFs and mails below `/receipts`, and sums them.
+//! The `receipts` extension, which reads the pictures, PDFs and emails under `/receipts` and totals their amounts.
 //!
 //! ```text
-//!   worker       events: which file is next
+//!   worker       handles events and queues files
 //!   file         one file: OCR, sidecars, metadata
-//!   mail         the receipts in a mail
-//!   model        asks a model about values in doubt
-//!   read/        from the output of OCR to a `Receipt`, pure
+//!   mail         finds the receipts in an email
+//!   model        queries a model for uncertain values
+//!   read/        pure functions that parse OCR output into a `Receipt`
 //!   correction   manual overrides of the extracted values
 //!   summary      the short form of a receipt, in the file's metadata
 //!   ledger       all summaries in memory: copies, duplicates, `totals`

@@ -1,4 +1,4 @@
-//! Finds the receipts in a mail: in its PDFs and photos, else in its text.
+//! Finds receipts in an email's PDFs and photos, falling back to its body.
 //!
 //! The first receipt is recorded on the email itself. Each additional receipt becomes a separate file.
 
@@ -14,11 +14,11 @@ use althing_sdk::extension::{
 
 /// The maximum number of PDFs and photos read per email.
 const DOCUMENTS_MAX: usize = 20;
-/// A smaller picture inside the text is a logo.
+/// Inline images below this size are treated as logos.
 const PHOTO_BYTES_MIN: u64 = 20_000;
-/// In a longer text, the pictures are decoration.
+/// If the body is longer than this, inline images are treated as decoration.
 const NOTE_CHARS_MAX: usize = 500;
-/// Many mail clients do not know the media type of these pictures.
+/// Extensions of image formats that many email clients send without the right media type.
 const ENDINGS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
 /// The folder for additional receipts, next to the email.
 const FOLDER: &str = "attachments";
@@ -57,7 +57,7 @@ impl Mail<'_> {
             self.parsed.attachments.iter().filter(|file| is_document(file, has_photos)).collect();
         let mut faults = self.parsed.faults.clone();
         let mut purchases = self.purchases(&documents, &mut faults)?;
-        // Terms and price lists have amounts too, but no label calls one of them the total.
+        // Prefer documents with a labelled total, since terms and price lists contain amounts too.
         if text.is_labelled() || purchases.iter().any(|(_, found)| found.is_labelled()) {
             purchases.retain(|(_, found)| found.is_labelled());
         }
@@ -81,7 +81,7 @@ impl Mail<'_> {
         }
     }
 
-    /// The documents that show a total, by attachment number, with one per purchase.
+    /// Returns the attachments that show a total, with their numbers, deduplicated by purchase.
     fn purchases(
         &self,
         documents: &[&MailAttachment],
@@ -117,7 +117,7 @@ impl Mail<'_> {
         Ok(Found { scan, receipt })
     }
 
-    /// The folder is next to the email, so that the same policy covers the files.
+    /// Extracts attachments into a folder next to the email, so that the same policy applies to them.
     fn unpack(&self, numbers: Vec<u32>) -> Result<Vec<String>> {
         if numbers.is_empty() {
             return Ok(Vec::new());
@@ -133,7 +133,8 @@ impl Mail<'_> {
     }
 }
 
-/// A phone sends its photo inline, below a short note or none.
+/// Returns whether an attachment may be a receipt. Inline images can be, since phones send photos inline with little or
+/// no text.
 fn is_document(file: &MailAttachment, has_photos: bool) -> bool {
     let is_photo = !file.inline || (has_photos && file.size >= PHOTO_BYTES_MIN);
     let has_ending = |ending: &&str| file.name.to_ascii_lowercase().ends_with(ending);
@@ -141,7 +142,8 @@ fn is_document(file: &MailAttachment, has_photos: bool) -> bool {
     file.content_type == "application/pdf" || (is_picture && is_photo)
 }
 
-/// Many shops attach an invoice and a receipt of one purchase, each with a number of its own.
+/// Returns whether both show the same purchase. Many shops attach both an invoice and a receipt, with different
+/// numbers.
 fn is_same(a: &Receipt, b: &Receipt) -> bool {
     fn agree<T: PartialEq>(a: Option<T>, b: Option<T>) -> bool {
         a.zip(b).is_none_or(|(a, b)| a == b)

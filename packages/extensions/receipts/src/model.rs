@@ -1,4 +1,4 @@
-//! Asks a model about a receipt that has values in doubt. `read::proposal` checks the answer.
+//! Queries a model for a receipt's uncertain values. `read::proposal` validates the response.
 
 use crate::{
     read::{Proposal, Scan, weigh},

@@ -8,7 +8,7 @@ use std::{
     str::FromStr,
 };
 
-/// Digits before the point. With this limit, no sum of receipts can overflow.
+/// Maximum digits before the decimal point, chosen so that sums cannot overflow.
 const DIGITS_MAX: usize = 12;
 
 /// An amount in thousandths, since some currencies have three decimals. Serialized as a string.

@@ -1,4 +1,4 @@
-//! The values of one receipt, with their sources and doubts.
+//! Values extracted from a receipt, with their sources and review flags.
 
 use crate::{date::Date, money::Money};
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ pub struct Receipt {
     pub category: Option<Field<String>>,
     pub items: Vec<Item>,
     pub needs_review: Vec<Doubt>,
-    /// The name of the mail's attachment that has the values.
+    /// Name of the email attachment that the values were read from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attachment: Option<String>,
     /// The file is an email that is not a receipt.
@@ -45,7 +45,7 @@ pub struct Seller {
 }
 
 impl Seller {
-    /// Compares the strongest key that both have, because the shops in a mall share an address.
+    /// Compares the strongest identifier that both sellers have, because shops in a mall share an address.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         let [a, b] = [self, other].map(|one| [&one.tax_number, &one.telephone, &one.address]);
         a.iter().zip(b).find_map(|(a, b)| Some(a.as_ref()? == b.as_ref()?)) == Some(true)
@@ -57,9 +57,9 @@ impl Seller {
 pub struct Advice {
     pub provider: String,
     pub model: String,
-    /// The fields that have the model's value.
+    /// Fields for which the model's value was accepted.
     pub taken: Vec<Subject>,
-    /// The model's other values, each with the check that it failed.
+    /// Rejected values, each with the check that it failed.
     pub refused: Vec<Doubt>,
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn value<T: Clone>(field: &Option<Field<T>>) -> Option<T> {
     field.as_ref().map(|field| field.value.clone())
 }
 
-/// `text` on one line, cut to the length of a name.
+/// Collapses whitespace and truncates `text` to the maximum name length.
 pub(crate) fn name(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(NAME_CHARS_MAX).collect()
 }
@@ -126,7 +126,7 @@ impl Doubt {
     }
 }
 
-/// The subject of a doubt or of a correction.
+/// The field that a review flag or correction refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {

@@ -8,7 +8,7 @@ pub struct Settings {
     pub date_order: Order,
     /// The code of the home currency.
     pub currency: Option<String>,
-    /// A model gets the text of each receipt that has a value in doubt.
+    /// Whether to send the text of receipts with uncertain values to a model.
     pub asks_model: bool,
 }
 

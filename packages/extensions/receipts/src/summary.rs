@@ -1,5 +1,4 @@
-//! The short form of a receipt, in the metadata of its file. Searches see it, and a new instance
-//! builds its ledger from it.
+//! The receipt summary stored in a file's metadata. Used for searching, and to rebuild the ledger at startup.
 
 use crate::{
     date::Date,
@@ -11,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Status {
-    /// Only these receipts are in the totals.
+    /// Included in the totals, unlike every other status.
     Counted,
     /// The receipt has no total.
     #[default]
@@ -31,15 +30,15 @@ pub(crate) enum Status {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Summary {
     pub(crate) status: Status,
-    /// The path of the file that counts instead.
+    /// For a copy or duplicate, the path of the original.
     pub(crate) same_as: Option<String>,
     pub(crate) merchant: Option<String>,
     #[serde(default)]
     pub(crate) seller: Seller,
-    /// The merchant, if it comes from the correction of another receipt.
+    /// Merchant name inherited from a correction to another receipt, if any.
     pub(crate) taught: Option<String>,
     pub(crate) date: Option<Date>,
-    /// A search compares whole fields. So `month` and `review` repeat other fields.
+    /// `month` and `review` are derived from other fields, because search only matches entire values.
     pub(crate) month: Option<String>,
     pub(crate) time: Option<String>,
     pub(crate) number: Option<String>,
@@ -52,9 +51,9 @@ pub(crate) struct Summary {
     pub(crate) corrected: Vec<Subject>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_letter: bool,
-    /// The correction that the values include.
+    /// The correction already applied to these values.
     pub(crate) correction: serde_json::Map<String, serde_json::Value>,
-    /// The hash of the bytes.
+    /// Content hash.
     pub(crate) content: String,
     /// The revision at which the content was written. Of two equal receipts, the older one counts.
     pub(crate) since: u64,
@@ -93,7 +92,7 @@ impl Summary {
         self.merchant.as_ref().filter(|_| self.corrected.contains(&Subject::Merchant) && !is_stale)
     }
 
-    /// Applies the ledger's verdict. The values of a file that does not count need no review.
+    /// Applies the status computed by the ledger. Copies, duplicates and ignored files need no review of their values.
     pub(crate) fn settle(&mut self, (status, same_as): (Status, Option<String>)) {
         if matches!(status, Status::Copy | Status::Duplicate | Status::Ignored) {
             self.needs_review.retain(|doubt| doubt.field == Subject::Correction);

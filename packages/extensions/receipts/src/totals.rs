@@ -26,7 +26,7 @@ struct Sum {
 }
 
 impl Totals {
-    /// Adds a receipt if `sign` is 1, and takes it out if `sign` is -1.
+    /// Adds a receipt to the totals if `sign` is 1, or subtracts it if `sign` is -1.
     pub(crate) fn count(&mut self, receipt: &Summary, sign: i64) {
         let needs_review = sign * i64::from(receipt.review);
         self.needs_review += needs_review;

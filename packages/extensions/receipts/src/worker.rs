@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 const FOLDER: &str = "/receipts/";
 /// Outside the folder, so that syncing the folder does not pick up the report.
 const REPORT: &str = "/reports/receipts/totals.json";
-/// Notes, and files that systems and unfinished downloads leave in folders.
+/// File extensions to skip: notes, system files and partial downloads.
 const OTHER_ENDINGS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 /// After this many attempts, a file no longer blocks the others.
@@ -26,7 +26,7 @@ pub struct Receipts {
     ledger: Ledger,
     /// The whole folder has been loaded into the ledger.
     is_listed: bool,
-    /// The end of the last page loaded into the ledger.
+    /// Listing cursor: the last path loaded into the ledger.
     after: Option<String>,
     /// Paths to update before the event is done.
     queue: BTreeSet<String>,
@@ -39,7 +39,7 @@ pub struct Receipts {
 }
 
 impl Extension for Receipts {
-    /// In a reload, the old instance still writes. So the listing waits for the first event.
+    /// Defers listing until the first event, because the old instance is still writing during a reload.
     fn init(client: &Client) -> Result<Self> {
         Ok(Self { settings: Settings::parse(&client.config().settings)?, ..Self::default() })
     }
@@ -96,7 +96,7 @@ impl Receipts {
                 // An extension gets no events for its own writes.
                 self.queue.extend(unpacked.into_iter().filter(|path| is_receipt(path)));
             }
-            // The file has changed meanwhile, or it has no room for more metadata or sidecars.
+            // The file changed concurrently, or has reached its metadata or sidecar limit.
             Err(error)
                 if matches!(error.kind(), Kind::Conflict | Kind::NotFound | Kind::Invalid) =>
             {

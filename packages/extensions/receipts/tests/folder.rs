@@ -92,7 +92,7 @@ fn identical_files_count_as_one_receipt() {
 }
 
 #[test]
-fn a_second_photo_is_marked_until_a_person_decides() {
+fn duplicate_photo_is_flagged_until_the_user_decides() {
     let mut folder = Folder::new();
     folder.put("a", BREAD);
     assert_eq!(folder.put("b", BREAD_AGAIN)["needs_review"][0]["field"], "duplicate");
@@ -106,7 +106,7 @@ fn a_second_photo_is_marked_until_a_person_decides() {
 }
 
 #[test]
-fn a_correction_outlives_a_move_new_settings_and_new_bytes() {
+fn correction_survives_moves_and_changes_to_settings_or_content() {
     let mut folder = Folder::new();
     folder.put("a", UNDECIDED);
     folder.correct("a", json!({"date": "2025-03-04"}));
@@ -141,7 +141,7 @@ fn a_corrected_merchant_applies_to_other_receipts_from_that_seller() {
 }
 
 #[test]
-fn a_scanners_guess_needs_review_and_is_read_again_with_the_model() {
+fn scanner_text_layer_needs_review_and_is_reread_once_ocr_is_installed() {
     let mut folder = Folder::new();
     let text = "Summe 4,30 €".to_owned();
     let lines = vec![OcrLine { text: text.clone(), confidence: 0.0, ..OcrLine::default() }];
@@ -157,7 +157,7 @@ fn a_scanners_guess_needs_review_and_is_read_again_with_the_model() {
 }
 
 #[test]
-fn a_corrected_total_that_contradicts_the_tax_marks_the_tax() {
+fn tax_is_flagged_if_it_contradicts_the_corrected_total() {
     let mut folder = Folder::new();
     folder.put("a", "Corner Shop\n2025-03-24\nTotal £12.00\nVAT 2.00");
     for (total, doubted) in [("13", None), ("-12", Some("tax")), ("1.20", Some("tax"))] {
@@ -168,7 +168,7 @@ fn a_corrected_total_that_contradicts_the_tax_marks_the_tax() {
 }
 
 #[test]
-fn a_wrong_correction_changes_nothing_and_needs_review() {
+fn invalid_correction_is_ignored_and_flagged() {
     let mut folder = Folder::new();
     folder.put("a", BREAD);
     let wrong =
@@ -193,7 +193,7 @@ fn an_unreadable_file_needs_review_until_a_person_types_its_values() {
 }
 
 #[test]
-fn a_file_waits_for_the_model_and_keeps_its_values_when_the_model_goes() {
+fn file_waits_for_the_ocr_model_and_keeps_its_values_if_the_model_is_removed() {
     let mut folder = Folder::new();
     let missing = |_: &Value| Err(error(Kind::Conflict, "no model"));
     folder.host.answer(OCR, missing);
@@ -207,7 +207,7 @@ fn a_file_waits_for_the_model_and_keeps_its_values_when_the_model_goes() {
 }
 
 #[test]
-fn a_file_stays_queued_while_the_node_lacks_the_program_for_ocr() {
+fn file_stays_queued_while_the_ocr_program_is_missing() {
     let mut folder = Folder::new();
     let lack = error(Kind::Conflict, "/receipts/a: the program althing-models is missing");
     folder.host.answer(OCR, move |_| Err(lack.clone().because("models-program-missing")));
@@ -231,7 +231,7 @@ fn an_ocr_failure_does_not_block_other_files() {
 }
 
 #[test]
-fn the_calls_for_a_receipt_do_not_grow_with_the_folder() {
+fn calls_per_receipt_are_independent_of_folder_size() {
     let mut folder = Folder::new();
     let mut calls_for = |numbers: std::ops::Range<u32>| {
         let before = folder.host.calls().len();
@@ -251,7 +251,7 @@ proptest! {
     })]
 
     #[test]
-    fn after_any_changes_a_new_instance_finds_nothing_to_repair(
+    fn incremental_updates_match_a_full_rebuild(
         steps in prop::collection::vec((0..11_usize, "[a-d]", "[a-d]", any::<bool>()), 0..30)
     ) {
         let mut folder = Folder::new();

@@ -1,4 +1,4 @@
-//! The reader, on invented receipts. In their texts, `|` ends a row.
+//! Tests the parser on synthetic receipts, with `|` separating rows.
 
 use althing_sdk::extension::ops::{OcrPage, OcrSource};
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -13,14 +13,14 @@ fn receipt(text: &str) -> Value {
     read_with(text, &Settings::default())
 }
 
-/// As if OCR had read `text` from pixels.
+/// Parses `text` as if it came from OCR of an image.
 fn seen(text: &str) -> Value {
     let pages = vec![OcrPage { source: OcrSource::Pixels, ..OcrPage::default() }];
     let scan = Scan { text: text.replace('|', "\n"), pages, ..Scan::default() };
     json!(read(&scan, &Settings::default()))
 }
 
-/// The values of `fields`. A value that needs review has a question mark.
+/// Formats the values of `fields`, marking those that need review with `?`.
 fn values(receipt: &Value, fields: &str) -> String {
     let value = |field| {
         let mut doubts = receipt["needs_review"].as_array().into_iter().flatten();
@@ -88,7 +88,7 @@ fn amounts_are_read_in_every_format() {
 }
 
 #[test]
-fn other_amounts_are_not_the_total() {
+fn unrelated_amounts_are_not_mistaken_for_the_total() {
     check(
         "total tax",
         &[
@@ -116,7 +116,7 @@ fn other_amounts_are_not_the_total() {
 }
 
 #[test]
-fn the_total_is_the_price_of_this_purchase() {
+fn total_covers_only_the_current_purchase() {
     check(
         "total",
         &[
@@ -142,7 +142,7 @@ fn a_tip_counts_if_it_was_paid() {
 }
 
 #[test]
-fn a_refund_without_a_sign_needs_title_and_text() {
+fn unsigned_refund_must_be_confirmed_by_both_title_and_text() {
     check(
         "total",
         &[
@@ -154,7 +154,7 @@ fn a_refund_without_a_sign_needs_title_and_text() {
 }
 
 #[test]
-fn taxes_come_from_tables_and_add_up() {
+fn taxes_are_read_from_tables_and_summed() {
     check(
         "total tax",
         &[
@@ -185,7 +185,7 @@ fn other_dates_are_not_the_purchase_date() {
 }
 
 #[test]
-fn a_weak_choice_of_the_merchant_needs_review() {
+fn uncertain_merchant_needs_review() {
     check(
         "merchant",
         &[
@@ -226,7 +226,7 @@ fn position_alone_does_not_confirm_a_merchant() {
 }
 
 #[test]
-fn labels_and_currencies_of_many_countries_are_known() {
+fn international_labels_and_currencies_are_recognised() {
     check(
         "total currency",
         &[
@@ -256,7 +256,7 @@ fn labels_and_currencies_of_many_countries_are_known() {
 }
 
 #[test]
-fn a_currency_beside_another_amount_is_no_proof() {
+fn currency_of_an_unrelated_amount_is_inconclusive() {
     check(
         "total currency",
         &[
@@ -270,7 +270,7 @@ fn a_currency_beside_another_amount_is_no_proof() {
             ("Celkem 300,00|Kartou 300,00 Kč|EUR 12,50|Kurz EUR 24,00", "300.00 CZK"),
             ("CDMX|Total $200.00|USD 11.00", "200.00 MXN"),
             ("Total PEN 37.00|USD 10.00", "37.00 PEN"),
-            // The arithmetic or the address ties these signs to the total.
+            // Arithmetic or the address links these currency symbols to the total.
             ("Total 9.00|Cash £20.00|Change £11.00", "9.00 GBP"),
             ("Tea £2.00|Jam £3.00|Pie £4.00|Total 9.00", "9.00 GBP"),
             ("Berlin|Summe 11,90|MwSt 1,90 €", "11.90 EUR"),
@@ -281,7 +281,7 @@ fn a_currency_beside_another_amount_is_no_proof() {
 }
 
 #[test]
-fn a_word_that_countries_share_does_not_outvote_the_city() {
+fn city_outweighs_words_shared_by_several_countries() {
     check(
         "currency",
         &[
@@ -433,7 +433,7 @@ fn embedded_xml_takes_precedence_over_the_pages() {
 }
 
 #[test]
-fn the_pages_stand_in_for_broken_xml() {
+fn invalid_xml_falls_back_to_the_page_text() {
     let deep = "<CrossIndustryInvoice>".repeat(100_000);
     for xml in [&INVOICE[..400], &INVOICE.replace("119.00", "119,00"), &deep] {
         assert_eq!(with_xml(xml), "-? -? -? 1.00 - -?");
@@ -476,7 +476,7 @@ fn a_table_of_taxes_is_read_in_other_languages() {
 }
 
 #[test]
-fn the_name_above_the_street_beats_a_phrase() {
+fn name_above_the_street_is_preferred_to_a_slogan() {
     check(
         "merchant",
         &[

@@ -18,7 +18,7 @@ pub(super) fn of(text: &str) -> Vec<Amount> {
     numbers(text).filter_map(|span| amount(text, span)).take(AMOUNTS_MAX).collect()
 }
 
-/// The numbers in `text` that may be tax rates, and whether `%` follows each.
+/// Returns the possible tax rates in `text`, each with whether it is followed by `%`.
 pub(super) fn rates(text: &str) -> impl Iterator<Item = (f64, bool)> {
     numbers(text).filter_map(|span| {
         let rate: f64 = text[span.clone()].replace(',', ".").parse().ok()?;
@@ -27,7 +27,7 @@ pub(super) fn rates(text: &str) -> impl Iterator<Item = (f64, bool)> {
     })
 }
 
-/// Runs of digits, with the separators between the digits.
+/// Returns the spans of digit runs, including internal separators.
 fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> {
     let bytes = text.as_bytes();
     let digits = move |at| bytes.iter().skip(at).take_while(|byte| byte.is_ascii_digit()).count();
@@ -66,7 +66,7 @@ fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// Whether `span`, like "7 50", is the last column apart from a tax code. If so, its decimal point has faded.
+/// Detects an amount with a faded decimal point, like "7 50". It must be the last column, apart from a tax code.
 fn lost_point(text: &str, span: Range<usize>) -> bool {
     let rest = text[span.end..].trim();
     text[..span.start].ends_with("  ") && rest.len() <= 2 && rest.chars().all(char::is_alphabetic)
@@ -89,7 +89,7 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
         Some((whole, part)) if part.len() == 1 && mark.is_some() => (whole, part),
         None if number.len() == 2 && before.ends_with(" .") => ("0", number),
         _ if [",-", ".-", "/-"].iter().any(|dash| after.starts_with(dash)) => (number, ""),
-        // Without decimals, only a currency or the label makes a number an amount.
+        // An integer only counts as an amount if it has a currency or a label.
         _ if mark.is_some() && !has_mils && !after.starts_with(['/', '-', ':']) => (number, ""),
         _ if after.is_empty() && figures::is_bare_label(before, number) => (number, ""),
         _ => return None,
@@ -102,7 +102,7 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
     Some(Amount { value: if is_negative { -value } else { value }, span })
 }
 
-/// The digits of an integer, if it is grouped in thousands or Indian lakhs.
+/// Strips the separators from an integer grouped in thousands or Indian lakhs.
 fn ungrouped(whole: &str) -> Option<String> {
     let groups: Vec<_> = whole.split(['.', ',', '\'', ' ']).collect();
     let is_grouped = match groups[..] {

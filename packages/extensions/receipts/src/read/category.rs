@@ -1,4 +1,4 @@
-//! Sorts a receipt into a category, by the merchant's trade or else by the goods.
+//! Categorises a receipt by the merchant's type of business, falling back to the items bought.
 
 use super::{
     rows::Row,
@@ -9,10 +9,10 @@ use crate::receipt::{Field, Receipt};
 /// The maximum number of rows searched for goods.
 const ROWS_MAX: usize = 80;
 
-/// Each category, with words for its trades and words for its goods.
+/// Keywords for each category's business types and goods.
 const CATEGORIES: &str = include_str!("../../lists/categories.txt");
 
-/// The lists of words for trades.
+/// Returns the keyword lists for business types.
 pub(super) fn trades() -> impl Iterator<Item = &'static str> {
     records(CATEGORIES).map(|[_, trades]| trades).chain([include_str!("../../lists/trades.txt")])
 }

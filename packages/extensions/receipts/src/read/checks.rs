@@ -36,7 +36,7 @@ pub(super) fn is_paid_in_parts(figures: &[Figure], total: Money) -> bool {
     total != Money::ZERO && parts.filter(|part| *part != total).sum::<Money>() == total
 }
 
-/// Whether taxes, fees and discounts among `steps` lead from the sum `from` to the sum `to`.
+/// Returns whether the taxes, fees and discounts in `steps` explain the difference between `from` and `to`.
 pub(super) fn leads(from: Money, steps: &[Figure], to: Money) -> bool {
     let is_step = |step: &&Figure| {
         step.value != Money::ZERO
@@ -52,12 +52,12 @@ pub(super) fn leads(from: Money, steps: &[Figure], to: Money) -> bool {
     reached.iter().any(|sum| sum.is_near(to, 1) || is_rounded(*sum, to))
 }
 
-/// Whether `to` is `from`, rounded for a country without small coins.
+/// Returns whether `to` is `from` after cash rounding, as used in countries without small coins.
 pub(super) fn is_rounded(from: Money, to: Money) -> bool {
     !from.is_multiple_of(5) && to.is_multiple_of(5) && from.is_near(to, 4)
 }
 
-/// Whether a subtotal leads to the figure at `at`. `None` if there is no subtotal above it.
+/// Returns whether the figure at `at` can be derived from a subtotal, or `None` if no subtotal precedes it.
 pub(super) fn follows_from_net(figures: &[Figure], at: usize) -> Option<bool> {
     let nets = (0..at).rev().filter(|net| figures[*net].role == Role::Net).take(TERMS_MAX);
     let total = figures[at].value;
@@ -69,7 +69,7 @@ pub(super) fn follows_from_net(figures: &[Figure], at: usize) -> Option<bool> {
     nets.map(follows).max()
 }
 
-/// Whether the total at `at` is only a step on the way to a later total.
+/// Returns whether the total at `at` is an intermediate sum that feeds into a later total.
 pub(super) fn is_superseded(figures: &[Figure], at: usize) -> bool {
     let (from, below) = (figures[at].value, &figures[at + 1..]);
     let is_payment = |role| matches!(role, Role::Cash | Role::Paid | Role::Change);

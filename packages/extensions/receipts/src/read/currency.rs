@@ -1,4 +1,4 @@
-//! Finds the currency by its code or sign.
+//! Detects the currency from its code or symbol.
 
 use super::{
     figures,
@@ -24,7 +24,7 @@ const SIGNS: &str = include_str!("../../lists/signs.txt");
 /// The maximum number of currencies suggested in a review.
 const GUESSES_MAX: usize = 4;
 
-/// The currencies that a code or a sign can mean, the likeliest first.
+/// Candidate currencies for a code or symbol, most likely first.
 pub(super) type Codes = &'static [&'static str];
 
 /// Codes like ALL, CUP and PEN are also words, so alphabetic marks come only from `SIGNS`.
@@ -55,12 +55,12 @@ pub(super) fn is_outside_mark(c: char) -> bool {
     !c.is_alphabetic() && !matches!(c, '$' | '£' | '¥' | '֏' | '฿' | '₠'..='⃀' | '￠'..='￦')
 }
 
-/// A label and its sign have no space between them in Chinese and Japanese, or if OCR dropped it.
+/// Strips a label attached to a currency symbol. Chinese and Japanese use no space there, and OCR may drop it.
 pub(super) fn without_label(word: &str) -> &str {
     if MARKS.contains_key(word) { word } else { word.trim_matches(char::is_alphabetic) }
 }
 
-/// The code or sign that belongs to the number between `before` and `after`.
+/// Returns the currency code or symbol next to the number between `before` and `after`.
 pub(super) fn mark_beside<'a>(before: &'a str, after: &'a str) -> Option<&'a str> {
     let before = before.strip_suffix(' ').unwrap_or(before).trim_end_matches('.');
     let after = after.strip_prefix(' ').unwrap_or(after);
@@ -102,7 +102,7 @@ pub(super) fn find(
     let home =
         settings.currency.clone().map(|code| Field::given_by("the setting `currency`", code));
     let best = marks.first();
-    // A code that may be a word counts only beside the total, and only for lack of a better mark.
+    // Accept a code that is also a word only next to the total, and only if there is no better evidence.
     if best.is_none_or(|mark| mark.reach == Reach::OtherAmount)
         && let Some(code) = rare_code(&total.source)
     {
@@ -122,7 +122,7 @@ pub(super) fn find(
         .filter(|other| other.reach == mark.reach && !other.meanings().any(|code| fits(&code)));
     let rivals: Vec<_> = rivals.flat_map(Mark::meanings).collect();
     match mark.reach {
-        // The owner's currency confirms nothing here: shops abroad convert into it for their guests.
+        // Matching the owner's currency proves nothing here, because shops abroad print conversions for visitors.
         Reach::OtherAmount if local.is_empty() || !local.iter().all(fits) => {
             let others = local.into_iter().filter(|code| !fits(code));
             let guesses = distinct(others.chain(home.filter(fits)).chain(mark.meanings()));
@@ -157,7 +157,7 @@ fn distinct(codes: impl Iterator<Item = Field<String>>) -> Vec<Field<String>> {
     codes.filter(|code| seen.insert(code.value.clone())).collect()
 }
 
-/// Takes the first of `guesses`, and asks for a review.
+/// Picks the first of `guesses` and flags it for review.
 fn guess(
     guesses: Vec<Field<String>>,
     reason: &str,
@@ -168,7 +168,7 @@ fn guess(
     guesses.into_iter().next()
 }
 
-/// The row whose mark can mean `code`. Only the best mark of the receipt counts.
+/// Returns the row with the receipt's strongest currency marker, if that marker can denote `code`.
 pub(super) fn row_of<'a>(rows: &'a [Row], total: &Field<Money>, code: &str) -> Option<&'a Row> {
     marks::of(rows, total).first().filter(|mark| mark.codes.contains(&code)).map(|mark| mark.row)
 }

@@ -1,4 +1,4 @@
-//! Finds the day of the purchase among the dates of a receipt.
+//! Picks the purchase date from the dates on a receipt.
 
 use super::{region::Leaning, rows::Row, stamp, words::Words};
 use crate::{
@@ -8,18 +8,18 @@ use crate::{
 };
 use std::cmp::Reverse;
 
-/// A line of names for each month. The first three or more letters of a name stand for the name.
+/// Month names, one line per month. Prefixes of three or more letters also match.
 const MONTHS: &str = include_str!("../../lists/months.txt");
 
 const ISSUED: &str = include_str!("../../lists/issued.txt");
 const DATED: &str = include_str!("../../lists/dated.txt");
 const OTHER: &str = include_str!("../../lists/other_days.txt");
-/// Below these headings, a date is the day of one item.
+/// Column headings under which a date belongs to a single line item.
 const ITEM_COLUMNS: &str = "description|charges|beschreibung|bezeichnung|leistung|designation";
 /// The Japanese eras, each with the year before it began.
 const ERAS: [(&str, u32); 2] = [("令和", 2018), ("平成", 1988)];
 
-/// A date with a lower score is labelled as some other date, or is part of a code.
+/// Minimum score for a purchase date. Dates with another label, or inside a code, score lower.
 const SCORE_MIN: i32 = -1;
 
 /// A printed date. If it is unambiguous, both interpretations are equal or one is missing.
@@ -27,7 +27,7 @@ struct Printed<'a> {
     row: &'a Row,
     day_first: Option<Date>,
     month_first: Option<Date>,
-    /// The reading of 25/03/24 in China, Japan and Sweden.
+    /// The year-first interpretation of a date like 25/03/24, used in China, Japan and Sweden.
     year_first: Option<Date>,
     /// A dot is missing or misread, so the numbers may not be a date.
     is_worn: bool,
@@ -95,7 +95,7 @@ pub(super) fn row_of(rows: &[Row], date: Date) -> Option<&Row> {
     dates.find(|printed| printed.score >= SCORE_MIN && is_it(printed)).map(|printed| printed.row)
 }
 
-/// A reading of the first date in `row`.
+/// Parses the first date in `row`, preferring day-first order.
 pub(super) fn first(row: &Row) -> Option<Date> {
     of_row(row, None).first().and_then(|date| date.day_first.or(date.month_first))
 }
@@ -124,7 +124,7 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
         let score = label.unwrap_or(0) + 2 * i32::from(stamp::clock(text).is_some())
             - 3 * i32::from(is_in_code)
             - i32::from(is_short || is_split);
-        // The end of a period has the label of its start.
+        // The end of a date range inherits the label of its start.
         let start = dates.last().filter(|_| ["-", "to"].contains(&before.trim()));
         let score = start.map_or(score, |start: &Printed| start.score);
         let year_first = format!("20{}-{}-{}", a.text, b.text, c.text).parse().ok();
@@ -183,7 +183,7 @@ fn is_compact(before: &str, run: &str) -> bool {
     run.len() == 8 && run.starts_with("20") && Words::of(before).letters().ends_with("date")
 }
 
-/// Three tokens as a date: with the day first, and with the month first.
+/// Parses three tokens as a date. Returns the day-first and month-first interpretations.
 fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Date>)> {
     let gaps = [text[a.end()..b.start].trim(), text[b.end()..c.start].trim()];
     let after = &text[c.end()..];
@@ -200,7 +200,7 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
         .into_iter()
         .find_map(|(day, name)| Some((small(day.text)?, month(name.text)?)))
     {
-        // "2 Mars 12.50" and "Mayo 2.19" are items.
+        // "2 Mars 12.50" and "Mayo 2.19" are line items, not dates.
         let has_cents = matches!(after.as_bytes(), [b'.' | b',', b'0'..=b'9', ..]);
         let is_price = last.len() == 2 && (has_cents || (b.text.len() <= 2 && gaps[1] != "'"));
         return only(Date::new(year(last)?, month, day).filter(|_| !is_price));
@@ -217,7 +217,7 @@ fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Dat
     if !has_units && !matches!(gaps, ["/", "/"] | ["-", "-"] | [".", "." | "," | ".'"] | ["", ""]) {
         return None;
     }
-    // Numbers with only blanks between them are columns.
+    // Numbers separated only by spaces are columns, not a date.
     if gaps[0].is_empty() && a.end() != b.start {
         return None;
     }

@@ -13,7 +13,7 @@ const SUGGESTIONS_MAX: usize = 5;
 pub(super) const TOTAL: &str = include_str!("../../lists/total.txt");
 const FINAL: &str = include_str!("../../lists/final.txt");
 const DUE: &str = "due|balance|zahlbetrag|restbetrag|solde|amount|amt";
-/// Alone, these labels name the price of a ticket. In a longer label, they belong to an item.
+/// Labels that denote a ticket price when used alone, but an item price when part of a longer label.
 const PRICES: &str = include_str!("../../lists/prices.txt");
 const NET: &str = include_str!("../../lists/net.txt");
 pub(super) const TAX: &str = include_str!("../../lists/tax.txt");
@@ -33,7 +33,7 @@ const COUNT: &str = "qty|quantity|item|items|artikel|article|articles|*数量*|*
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// A total whose label says that nothing is added to it.
+    /// A total explicitly labelled as final.
     Final,
     Total,
     /// Often the total, but the label can also mean a prepayment or a count.
@@ -45,7 +45,7 @@ pub(super) enum Role {
     Tax,
     /// An amount in the table that lists the tax by rate.
     TaxTable,
-    /// Money that was handed over; there may be change.
+    /// Cash tendered, which may exceed the total.
     Cash,
     Paid,
     Change,
@@ -66,7 +66,7 @@ impl Role {
 pub(super) struct Figure<'a> {
     pub(super) row: &'a Row,
     pub(super) role: Role,
-    /// Without the sign: tills print change and discounts with either sign.
+    /// Absolute value, because tills print change and discounts with either sign.
     pub(super) value: Money,
     pub(super) is_negative: bool,
 }
@@ -117,7 +117,7 @@ fn is_sentence(row: &Row) -> bool {
     row.words.count() > 3 && row.words.position(TOTAL) > Some(0)
 }
 
-/// Whether the last figure is a payment of more than the total. Then a "balance" is the change.
+/// Returns whether the last figure is a payment exceeding the total, in which case "balance" means the change.
 fn is_overpaid(figures: &[Figure]) -> bool {
     let total = figures.iter().rfind(|figure| figure.role.is_total());
     total.zip(figures.last()).is_some_and(|(total, last)| {
@@ -125,7 +125,8 @@ fn is_overpaid(figures: &[Figure]) -> bool {
     })
 }
 
-/// Whether the payments below the last total leave `value`, or a slip repeats one of them.
+/// Returns whether `value` is the balance left after the payments below the last total, or a card slip repeating one of
+/// them.
 fn is_rest(figures: &[Figure], value: Money) -> bool {
     let mut upwards = figures.iter().enumerate().rev().take(FIGURES_MAX);
     let Some((at, total)) = upwards.find(|(_, total)| total.role.is_total()) else { return false };
@@ -157,7 +158,7 @@ pub(super) fn is_tax_heading(row: &Row) -> bool {
     row.amounts.is_empty() && row.words.has(TAX) && row.words.has(TAX_COLUMNS)
 }
 
-/// The role of each amount of `row`.
+/// Classifies each amount in `row`.
 fn roles(row: &Row, above: Option<&Row>) -> Vec<Role> {
     let mut roles: Vec<Role> = Vec::new();
     let mut from = 0;
@@ -169,13 +170,13 @@ fn roles(row: &Row, above: Option<&Row>) -> Vec<Role> {
         } else if has_words(&row.text) {
             roles.last().copied().unwrap_or(Role::Plain)
         } else {
-            // The labels are above their amounts.
+            // Handle labels printed in the row above their amounts.
             let heading = above.filter(|above| above.amounts.is_empty());
             let cells: Vec<_> = heading.into_iter().flat_map(Row::cells).collect();
             if cells.len() == row.amounts.len() { of_label(cells[at]) } else { Role::Plain }
         });
     }
-    // A row that sums several columns has the total in the greatest column.
+    // If one label covers several columns, the largest amount is the total.
     if roles.len() > 1 && from_one_label(row) {
         let greatest = row.amounts.iter().map(|amount| amount.value.abs()).max();
         for (role, amount) in roles.iter_mut().zip(&row.amounts) {

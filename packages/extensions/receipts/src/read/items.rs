@@ -16,7 +16,7 @@ pub(super) struct Items {
     pub(super) list: Vec<Item>,
     pub(super) sum: Money,
     pub(super) last_line: usize,
-    /// Each row of the list has one name and one amount. So the sum is reliable.
+    /// Whether every item row has exactly one name and one amount, which makes the sum reliable.
     pub(super) is_plain: bool,
 }
 
@@ -37,7 +37,7 @@ pub(super) fn find(rows: &[Row], figures: &[Figure]) -> Items {
                 continue;
             }
             _ if is_sum(role) => break,
-            // Above the sums, a "card" or a "bar" is a thing that was bought.
+            // Above the totals, "card" or "bar" is a purchased item rather than a payment method.
             Role::Cash | Role::Paid if next_sum.is_none() => continue,
             Role::Plain | Role::Discount | Role::Cash | Role::Paid => {}
             _ => continue,
@@ -46,7 +46,7 @@ pub(super) fn find(rows: &[Row], figures: &[Figure]) -> Items {
         let own = name(row);
         items.is_plain &= own.is_some() && of_row.len() == 1;
         items.is_plain &= previous.replace(at).is_none_or(|previous| previous + 1 == at);
-        // Many tills print the name, and quantity and price below it.
+        // Many tills print the item name on one row, and the quantity and price on the next.
         let above = rows[..at].iter().rev().take(2).take_while(|above| above.amounts.is_empty());
         let is_unit_price = of_row.len() == 1 && row.words.has("x");
         let Some(name) = own.or_else(|| above.filter(|_| !is_unit_price).find_map(name)) else {
@@ -61,7 +61,7 @@ pub(super) fn find(rows: &[Row], figures: &[Figure]) -> Items {
     items
 }
 
-/// The text before the first amount, without the columns of numbers and currency.
+/// Extracts the item name: the text before the first amount, minus numeric and currency columns.
 fn name(row: &Row) -> Option<String> {
     let end = row.amounts.first().map_or(row.text.len(), |amount| amount.span.start);
     let text = row.text[..end].trim_end_matches([' ', '-']);

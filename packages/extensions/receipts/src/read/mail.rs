@@ -16,7 +16,7 @@ const RECEIPTS: &str = include_str!("../../lists/receipts.txt");
 /// Subject prefixes that show that the sender is not the shop.
 const PASSED_ON: [&str; 9] = ["fwd", "fw", "wg", "tr", "rv", "i", "doorst", "re", "aw"];
 
-/// The headers that help to read a text.
+/// Email headers that help to interpret the body.
 pub(crate) struct Envelope<'a> {
     pub(crate) subject: &'a str,
     /// The sender's display name.
@@ -24,7 +24,7 @@ pub(crate) struct Envelope<'a> {
     pub(crate) day: Option<Date>,
 }
 
-/// The text is a receipt if a label names its total, or if the subject names a receipt.
+/// Parses an email body. It counts as a receipt only if it has a labelled total or the subject mentions a receipt.
 pub(crate) fn read(scan: &Scan, envelope: &Envelope, settings: &Settings) -> Receipt {
     let mut receipt = super::read(scan, settings);
     if !is_labelled(scan, &receipt) && !Words::of(envelope.subject).has(RECEIPTS) {
@@ -39,7 +39,7 @@ pub(crate) fn read(scan: &Scan, envelope: &Envelope, settings: &Settings) -> Rec
     receipt
 }
 
-/// Whether the receipt has a total, and its text has the label of a total. XML always has one.
+/// Returns whether the receipt has a labelled total. A total from XML always counts as labelled.
 pub(crate) fn is_labelled(scan: &Scan, receipt: &Receipt) -> bool {
     let Some(total) = &receipt.total else { return false };
     let Some(line) = total.source.line else { return true };
@@ -49,7 +49,7 @@ pub(crate) fn is_labelled(scan: &Scan, receipt: &Receipt) -> bool {
     figures::of(&rows::of(scan)).iter().any(is_sum)
 }
 
-/// A mail begins with a greeting, where a receipt has the name of the shop.
+/// Uses the sender as the merchant, because an email starts with a greeting rather than the shop's name.
 fn take_sender(sender: Option<&str>, receipt: &mut Receipt) {
     let is_name = |name: &String| !name.contains('@') && Words::of(name).count() > 0;
     let Some(sender) = sender.map(receipt::name).filter(is_name) else { return };
@@ -61,7 +61,7 @@ fn take_sender(sender: Option<&str>, receipt: &mut Receipt) {
     receipt.needs_review.retain(|doubt| doubt.field != Subject::Merchant);
 }
 
-/// The email's date replaces a missing date, and resolves an ambiguous one.
+/// Uses the email's date to fill in a missing date or resolve an ambiguous one.
 fn take_day(day: Option<Date>, receipt: &mut Receipt) {
     let Some(day) = day else { return };
     let doubts = &mut receipt.needs_review;

@@ -1,4 +1,4 @@
-//! Finds the codes and signs of currencies on a receipt, and how much each says about the total.
+//! Finds currency markers (codes and symbols) and ranks them as evidence for the total's currency.
 
 use super::{
     currency::{Codes, is_outside_mark, mark_beside, meanings, without_label},
@@ -10,26 +10,26 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-/// Far from amounts, these marks are parts of names.
+/// Currency codes that are treated as part of a name unless they appear near an amount.
 const NAMES: [&str; 9] = ["BHD", "DIN", "FT", "KC", "KN", "KR", "LEI", "PHP", "TL"];
 
-/// What a mark applies to, from the weakest evidence to the strongest.
+/// What a currency marker applies to, ordered from weakest to strongest evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reach {
     /// An amount that may be a conversion or an exchange rate.
     OtherAmount,
     /// A heading, a note, or several prices above the total.
     Receipt,
-    /// The amount of the total in another row, or two amounts that yield it, like cash and change.
+    /// The total repeated in another row, or two amounts that yield it, like cash and change.
     SameAmount,
     Total,
 }
 
-/// All occurrences of marks with the same meaning.
+/// All occurrences of currency markers with the same meaning.
 pub(super) struct Mark<'a> {
     pub(super) codes: Codes,
     pub(super) reach: Reach,
-    /// The row that shows the mark best.
+    /// The row with the strongest evidence.
     pub(super) row: &'a Row,
     weight: usize,
 }
@@ -40,7 +40,7 @@ impl Mark<'_> {
     }
 }
 
-/// The marks of a receipt, the best first.
+/// Returns the receipt's currency markers, strongest first.
 pub(super) fn of<'a>(rows: &'a [Row], total: &Field<Money>) -> Vec<Mark<'a>> {
     let mut printed = BTreeMap::<Codes, Vec<&Row>>::new();
     for row in rows {
@@ -54,7 +54,7 @@ pub(super) fn of<'a>(rows: &'a [Row], total: &Field<Money>) -> Vec<Mark<'a>> {
     marks
 }
 
-/// `rows` are those that have the mark.
+/// Scores a currency marker, given the `rows` that contain it.
 fn weigh<'a>(codes: Codes, rows: &[&'a Row], total: &Field<Money>) -> Option<Mark<'a>> {
     let amount = total.value.abs();
     let is_owner = |row: &Row| of_total(row, total) == Some(codes);
@@ -96,10 +96,10 @@ fn two_amounts_yield(rows: &[&Row], total: Money) -> bool {
     })
 }
 
-/// The marks in `text`, which is a part of `row`.
+/// Finds the currency markers in `text`, a substring of `row`.
 fn in_text(text: &str, row: &Row, total: &Field<Money>) -> impl Iterator<Item = Codes> {
     text.split(is_outside_mark).filter(|word| !word.is_empty()).filter_map(move |word| {
-        // In other rows, "Fr." is Friday.
+        // "Fr." means francs only in the total's row. Elsewhere it means Friday.
         if word == "Fr" && Some(row.line) == total.source.line {
             return meanings("CHF");
         }

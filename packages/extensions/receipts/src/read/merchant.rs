@@ -7,7 +7,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 /// The name is within this many rows of the top, or in the footer of an invoice.
 const HEAD_ROWS: usize = 12;
 const FOOT_ROWS: usize = 15;
-/// A name with a lower score is a guess, even if something confirms it.
+/// Names scoring below this are treated as guesses, even with confirming evidence.
 const SCORE_MIN: i32 = 6;
 /// The number of lines for a name and its address. A company below them may be the buyer.
 const LETTERHEAD_LINES: usize = 5;
@@ -31,9 +31,10 @@ const SLOGANS: &str = include_str!("../../lists/slogans.txt");
 #[derive(Clone, Copy, Default)]
 struct Evidence {
     score: i32,
-    /// A legal form, a web address, a second mention or a greeting.
+    /// Whether a legal form, web address, second mention or greeting confirms the name.
     is_confirmed: bool,
-    /// A trade or a short legal form. Other lines have such words too, so they confirm only the topmost name.
+    /// Whether the name includes a business type or short legal form. These are common, so they only confirm the
+    /// topmost name.
     is_likely: bool,
 }
 
@@ -53,7 +54,7 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
             let (name, is_introduced) = trimmed(cell);
             let Some(mut evidence) = weigh(name, &domains) else { continue };
             let place = if at < HEAD_ROWS { (6 - names.len() as i32).max(0) } else { imprint };
-            // "Thank you for shopping with us" introduces no name.
+            // In "Thank you for shopping with us", the greeting is not followed by a name.
             let is_introduced =
                 (is_introduced || follows_greeting) && !Words::of(name).is_titled(SLOGANS);
             let is_repeated = at < HEAD_ROWS && is_mentioned(name, &rows[at + 1..]);
@@ -102,7 +103,7 @@ pub(super) fn row_of<'a>(rows: &'a [Row], name: &str) -> Option<&'a Row> {
     rows.iter().find(|row| row.words.letters().contains(words.letters()) && !row.words.has(BUYERS))
 }
 
-/// The reason to doubt the first of `names`, which are sorted by their scores.
+/// Returns why the best candidate is uncertain, if it is. `names` must be sorted by score.
 fn weakness(names: &[(Evidence, Field<String>)]) -> Option<&'static str> {
     let Some((best, name)) = names.first().filter(|(best, _)| best.score >= SCORE_MIN) else {
         return Some("no line looks like the seller's name");
@@ -120,7 +121,7 @@ fn weakness(names: &[(Evidence, Field<String>)]) -> Option<&'static str> {
         .then_some("only its place says that this line is the seller's name")
 }
 
-/// The cell without greeting, address and register number; and whether a greeting was there.
+/// Strips the greeting, address and registration number from `cell`. Also returns whether it had a greeting.
 fn trimmed(cell: &str) -> (&str, bool) {
     let lower = cell.to_ascii_lowercase();
     let start = INTRODUCTIONS.lines().find_map(|phrase| Some(lower.find(phrase)? + phrase.len()));
@@ -164,7 +165,7 @@ fn weigh(name: &str, domains: &[Field<String>]) -> Option<Evidence> {
         // OCR reads a logo as a few letters.
         (letters.len() < 4, -2),
         (words.count() > 1 && !name.contains(char::is_lowercase), 1),
-        // Handwriting and specks come out in lowercase.
+        // OCR reads handwriting and specks as lowercase letters.
         (name.contains(char::is_lowercase) && !name.contains(char::is_uppercase), -2),
     ];
     let score = points.iter().filter(|(holds, _)| *holds).map(|(_, points)| points).sum();
@@ -172,13 +173,13 @@ fn weigh(name: &str, domains: &[Field<String>]) -> Option<Evidence> {
     Some(Evidence { score, is_confirmed, is_likely: has_trade || has_ending })
 }
 
-/// "Bistro & Cafe" is only a part of a name.
+/// Returns whether `text` is only a business type, like "Bistro & Cafe", and so not a complete name.
 fn is_only_trade(text: &str) -> bool {
     let mut words = text.split(' ').map(Words::of).filter(|word| word.count() > 0).peekable();
     words.peek().is_some() && words.all(|word| category::trades().any(|list| word.is(list)))
 }
 
-/// If a row is little more than the legal form, or follows a trade, the name begins in the row above.
+/// Prepends the row above if `name` is little more than a legal form, or if that row is a business type.
 fn completed(name: &str, above: Option<&Row>) -> String {
     let is_form = |word: Words| word.letters().len() < 3 || word.is(LEGAL_FORMS);
     let is_rest = name.starts_with(['(', '&'])

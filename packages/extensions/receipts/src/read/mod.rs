@@ -1,21 +1,21 @@
-//! The reader: a pure function from the output of OCR to a receipt.
+//! Parses OCR output into a receipt, without side effects.
 //!
 //! ```text
-//!   rows, words, amounts   the text, taken apart
-//!   figures                each amount with the role that its label gives it
+//!   rows, words, amounts   tokenisation
+//!   figures                classifies each amount by its label
 //!   total, checks, tax     the amounts that labels and arithmetic agree on
 //!   tip                    a tip that was paid on top of the total
-//!   marks                  the codes and signs of currencies, and what each applies to
+//!   marks                  currency codes and symbols, and what each applies to
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
 //!   seller                 the numbers and address that identify a seller without its name
-//!   mail                   the text of a mail, with its sender and its day
-//!   proposal               the checks of a model's values
+//!   mail                   an email's body, sender and date
+//!   proposal               validates values proposed by a model
 //!   xml                    ZUGFeRD and Factur-X, which need none of the above
 //! ```
 //!
-//! No rule names a shop.
+//! There are no shop-specific rules.
 
 mod amounts;
 mod category;
@@ -61,7 +61,7 @@ const GUESS: &str = "the values are from a scanner's hidden text; compare them w
 const CREDIT_NOTES: &str = include_str!("../../lists/credit_notes.txt");
 const REFUNDED: &str = include_str!("../../lists/refunded.txt");
 
-/// Whether OCR has passed on the hidden text of a scanner, which has the confidence 0.
+/// Returns whether the text comes from a scanner's hidden text layer, which OCR reports with confidence 0.
 pub(crate) fn is_guess(scan: &Scan) -> bool {
     scan.lines.iter().any(|line| line.confidence == 0.0 && line.text.contains(char::is_numeric))
 }
@@ -105,7 +105,7 @@ fn sign_refund(rows: &[Row], total: &mut Field<Money>) -> Option<Doubt> {
     Some(Doubt::new(Subject::Total, reason).between([total.value, -total.value]))
 }
 
-/// If a total is `proposed`, the reading has that total, or none.
+/// Parses the printed rows. If a total is `proposed`, the result has either that total or none.
 fn printed(rows: &[Row], proposed: Option<Money>, settings: &Settings) -> Receipt {
     let figures = figures::of(rows);
     let mut doubts = Vec::new();
@@ -123,7 +123,7 @@ fn printed(rows: &[Row], proposed: Option<Money>, settings: &Settings) -> Receip
     }
     let country = region::country(rows);
     let currency = currency::find(rows, &total, country, settings, &mut doubts);
-    // A currency that is a guess or a setting says nothing about this receipt's dates.
+    // Only a printed currency is evidence for the date order, not a guessed or configured one.
     let is_printed = doubts.iter().all(|doubt| doubt.field != Subject::Currency)
         && currency.as_ref().is_some_and(|currency| currency.source.line.is_some());
     let code = value(&currency);

@@ -1,7 +1,7 @@
 //! Validates the values that a model proposes.
 //!
-//! The text of a receipt can steer a model. So a value counts only if the reader finds it in the text, and only
-//! where the reader has a doubt of its own. The value then still needs review.
+//! Receipt text can contain prompt injection. A value is therefore accepted only if it appears in the text and the
+//! parser was uncertain about that field. Accepted values still need review.
 
 use super::{
     Scan, currency, dates, merchant, printed,
@@ -19,7 +19,7 @@ use std::fmt::Display;
 
 const NOT_PRINTED: &str = "the text does not show this value";
 
-/// The answer of a model. An empty text stands for a value that the model has not found.
+/// A model's response. An empty string means that the value was not found.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Proposal {
@@ -64,7 +64,7 @@ fn shown<T: Clone>(row: Option<&Row>, value: &T) -> Checked<T> {
     row.map(|row| row.field(value.clone())).ok_or(NOT_PRINTED)
 }
 
-/// The reader decides the sign, as for its own total.
+/// Validates a proposed total. The parser determines its sign, not the model.
 fn total_in(rows: &[Row], total: Money, settings: &Settings) -> Checked<Money> {
     if !rows.iter().flat_map(|row| &row.amounts).any(|amount| amount.value.abs() == total.abs()) {
         return Err(NOT_PRINTED);
@@ -79,7 +79,7 @@ struct Scales<'a> {
 }
 
 impl Scales<'_> {
-    /// Whether `text` has replaced the reader's `own` value.
+    /// Validates the proposed `text`, and returns whether it replaced the parser's `own` value.
     fn weigh<T: Display + PartialEq>(
         &mut self,
         subject: Subject,

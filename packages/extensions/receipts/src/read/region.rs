@@ -9,7 +9,7 @@ const ADDRESS_ROWS: usize = 20;
 /// The country of a receipt, or the countries that share a currency.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Country<'a> {
-    /// Two codes, if the country has changed its currency lately.
+    /// The currency code, or two codes if the country recently changed currency.
     pub(super) currencies: &'static str,
     order: Order,
     /// The first row that points to the country.
@@ -20,10 +20,10 @@ pub(super) struct Country<'a> {
 
 const COUNTRIES: &str = include_str!("../../lists/countries.txt");
 
-/// Words of receipts in languages that put the day first.
+/// Common receipt words in languages that use day-first dates.
 const DAY_FIRST_WORDS: &str = include_str!("../../lists/day_first.txt");
 
-/// The country that most rows point to.
+/// Returns the country indicated by the most rows.
 pub(super) fn country(rows: &[Row]) -> Option<Country<'_>> {
     let (head, rest) = rows.split_at(rows.len().min(ADDRESS_ROWS));
     let foot = &rest[rest.len().saturating_sub(ADDRESS_ROWS)..];
@@ -48,7 +48,7 @@ pub(super) fn country(rows: &[Row]) -> Option<Country<'_>> {
     Some(Country { is_sure, ..best })
 }
 
-/// Whether `text` has a code of this `form`, in which `#` is a digit and `@` a capital.
+/// Returns whether `text` contains the pattern `form`, where `#` matches a digit and `@` an uppercase letter.
 fn has_code(text: &str, form: &str) -> bool {
     let fits = |(wanted, read): (u8, &u8)| match wanted {
         b'#' => read.is_ascii_digit(),
@@ -71,7 +71,7 @@ pub(super) struct Leaning {
     pub(super) is_sure: bool,
 }
 
-/// If address, currency and language agree, they decide. Otherwise the owner's setting decides.
+/// Infers the date order from the address, currency and language if they agree. Falls back to the owner's setting.
 pub(super) fn order(
     rows: &[Row],
     country: Option<Country>,

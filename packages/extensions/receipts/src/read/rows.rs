@@ -46,7 +46,7 @@ impl Row {
     }
 }
 
-/// The rows that are not empty.
+/// Splits the scan into rows, skipping empty ones.
 pub(super) fn of(scan: &Scan) -> Vec<Row> {
     let mut rows: Vec<_> = scan.text.lines().take(ROWS_MAX).map(|text| (text, vec![])).collect();
     for line in &scan.lines {
@@ -73,7 +73,7 @@ pub(super) fn of(scan: &Scan) -> Vec<Row> {
     rows
 }
 
-/// If the amounts have a decimal comma, "18.30" beside a date is a time.
+/// Discards times parsed as amounts. If amounts use a decimal comma, "18.30" next to a date is a time.
 fn drop_times(rows: &mut [Row]) {
     let has_comma = |row: &Row| {
         let mut numbers = row.amounts.iter().map(|amount| row.text[amount.span.clone()].as_bytes());
@@ -90,7 +90,7 @@ fn drop_times(rows: &mut [Row]) {
     }
 }
 
-/// OCR prints "1O,50" and "24.O3.2025". If such a word has no other letter, its O is a zero.
+/// Replaces the letter O with zero in otherwise numeric words, fixing OCR errors like "1O,50" and "24.O3.2025".
 fn with_zeros(text: &str) -> String {
     let words = text.split_inclusive([' ', ':']).map(|word| {
         let is_number = word.chars().all(|c| c == 'O' || !c.is_alphabetic())

@@ -11,9 +11,9 @@ const DIGITS_MIN: usize = 7;
 /// Only this many trailing digits are compared, since the country prefix is optional.
 const DIGITS_MAX: usize = 9;
 
-/// The address is the one below `name_line`.
+/// Extracts the seller's identifiers, using the address below `name_line`.
 pub(super) fn find(rows: &[Row], name_line: Option<usize>) -> Seller {
-    // The buyer's numbers are the same on the invoices of all sellers.
+    // Skip the buyer's numbers, which are the same on every seller's invoices.
     let names_buyer = |row: &Row| row.words.has(merchant::BUYERS);
     let is_buyers = |at: usize| rows[..=at].iter().rev().take(PARTY_ROWS).any(names_buyer);
     let own = (0..rows.len()).filter(|at| rows[*at].amounts.is_empty() && !is_buyers(*at));
@@ -30,7 +30,8 @@ pub(super) fn find(rows: &[Row], name_line: Option<usize>) -> Seller {
     }
 }
 
-/// "Table No 5" and "Bon No 2" also contain an address keyword.
+/// Returns whether the row is a street address. A keyword is not enough, since "Table No 5" and "Bon No 2" also contain
+/// one.
 pub(super) fn is_street(Row { words, text, .. }: &Row) -> bool {
     let is_long = words.letters().len() > 7 && text.contains(char::is_numeric);
     is_long && words.has(merchant::STREETS) && !words.has(merchant::NO_NAMES)

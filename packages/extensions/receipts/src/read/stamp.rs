@@ -1,11 +1,11 @@
-//! Finds the time and the number of a receipt.
+//! Extracts the time of purchase and the receipt number.
 
 use super::{rows::Row, words::Words};
 use crate::receipt::{self, Field};
 
 const NUMBERED: &str = include_str!("../../lists/numbered.txt");
 
-/// The time that is nearest to the date. A time far from the date is often an opening hour.
+/// Finds the time printed closest to the date. Times further away are often opening hours.
 pub(super) fn time(rows: &[Row], date_line: Option<usize>) -> Option<Field<String>> {
     let date_line = date_line?;
     let near = rows.iter().filter(|row| row.line.abs_diff(date_line) <= 2);

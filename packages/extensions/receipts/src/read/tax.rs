@@ -15,7 +15,7 @@ use crate::{
 const SHARE_MAX: f64 = 0.3;
 const RATES_MAX: usize = 16;
 
-/// Whether `tax` can be the tax in `total`.
+/// Returns whether `tax` is a plausible share of `total`.
 pub(crate) fn fits(tax: Money, total: Money) -> bool {
     let most = total.times(SHARE_MAX);
     (most.min(Money::ZERO)..=most.max(Money::ZERO)).contains(&tax)
@@ -69,7 +69,7 @@ pub(super) fn find(
     readings.iter().find(leaves_net).or(readings.first()).cloned()
 }
 
-/// The figure of a row that is the tax on another figure of the row, or the tax in it.
+/// Finds the figure that equals the tax on another figure in the row, taken as either net or gross.
 fn by_rate<'a>(row: &'a [Figure<'a>], rates: &[f64]) -> Option<&'a Figure<'a>> {
     let own = amounts::rates(&row.first()?.row.text).map(|(rate, _)| rate).take(1);
     own.chain(rates.iter().copied()).find_map(|rate| {
@@ -81,12 +81,12 @@ fn by_rate<'a>(row: &'a [Figure<'a>], rates: &[f64]) -> Option<&'a Figure<'a>> {
     })
 }
 
-/// Equal amounts are separate taxes if their dates differ, or if one is a state tax.
+/// Returns a deduplication key. Equal amounts are separate taxes if their dates differ or one is a state tax.
 fn occasion(row: &Row) -> (Option<Date>, bool) {
     (dates::first(row), row.words.has("sgst|utgst|pst|state"))
 }
 
-/// The ways to sum `taxes`, the likeliest first. A row may repeat another row, or sum the others.
+/// Returns candidate sums of `taxes`, most likely first. A row may duplicate another or be the sum of the others.
 fn sums(taxes: &[&Figure]) -> Vec<Field<Money>> {
     let Some(greatest) = taxes.iter().max_by_key(|tax| tax.value) else { return Vec::new() };
     let all = taxes.iter().map(|tax| tax.value).sum();

@@ -1,4 +1,4 @@
-//! A tip below the total. The tip counts if the receipt shows that it was paid.
+//! Detects a tip below the total, which is included only if the receipt shows that it was paid.
 
 use super::{
     checks,

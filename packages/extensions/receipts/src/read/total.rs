@@ -12,11 +12,11 @@ use crate::{
 };
 use std::cmp::Reverse;
 
-/// A figure, and the evidence that the figure is the total.
+/// A candidate for the total, with its supporting evidence.
 struct Candidate<'a> {
     figure: &'a Figure<'a>,
     score: i32,
-    /// The payment agrees.
+    /// Whether a payment matches this amount.
     is_paid: bool,
     /// The amount equals the money tendered minus the change, or a tax confirms it.
     is_computed: bool,
@@ -33,7 +33,7 @@ pub(super) fn find(
     proposed: Option<Money>,
     doubts: &mut Vec<Doubt>,
 ) -> Option<Field<Money>> {
-    // If no label ends the list of items, the list includes the total. Its sum then refutes nothing.
+    // Without a labelled total, the item list includes the total itself, so its sum cannot be used as a check.
     let has_sum = figures.iter().any(|figure| figure.role.is_total() || figure.role == Role::Due);
     let items = if proposed.is_some() && !has_sum { &Items::default() } else { items };
     let settled = checks::settled(figures);
@@ -108,7 +108,7 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
     Candidate { figure, score, is_paid, is_computed, is_repeated, is_superseded, follows_from_net }
 }
 
-/// A reason for doubt, and the other reading if there is one.
+/// Why a total is uncertain, and the alternative amount, if any.
 type Objection = (String, Option<Money>);
 
 fn rival(best: &Candidate, others: &[Candidate]) -> Option<Objection> {
@@ -117,7 +117,7 @@ fn rival(best: &Candidate, others: &[Candidate]) -> Option<Objection> {
         totals
             .any(|rest| rest.figure.value != part && part + rest.figure.value == best.figure.value)
     };
-    // Receipts that lie side by side share their rows.
+    // Receipts photographed side by side end up in the same rows.
     let is_beside = |total: &Candidate| {
         total.figure.row.amounts.len() > 1 && !figures::from_one_label(total.figure.row)
     };
@@ -152,7 +152,7 @@ fn contradiction(
     if let Some(rest) = settled.first().filter(|rest| !best.is_paid && !is_owed(**rest)) {
         return Some((format!("the money given less the change is {rest}"), Some(*rest)));
     }
-    // OCR loses an item more often than it misreads two amounts alike.
+    // OCR is more likely to miss an item than to misread two amounts identically.
     if best.figure.row.is_seen && (best.is_paid || (best.is_computed && best.is_repeated)) {
         return None;
     }
@@ -167,7 +167,7 @@ fn contradiction(
     let below = &figures[figures.partition_point(|figure| figure.row.line <= items.last_line)..];
     let is_printed = below.iter().any(|figure| figure.value == sum && figure.role != Role::Cash);
     let steps = &below[..below.partition_point(|figure| figure.row.line < best.figure.row.line)];
-    // A list with a sum above each group has every amount twice.
+    // If each group of items has a subtotal above it, the list adds up to twice the total.
     let adds_up = is_printed || sum == total + total || checks::leads(sum, steps, total);
     (!adds_up && (items.is_plain || !best.is_repeated))
         .then(|| (format!("the items add up to {sum}"), Some(sum)))

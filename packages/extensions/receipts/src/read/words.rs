@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeMap};
 
-/// For each byte, the phrases that may begin with it, and whether they may begin inside a word.
+/// Phrases indexed by first byte, each with a flag for whether it may start mid-word.
 type Index = Vec<Vec<(bool, &'static str)>>;
 
 thread_local! {
@@ -10,7 +10,7 @@ thread_local! {
     static INDEXES: RefCell<BTreeMap<*const str, Index>> = RefCell::default();
 }
 
-/// The letters of a text in lower case and without accents, and the bounds of its words.
+/// Text normalised to lowercase letters without accents, plus its word boundaries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Words {
     letters: String,
@@ -24,7 +24,7 @@ impl Words {
         let mut before = ' ';
         let mut chars = text.chars().peekable();
         while let Some(mut c) = chars.next() {
-            // OCR prints T0TAL.
+            // Fix OCR errors like T0TAL.
             if c == '0' && before.is_alphabetic() && chars.peek().is_some_and(|c| c.is_alphabetic())
             {
                 c = if before.is_uppercase() { 'O' } else { 'o' };
@@ -92,7 +92,7 @@ impl Words {
     }
 
     fn is_at(&self, phrase: &str, mut at: usize) -> bool {
-        // In a short phrase, a look-alike would make another word.
+        // Match short phrases exactly, since one look-alike letter could form a different word.
         let is_lenient = phrase.len() >= 5;
         let fits =
             |wanted: u8, read: u8| wanted == read || (is_lenient && is_misread(wanted, read));

@@ -1,7 +1,6 @@
 //! Reads the Cross Industry Invoice of ZUGFeRD 1, ZUGFeRD 2 and Factur-X.
 //!
-//! The versions differ in namespaces and in the first words of some names. So an element is found
-//! by the end of its local name.
+//! The versions use different namespaces and name prefixes, so elements are matched by the suffix of their local name.
 
 use super::Attachment;
 use crate::{
@@ -12,13 +11,13 @@ use crate::{
 };
 use roxmltree::{Document, Node, ParsingOptions};
 
-/// The credit notes of UNTDID 1001. Their amounts are positive and mean money back.
+/// UNTDID 1001 codes for credit notes, whose positive amounts are refunds.
 const CREDIT_NOTES: [&str; 8] = ["81", "83", "261", "262", "296", "308", "381", "396"];
 const NODES_MAX: u32 = 500_000;
-/// The parser recurses. An invoice is about ten elements deep.
+/// Nesting limit for the recursive parser. Real invoices are about ten elements deep.
 const DEPTH_MAX: usize = 64;
 
-/// The invoice in `file`; none if the file is some other XML. An error completes "the XML ...".
+/// Parses the invoice in `file`, or returns `None` for other XML. Error messages are worded to follow "the XML".
 pub(super) fn read(file: &Attachment) -> Result<Option<Receipt>, String> {
     if !file.text.contains("CrossIndustry") && !file.text.contains("ExchangedDocument") {
         return Ok(None);

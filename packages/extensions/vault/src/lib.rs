@@ -1,6 +1,6 @@
-//! The extension `vault`: moves each file below `/documents` that has the mark `vault.keep` to `/vault`.
+//! The `vault` extension, which moves files tagged `vault.keep` from `/documents` to `/vault`.
 //!
-//! The node encrypts a file when it moves under a policy that demands encryption.
+//! The node encrypts a file when it is moved to a path whose policy requires encryption.
 
 use althing_sdk::{extension, extension::*, info, warn};
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ const DOCUMENTS: &str = "/documents";
 const VAULT: &str = "/vault";
 
 struct Vault {
-    /// The last path that a resync has finished.
+    /// Resync cursor: the last path processed.
     after: Option<String>,
 }
 
@@ -20,7 +20,7 @@ impl Extension for Vault {
 
     fn on_event(&mut self, client: &Client, event: Event) -> Result<Progress> {
         match event {
-            // A marked file that moves into the folder is `Written`.
+            // Moving an already tagged file into the folder produces a `Written` event.
             Event::Entry(Change {
                 kind: ChangeKind::Metadata | ChangeKind::Written, path, ..
             }) => {
@@ -57,7 +57,7 @@ fn lock_away(client: &Client, entry: &Entry) -> Result<()> {
     match moved.optional() {
         Ok(Some(moved)) => info!("{path}: is now {}", moved.path),
         Ok(None) => {}
-        // A path that the vault cannot take must not hold up the other files.
+        // Skip an invalid destination path so that it does not block other files.
         Err(error) if error.kind() == Kind::Invalid => warn!("{path}: stays: {}", error.message()),
         Err(error) => return Err(error),
     }

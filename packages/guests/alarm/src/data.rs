@@ -1,4 +1,4 @@
-//! The messages and the state of an alarm. The nodes compile this file too, so both sides agree.
+//! Alarm message and state types. This file is also compiled into the node, which keeps both sides in sync.
 //!
 //! Times are milliseconds since the Unix epoch, by the log's clock.
 
@@ -14,11 +14,11 @@ data! {
         Set { rule: Rule, at_ms: u64 },
         /// Removes the alarm.
         Remove { by: String, at_ms: u64 },
-        /// The series is too high, too low or silent. `after` must equal the state's `changes`.
+        /// The series is above or below its limits, or has stopped reporting. `after` must equal `State::changes`.
         Trouble { trouble: Trouble, after: u64, at_ms: u64 },
         /// The series is within its limits again.
         Back { value: f64, after: u64, at_ms: u64 },
-        /// The realm's timer for this time has fired.
+        /// The timer set for `at_ms` has fired.
         Due { at_ms: u64 },
         /// A node has tried to deliver the notice `id` to a receiver.
         Tried { id: String, delivery: Delivery },
@@ -29,13 +29,13 @@ data! {
     pub struct State {
         /// Null until the first `set`.
         pub rule: Option<Rule>,
-        /// A removed alarm stays only to send its last notices.
+        /// Whether the alarm was removed. It is then kept only to deliver pending notices.
         pub removed: bool,
         /// Counts changes to the rule and to the status of the series.
         pub changes: u64,
-        /// Trouble that has not lasted long enough yet.
+        /// A violation that has not yet lasted long enough to fire the alarm.
         pub waiting: Option<Trouble>,
-        /// Oldest first. If the last firing has no end, the alarm is on.
+        /// Recent firings, oldest first. The alarm is active if the last one has not ended.
         pub firings: Vec<Firing>,
         /// The number of notices evicted by newer ones before they were delivered.
         pub lost: u64,
@@ -43,13 +43,13 @@ data! {
 
     /// The user's configuration of an alarm.
     pub struct Rule {
-        /// An actor does not know its own id, and the ids of firings begin with this name.
+        /// Prefix for firing ids, needed because an actor cannot read its own id.
         #[schemars(length(min = 1, max = 64))]
         pub name: String,
         pub condition: Condition,
-        /// How long trouble must last before the alarm fires.
+        /// How long a violation must last before the alarm fires.
         pub for_ms: u64,
-        /// How long the series must be back within its limits. The node enforces this.
+        /// How long the series must be within its limits before the alarm clears. Enforced by the node.
         pub calm_ms: u64,
         /// Each is `mqtt` or `webhook:NAME`.
         #[schemars(length(max = 5))]
@@ -68,17 +68,17 @@ data! {
         pub silent: bool,
     }
 
-    /// A series outside its limits, or without values.
+    /// A violation: the series is outside its limits or has stopped reporting.
     pub struct Trouble {
         pub cause: Cause,
         pub since_ms: u64,
-        /// The value that the node saw beyond the limit.
+        /// The out-of-range value.
         pub value: Option<f64>,
-        /// Why a silent series has no value, if the node knows.
+        /// Why the series stopped reporting, if known.
         pub reason: Option<String>,
     }
 
-    /// The kind of trouble.
+    /// The kind of violation.
     #[derive(Copy, Eq)]
     pub enum Cause {
         Above,
@@ -102,11 +102,11 @@ data! {
         pub notice: Notice,
     }
 
-    /// The reason for the end of a firing.
+    /// Why a firing ended.
     pub enum End {
         /// The series is within its limits again.
         Back { value: f64 },
-        /// The trouble has another cause now, which has a firing of its own.
+        /// The cause changed, which started a new firing.
         Superseded,
         /// A person changed the condition.
         Changed { by: String },
@@ -132,21 +132,21 @@ data! {
     /// The status of a delivery.
     #[derive(Copy, Eq)]
     pub enum Fate {
-        /// The leader has to send the notice.
+        /// Pending delivery by the leader.
         Owed,
         Sent,
-        /// The rule no longer names the receiver, and the leader has given up.
+        /// The receiver was removed from the rule, and the leader has stopped retrying.
         Dropped,
     }
 }
 
 impl State {
-    /// The firing that has no end yet.
+    /// Returns the active firing, if any.
     pub fn on(&self) -> Option<&Firing> {
         self.firings.last().filter(|firing| firing.off.is_none())
     }
 
-    /// The time at which the waiting trouble has lasted long enough.
+    /// Returns when the pending violation will fire the alarm.
     pub fn due_ms(&self) -> Option<u64> {
         Some(self.waiting.as_ref()?.since_ms.saturating_add(self.rule.as_ref()?.for_ms))
     }
@@ -160,7 +160,7 @@ impl Firing {
 }
 
 impl Notice {
-    /// The deliveries that the leader still has to make.
+    /// Returns the pending deliveries.
     pub fn owed(&self) -> impl Iterator<Item = &Delivery> {
         self.deliveries.iter().filter(|delivery| delivery.fate == Fate::Owed)
     }

@@ -1,13 +1,13 @@
-//! An alarm: "tell me when the freezer is above -15 for ten minutes, or silent".
+//! An alarm actor, for rules like "notify me if the freezer is above -15 for ten minutes, or stops reporting".
 //!
 //! `althing alarm set` creates one actor of this program for each alarm. The actor demonstrates three patterns:
 //!
-//! - **Take changes, not readings.** Each message is a step of the history. So the leader's node compares the
-//!   readings with the rule, and sends only `trouble` and `back`.
-//! - **Let the realm keep the time.** An actor has no clock. While trouble waits, the node sets a timer of the
-//!   realm that sends `due`. The timer outlives the node.
-//! - **Keep an outbox.** An actor has no network. It writes each notice into its state, with an id. The leader
-//!   sends the notice, and then says `tried`. If the leader dies in between, the next one finds the same notice.
+//! - **Send changes, not readings.** Every message is recorded in the actor's history, so the leader checks readings
+//!   against the rule and sends only `trouble` and `back`.
+//! - **Use realm timers.** An actor has no clock. While a violation is pending, the node sets a realm timer that sends
+//!   `due`. The timer survives a node failure.
+//! - **Keep an outbox.** An actor has no network access, so it stores each notice in its state with an id. The leader
+//!   delivers the notice, then sends `tried`. If the leader fails in between, its successor retries the same notice.
 //!
 //! ```text
 //!           trouble             due
@@ -60,11 +60,11 @@ impl Actor for Alarm {
         Ok(state)
     }
 
-    /// A late `due` or `tried` is harmless, and is not refused: a refused timer would leave a dead letter.
+    /// Accepts late `due` and `tried` messages. They are harmless, and rejecting a timer would create a dead letter.
     fn message_contract(message: &Message, state: &State) -> Result<()> {
         if let Message::Trouble { after, .. } | Message::Back { after, .. } = message {
             ensure!(state.rule.is_some() && !state.removed, "the alarm has no rule");
-            // The sender is a deposed leader, or evaluated the previous rule.
+            // Reject stale messages, sent by a deposed leader or based on the previous rule.
             let changes = state.changes;
             ensure!(
                 *after == changes,
@@ -97,7 +97,7 @@ fn take_trouble(state: &mut State, mut trouble: Trouble, at_ms: u64) {
         }
         return;
     }
-    // The wait must not restart each time the sensor of a warm freezer drops out.
+    // Keep the original start time, so that an intermittent sensor cannot keep restarting the delay.
     if let Some(waiting) = &state.waiting {
         trouble.since_ms = waiting.since_ms;
     }
@@ -106,7 +106,7 @@ fn take_trouble(state: &mut State, mut trouble: Trouble, at_ms: u64) {
 }
 
 fn fire_if_due(state: &mut State, at_ms: u64) {
-    // The timer may belong to an earlier wait.
+    // Ignore a stale timer from an earlier violation.
     if state.due_ms().is_some_and(|due_ms| due_ms <= at_ms)
         && let Some(trouble) = state.waiting.take()
     {
@@ -128,7 +128,7 @@ fn fire(state: &mut State, trouble: Trouble, at_ms: u64) {
     }
 }
 
-/// Ends the wait or the firing, if there is one.
+/// Clears the pending violation or ends the active firing, if any.
 fn end(state: &mut State, why: End, at_ms: u64) {
     state.waiting = None;
     let Some(firing) = state.firings.last_mut().filter(|firing| firing.off.is_none()) else {

@@ -61,7 +61,7 @@ impl Freezer {
 }
 
 #[test]
-fn trouble_must_last_and_the_timer_of_an_earlier_wait_does_nothing() {
+fn alarm_fires_after_the_delay_and_ignores_stale_timers() {
     let mut freezer = Freezer::new(600);
     freezer.trouble("above", 0);
     freezer.back(100);
@@ -86,7 +86,7 @@ fn a_sent_notice_stays_sent() {
 }
 
 #[test]
-fn another_cause_continues_a_wait_and_supersedes_a_firing() {
+fn changed_cause_keeps_the_delay_running_and_supersedes_an_active_firing() {
     let mut freezer = Freezer::new(600);
     freezer.trouble("above", 0);
     freezer.trouble("silent", 500);
@@ -109,7 +109,7 @@ fn a_new_rule_ends_a_firing_only_if_the_condition_differs_and_notifies_the_old_r
 }
 
 #[test]
-fn a_removed_alarm_ends_and_accepts_no_updates() {
+fn removed_alarm_clears_and_rejects_updates() {
     let mut freezer = Freezer::new(0);
     freezer.trouble("above", 5);
     freezer.send(json!({"remove": {"by": "me", "at_ms": 6}}));

@@ -1,12 +1,12 @@
 //! Named counters: the smallest useful contract.
 //!
-//! A counter is a key with eight bytes, its value in little-endian order.
+//! Each counter is stored under its own key as eight little-endian bytes.
 
 use althing_sdk::{Contract, Error, Reply, Result, contract, db, methods, reply};
 
 /// The maximum length of a counter's name.
 const NAME_BYTES_MAX: usize = 256;
-/// Counters on one page of `list`.
+/// Maximum page size for `list`.
 const LIST_MAX: u32 = 500;
 
 methods! {
@@ -14,16 +14,16 @@ methods! {
     pub enum Call {
         /// Adds `by` to the counter `name`.
         Increment {
-            /// The counter; `default` when left out.
+            /// The counter's name. Defaults to `default`.
             #[serde(default = "default_name")]
             name: String,
-            /// How much; 1 when left out.
+            /// The amount to add. Defaults to 1.
             #[serde(default = "one")]
             by: u64,
         },
-        /// Sets the counter `name` to zero and forgets it.
+        /// Resets the counter `name` to zero by deleting it.
         Reset {
-            /// The counter; `default` when left out.
+            /// The counter's name. Defaults to `default`.
             #[serde(default = "default_name")]
             name: String,
         },
@@ -33,15 +33,15 @@ methods! {
 methods! {
     /// Queries.
     pub enum Query {
-        /// The value of the counter `name`; zero when nobody ever incremented it.
+        /// Returns the value of the counter `name`, or zero if it was never incremented.
         Value {
-            /// The counter; `default` when left out.
+            /// The counter's name. Defaults to `default`.
             #[serde(default = "default_name")]
             name: String,
         },
-        /// Counters in the order of their names, as pairs of name and value.
+        /// Lists counters as (name, value) pairs, sorted by name.
         List {
-            /// Only those after this name.
+            /// Start after this name.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 500.

@@ -27,7 +27,7 @@ data! {
             #[schemars(length(min = 1, max = 64))]
             account: String,
         },
-        /// All the money that this ledger will ever have.
+        /// Issues the ledger's entire money supply. Allowed only once.
         Issue {
             to: String,
             #[schemars(range(min = 1, max = MONEY_MAX))]

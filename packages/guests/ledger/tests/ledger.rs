@@ -8,7 +8,7 @@ use althing_sdk::{
 use ledger::{Ledger, Message, State};
 use proptest::prelude::*;
 
-/// A ledger with 1,000 in it, all of it alice's.
+/// Creates a ledger in which alice holds the entire supply of 1,000.
 fn bank() -> Stage {
     let mut stage = Stage::new();
     stage.spawn::<Ledger>("bank").unwrap();
@@ -20,7 +20,7 @@ fn bank() -> Stage {
 }
 
 #[test]
-fn money_moves() {
+fn transfers_update_balances() {
     let mut stage = bank();
     let state =
         stage.send("bank", json!({"transfer": {"from": "alice", "to": "bob", "amount": 300}}));
@@ -92,7 +92,7 @@ fn messages() -> impl Strategy<Value = Message> {
 
 proptest! {
     #[test]
-    fn no_messages_create_money(messages in prop::collection::vec(messages(), 0..40)) {
+    fn money_supply_is_conserved_for_any_messages(messages in prop::collection::vec(messages(), 0..40)) {
         let mut stage = bank();
         for message in messages {
             let _ = stage.send("bank", message);

@@ -1,4 +1,4 @@
-//! The placement program that we ship: copies for small or hot capsules, shards for large media.
+//! The bundled placement program. Replicates small or hot capsules, and erasure-codes large media.
 //!
 //! The argument `scheme`, like `2+1` or `3`, forces one scheme on all capsules of a policy.
 
@@ -7,7 +7,8 @@ use althing_sdk::placement::{Capsule, Decision, Facts, Scheme};
 /// Sharding smaller capsules saves little, and each shard costs a file. A put of unknown size reports exactly this
 /// size.
 const LARGE_BYTES_MIN: u64 = 4 << 20;
-/// A node with a copy reads locally. A node with a shard has to ask other nodes.
+/// Read count at which a capsule is hot. Full copies can be read locally, while shards must be fetched from other
+/// nodes.
 const HOT_READS_MIN: u32 = 100;
 const COPIES: u8 = 3;
 const MEDIA: [&str; 3] = ["audio", "image", "video"];
@@ -49,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn large_media_get_the_shards_that_the_nodes_allow() {
+    fn erasure_scheme_for_large_media_depends_on_node_count() {
         assert_eq!(decide(&film(300)), Ok(Decision::erasure(4, 2)));
         assert_eq!(decide(&film(6)), Ok(Decision::erasure(4, 2)));
         assert_eq!(decide(&film(3)), Ok(Decision::erasure(2, 1)));

@@ -11,7 +11,7 @@ use althing_sdk::{Actor, Result, actor, data, ensure};
 data! {
     /// A message to a runner.
     pub enum Message {
-        /// Who gets the baton next.
+        /// Sets the runner that receives the baton next.
         Next { runner: String },
         /// Takes the baton and passes it on for this many more legs.
         Run {
@@ -23,7 +23,7 @@ data! {
     /// A runner.
     #[derive(Default)]
     pub struct State {
-        /// Who gets the baton next.
+        /// The runner that receives the baton next.
         pub next: Option<String>,
         /// How many times this runner has had the baton.
         #[schemars(range(min = 0))]

@@ -5,7 +5,7 @@ use althing_sdk::{serde_json::json, testing::Stage};
 use relay::Relay;
 
 #[test]
-fn a_baton_goes_round_and_stops() {
+fn baton_stops_after_the_last_leg() {
     let mut stage = Stage::new();
     for (runner, next) in [("a", "b"), ("b", "c"), ("c", "a")] {
         stage.spawn::<Relay>(runner).unwrap();

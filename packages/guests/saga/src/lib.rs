@@ -33,20 +33,20 @@ data! {
         },
         /// Makes the actor an agency. It needs all three ids, because an actor does not know its own.
         Organise { agency: String, first: String, second: String },
-        /// To an agency: book one of each.
+        /// To an agency: book one item from each inventory.
         Book {
             #[schemars(length(min = 1, max = 64))]
             order: String,
         },
-        /// To an inventory: hold an item for `order`, and tell `agency`.
+        /// To an inventory: reserve an item for `order` and reply to `agency`.
         Reserve { order: String, agency: String, leg: Leg },
         /// To an inventory: release the item held for `order`.
         Release { order: String, agency: String, leg: Leg },
-        /// To an agency: an item is held.
+        /// To an agency: the item was reserved.
         Reserved { order: String, leg: Leg },
-        /// To an agency: there is nothing left.
+        /// To an agency: the inventory is sold out.
         Refused { order: String, leg: Leg },
-        /// To an agency: nothing is held any more.
+        /// To an agency: the reservation was released.
         Released { order: String, leg: Leg },
     }
 

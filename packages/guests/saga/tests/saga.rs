@@ -1,4 +1,4 @@
-//! Bookings that go through, and bookings that are undone.
+//! Tests successful and rolled-back bookings.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -29,7 +29,7 @@ fn free(stage: &Stage, id: &str) -> Value {
 }
 
 #[test]
-fn a_booking_takes_one_of_each() {
+fn booking_reserves_one_item_from_each_inventory() {
     let mut stage = realm(2, 2);
     assert_eq!(book(&mut stage, "o1"), "booked");
     assert_eq!((free(&stage, "hotel"), free(&stage, "airline")), (json!(1), json!(1)));
@@ -37,7 +37,7 @@ fn a_booking_takes_one_of_each() {
 }
 
 #[test]
-fn when_the_second_refuses_the_first_releases_its_item() {
+fn first_reservation_is_released_if_the_second_fails() {
     let mut stage = realm(3, 1);
     let ended: Vec<_> = ["o1", "o2", "o3"].map(|order| book(&mut stage, order)).into();
     assert_eq!(ended, ["booked", "failed", "failed"]);
@@ -47,7 +47,7 @@ fn when_the_second_refuses_the_first_releases_its_item() {
 }
 
 #[test]
-fn when_the_first_refuses_the_second_is_not_asked() {
+fn second_reservation_is_skipped_if_the_first_fails() {
     let mut stage = realm(0, 5);
     assert_eq!(book(&mut stage, "o1"), "failed");
     assert_eq!(free(&stage, "airline"), 5);

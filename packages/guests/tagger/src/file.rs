@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
-    /// Its path, with `/` between the names.
+    /// The `/`-separated path.
     pub path: String,
-    /// Its size in bytes.
+    /// Size in bytes.
     pub size: u64,
     /// When it was last modified, in microseconds since the Unix epoch.
     pub modified_us: u64,
@@ -28,7 +28,7 @@ pub enum Kind {
     Directory,
     /// A symbolic link.
     Symlink,
-    /// A socket, a pipe, a device.
+    /// Any other type, such as a socket, pipe or device.
     Other,
 }
 
@@ -38,6 +38,6 @@ pub(crate) struct Record {
     pub(crate) size: u64,
     pub(crate) modified_us: u64,
     pub(crate) kind: Kind,
-    /// Sorted.
+    /// The file's tags, sorted.
     pub(crate) tags: Vec<String>,
 }

@@ -52,7 +52,7 @@ methods! {
             /// New files, and files that changed.
             #[serde(default)]
             upserts: Vec<File>,
-            /// Paths of files that are gone; unknown ones are ignored.
+            /// Paths of deleted files. Unknown paths are ignored.
             #[serde(default)]
             removes: Vec<String>,
         },
@@ -66,25 +66,25 @@ methods! {
         ByTag {
             /// The tag.
             tag: String,
-            /// Only paths after this one.
+            /// Start after this path.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
             #[serde(default = "page_default")]
             limit: u32,
         },
-        /// Tags in use, `{"tag", "files"}`.
+        /// Lists the tags in use as `{"tag", "files"}`.
         Tags {
-            /// Only tags after this one.
+            /// Start after this tag.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
             #[serde(default = "page_default")]
             limit: u32,
         },
-        /// Rules, `{"tag", "rule"}`.
+        /// Lists the rules as `{"tag", "rule"}`.
         Rules {
-            /// Only rules of tags after this one.
+            /// Start after this tag.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.

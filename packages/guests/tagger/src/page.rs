@@ -4,16 +4,16 @@ use crate::rule::Rule;
 use althing_sdk::{Error, Reply, Result, db, reply, serde_json};
 use serde::Serialize;
 
-/// Items on one page.
+/// Maximum items per page.
 const ITEMS_MAX: u32 = 1_000;
 /// The maximum size of a page's items, so that the page fits the output limit.
 const BYTES_MAX: usize = 56 << 10;
 
-/// A part of an ordered list.
+/// One page of sorted results.
 #[derive(Debug, Serialize)]
 pub(crate) struct Page {
     items: Vec<Item>,
-    /// There is more after the last one.
+    /// Whether another page follows.
     more: bool,
 }
 
@@ -42,7 +42,7 @@ impl Page {
         item: impl Fn(String, &[u8]) -> Result<Item>,
     ) -> Result<Reply> {
         let limit = limit.clamp(1, ITEMS_MAX);
-        // One more than is asked for, to know whether there is more.
+        // Fetch one extra item to detect another page.
         let mut scan = db::scan(prefix).page(limit + 1);
         if let Some(after) = after {
             scan = scan.after([prefix, after.as_bytes()].concat());

@@ -1,4 +1,4 @@
-//! Which files get a tag.
+//! Rules that select the files for a tag.
 
 use crate::file::Kind;
 use althing_sdk::{Result, ensure};
@@ -12,8 +12,8 @@ const TEXT_BYTES_MAX: usize = 256;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Rule {
-    /// Globs with `*`, `**`, `?`, `[a-z]` and `{a,b}`. One without `/` is matched with the name of
-    /// the file, one with `/` with its whole path.
+    /// Globs supporting `*`, `**`, `?`, `[a-z]` and `{a,b}`. A glob containing `/` matches the full path. Others match
+    /// the file name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     globs: Vec<String>,
     /// Extensions without the dot; case does not matter.
@@ -56,7 +56,7 @@ impl Rule {
         Ok(())
     }
 
-    /// Does the rule match, at the time `now_us`?
+    /// Returns whether the rule matches the file at time `now_us`.
     pub(crate) fn matches(
         &self,
         path: &str,
@@ -80,7 +80,7 @@ impl Rule {
                 }))
     }
 
-    /// A name that starts with its only dot has no extension.
+    /// Checks the file's extension. Dotfiles like `.profile` have none.
     fn has_extension(&self, name: &str) -> bool {
         let Some((stem, extension)) = name.rsplit_once('.') else { return false };
         !stem.is_empty() && self.extensions.iter().any(|one| one.eq_ignore_ascii_case(extension))

@@ -26,7 +26,7 @@ const META: &str = "m";
 
 const RULES_MAX: usize = 256;
 const TAG_BYTES_MAX: usize = 64;
-/// A path must fit a key, with the longest tag before it.
+/// Maximum path length that fits in an index key alongside the longest tag.
 const PATH_BYTES_MAX: usize = 4_096 - TAGGED.len() - TAG_BYTES_MAX - 1;
 
 /// The file count and retagging progress.
@@ -70,7 +70,7 @@ pub(crate) struct Status {
 ///
 /// [`save`]: Self::save
 pub(crate) struct Store {
-    /// In the order of their tags.
+    /// Rules, keyed by tag.
     rules: BTreeMap<String, Rule>,
     meta: Meta,
     saved: Meta,
@@ -231,7 +231,7 @@ impl Store {
             .collect()
     }
 
-    /// Writes a file, and its tags where they differ from those of `old`.
+    /// Stores a file record and updates the index for tags that differ from `old`.
     fn write(&mut self, path: &str, old: Option<&Record>, new: &Record) -> Result<()> {
         db::put_json(file_key(path), new)?;
         let had = old.map_or(&[][..], |old| &old.tags);
@@ -268,7 +268,7 @@ pub(crate) fn tagged_key(tag: &str, path: &str) -> Vec<u8> {
     [TAGGED.as_bytes(), tag.as_bytes(), b"\0", path.as_bytes()].concat()
 }
 
-/// A count of files.
+/// Decodes a stored file count.
 pub(crate) fn count(bytes: &[u8]) -> Result<u64> {
     let bytes = bytes.try_into().map_err(|_| "a count in the state has not eight bytes")?;
     Ok(u64::from_le_bytes(bytes))

@@ -1,4 +1,4 @@
-//! Tagging as a client sees it, natively.
+//! Tests the tagger's public interface, compiled natively.
 
 #![allow(clippy::unwrap_used)]
 
@@ -24,7 +24,7 @@ fn by_tag(realm: &mut Realm, tag: &str) -> Value {
     query(realm, "by_tag", json!({"tag": tag}))["items"].take()
 }
 
-/// Files, index and counts agree, whatever happened before.
+/// Asserts that the file records, tag index and counts are consistent.
 fn check(realm: &mut Realm) {
     let mut counts = std::collections::BTreeMap::<String, u64>::new();
     let mut files = 0;
@@ -75,7 +75,7 @@ fn rules_tag_files() {
 }
 
 #[test]
-fn changed_rules_reach_all_files_in_steps() {
+fn rule_changes_retag_all_files_incrementally() {
     let mut realm = Realm::new();
     for batch in 0..3 {
         let upserts: Vec<Value> =
@@ -132,7 +132,7 @@ fn pages_are_sorted_and_complete() {
 }
 
 #[test]
-fn ages_count_from_the_time_of_the_call() {
+fn file_age_is_relative_to_the_call_time() {
     let mut realm = Realm::new();
     realm.context.timestamp_us = 10_000_001;
     apply(&mut realm, "set_rule", json!({"tag": "old", "rule": {"age_min_s": 60}}));

@@ -4,10 +4,10 @@ use althing_sdk::{Error, Result, context};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use std::fmt;
 
-/// Longest id of a program.
+/// Maximum length of a program id.
 const PROGRAM_BYTES_MAX: usize = 64;
 
-/// A holder, as text: `key:` and 64 hexadecimal digits, or `program:` and a program's id.
+/// An account id: either `key:` followed by 64 hex digits, or `program:` followed by a program id.
 ///
 /// Each account has one canonical spelling, so that tokens cannot be sent to an unusable variant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -20,7 +20,7 @@ impl Account {
         Self(context::caller().to_string())
     }
 
-    /// Reads the text form.
+    /// Parses an account id.
     ///
     /// # Errors
     /// If `text` is not a valid account.
@@ -40,7 +40,7 @@ impl Account {
         )))
     }
 
-    /// The text form.
+    /// Returns the account id as a string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -74,7 +74,7 @@ mod tests {
     use super::Account;
 
     #[test]
-    fn an_account_has_one_spelling() {
+    fn only_canonical_account_ids_are_accepted() {
         let hex = "0123456789abcdef".repeat(4);
         for text in [format!("key:{hex}"), "program:shop-2".into(), "program:a".into()] {
             assert_eq!(Account::parse(text.clone()).map(|a| a.to_string()), Ok(text));

@@ -60,7 +60,7 @@ impl<'de> Deserialize<'de> for Amount {
     }
 }
 
-/// Reads the text of an amount.
+/// Serde visitor that parses an amount from a decimal string.
 struct Digits;
 
 impl Visitor<'_> for Digits {
@@ -88,7 +88,7 @@ mod tests {
     use althing_sdk::serde_json;
 
     #[test]
-    fn an_amount_is_digits_in_quotes() {
+    fn amount_is_serialised_as_a_decimal_string() {
         for amount in [0, 1, u64::MAX.into(), u128::MAX] {
             let json = format!("\"{amount}\"");
             assert_eq!(serde_json::from_str::<Amount>(&json).unwrap(), Amount(amount));

@@ -4,7 +4,7 @@ use crate::{Account, Amount};
 use althing_sdk::{Reply, Result, events, reply};
 use serde::Serialize;
 
-/// An event. Its fields are its data, as a JSON object.
+/// A token event. Its fields are serialised as a JSON object to form the payload.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Event<'a> {
@@ -20,7 +20,7 @@ pub(crate) enum Event<'a> {
         from: &'a Account,
         to: &'a Account,
         amount: Amount,
-        /// Who moved it, when it was not `from`.
+        /// The account that made the transfer, if not `from`.
         #[serde(skip_serializing_if = "Option::is_none")]
         spender: Option<&'a Account>,
     },

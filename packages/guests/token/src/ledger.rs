@@ -28,7 +28,7 @@ pub(crate) struct Token {
     pub(crate) owner: Account,
 }
 
-/// The token.
+/// Loads the token's metadata.
 ///
 /// # Errors
 /// When `init` was not called.
@@ -45,7 +45,7 @@ pub(crate) fn create(token: &Token) -> Result<()> {
     db::put_json(TOKEN, token)
 }
 
-/// Writes a token that changed.
+/// Saves updated token metadata.
 pub(crate) fn store(token: &Token) -> Result<()> {
     db::put_json(TOKEN, token)
 }
@@ -69,7 +69,7 @@ pub(crate) fn transfer(from: &Account, to: &Account, amount: Amount) -> Result<(
     ensure!(!is_paused()?, "transfers are paused by the owner of the token");
     ensure!(!is_frozen(from)?, "{from} is frozen by the owner of the token");
     let left = debited(from, amount)?;
-    // Otherwise the second of the two writes below would undo the first.
+    // Skip self-transfers, where the second write below would overwrite the first.
     if from == to {
         return Ok(());
     }

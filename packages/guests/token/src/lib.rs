@@ -1,4 +1,4 @@
-//! A token: transfers, allowances, an owner who mints.
+//! A token contract with transfers, allowances and owner-only minting.
 //!
 //! The first caller of `init` becomes the owner, so call it right after deploying, or grant `token/init` to no one
 //! else. An account is a key or a program. Only the account itself, or a spender that it approved, can move its tokens.
@@ -115,7 +115,7 @@ methods! {
         },
         /// Nonzero balances, sorted by account.
         Balances {
-            /// Only those after this one.
+            /// Start after this account.
             #[serde(default)]
             after: Option<Account>,
             /// The page size, up to 500.
@@ -126,7 +126,7 @@ methods! {
         Allowances {
             /// The account that gave the allowances.
             owner: Account,
-            /// Only those after this one.
+            /// Start after this spender.
             #[serde(default)]
             after: Option<Account>,
             /// The page size, up to 500.

@@ -1,26 +1,26 @@
-//! Pages of accounts and amounts.
+//! Pagination for balances and allowances.
 
 use crate::{Account, Amount};
 use althing_sdk::{Error, Result, db};
 use serde::Serialize;
 
-/// Rows on a page.
+/// Maximum rows per page.
 const LIMIT_MAX: u32 = 500;
 
 pub(crate) fn limit_max() -> u32 {
     LIMIT_MAX
 }
 
-/// Rows in the order of the accounts.
+/// One page of rows, sorted by account.
 #[derive(Debug, Serialize)]
 pub(crate) struct Page {
     items: Vec<(String, Amount)>,
-    /// There are more after the last one.
+    /// Whether another page follows.
     more: bool,
 }
 
 impl Page {
-    /// The amounts at `prefix`, whose keys end in an account, after the account `after`.
+    /// Reads a page of amounts keyed by `prefix` plus account, starting after the account `after`.
     pub(crate) fn read(prefix: &str, after: Option<&Account>, limit: u32) -> Result<Self> {
         let limit = limit.clamp(1, LIMIT_MAX);
         // Fetch one extra row to detect another page.

@@ -1,4 +1,4 @@
-//! The token as its holders see it, natively.
+//! Tests the token's public interface, compiled natively.
 
 #![allow(clippy::unwrap_used)]
 
@@ -176,7 +176,7 @@ fn the_supply_cannot_overflow() {
 }
 
 #[test]
-fn balances_come_in_pages() {
+fn balances_are_paginated() {
     let mut realm = made();
     for who in 2..9 {
         call(&mut realm, OWNER, "transfer", json!({"to": account(who), "amount": "1"})).unwrap();
@@ -220,8 +220,8 @@ fn instruction() -> impl Strategy<Value = (u8, &'static str, Value)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// Whatever happens, the balances add up to the supply, which only `mint` raises and only `burn`
-    /// lowers; a transfer changes two balances at most, by the amount.
+    /// Invariants: balances sum to the supply, only `mint` and `burn` change the supply, and a transfer changes at most
+    /// two balances, each by its amount.
     #[test]
     fn tokens_are_conserved(instructions in prop::collection::vec(instruction(), 1..60)) {
         let mut realm = made();

@@ -1,4 +1,4 @@
-//! BLAKE3 over many calls.
+//! Incremental BLAKE3 hashing across contract calls.
 //!
 //! A `blake3::Hasher` cannot be stored. But the hash is a binary tree, and a block whose size is a power of
 //! two is one of its subtrees. So the state between two blocks is the hashes of the complete subtrees: one
@@ -18,14 +18,14 @@ pub(crate) const BLOCK_BYTES: u64 = 64 << 10;
 pub(crate) struct Subtrees(Vec<ChainingValue>);
 
 impl Subtrees {
-    /// Adds the block at `offset`. More blocks must follow, because only the last block makes the root.
+    /// Adds a non-final block at `offset`. The final block must go to `finish`, which computes the root.
     pub(crate) fn push(&mut self, offset: u64, block: &[u8]) {
         let merges = (offset / BLOCK_BYTES).trailing_ones() as usize;
         let merged = join(&self.0.split_off(self.0.len() - merges), subtree(offset, block));
         self.0.push(merged);
     }
 
-    /// The hash of all blocks, given the last one.
+    /// Adds the final block and returns the root hash.
     pub(crate) fn finish(&self, offset: u64, block: &[u8]) -> Hash {
         match self.0.split_first() {
             Some((left, rest)) => {

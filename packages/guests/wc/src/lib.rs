@@ -1,4 +1,4 @@
-//! Lines, words and BLAKE3 of a capsule of any size.
+//! Computes the line count, word count and BLAKE3 hash of a capsule of any size.
 //!
 //! One call has fuel for only a few MiB, so `count` reads one step and saves a cursor in `db`. Repeat the instruction
 //! until the reply says `done`:
@@ -7,8 +7,8 @@
 //! althing call wc count '{"path": "/books/moby.txt"}' --capsule /books/moby.txt
 //! ```
 //!
-//! `wc` holds the capsule from the first step to the last. If someone deletes or replaces the path in
-//! between, name the `id` from the last answer in `--capsule`, and the count goes on with the old version.
+//! `wc` keeps a hold on the capsule until the count finishes. If the path is deleted or replaced meanwhile, pass the
+//! `id` from the last reply to `--capsule` to continue with the old version.
 
 mod hash;
 mod text;
@@ -19,22 +19,22 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use text::Tally;
 
-/// The bytes that one instruction reads. Reads are charged by whole chunks, so the fuel must also cover a 3 MiB chunk
-/// at each end of the step.
+/// Maximum bytes read per instruction. Reads are charged per chunk, so the fuel must also cover a 3 MiB chunk at each
+/// end of the step.
 pub const STEP_BYTES_MAX: u64 = 6 << 20;
 
 methods! {
     /// Instructions.
     pub enum Call {
-        /// Counts the next step of a capsule. The instruction must name the capsule. Repeat until `done`.
+        /// Counts the next part of a capsule, which the instruction must declare. Repeat until `done`.
         Count {
             path: String,
             /// Sets a step smaller than 6 MiB. Rounded up to a multiple of 64 KiB.
             step_bytes: Option<u64>,
         },
-        /// Writes a finished count as a new capsule of text. The instruction must be one with capsules.
+        /// Writes a finished count to a new text capsule. Requires an instruction with capsule access.
         WriteReport { path: String },
-        /// Drops the count of a path, and releases its capsules.
+        /// Deletes the count for a path and releases its capsules.
         Forget { path: String },
     }
 }
@@ -44,18 +44,18 @@ methods! {
     pub enum Query {
         /// The count so far.
         Progress { path: String },
-        /// The text of the capsule that `write_report` wrote.
+        /// Returns the report created by `write_report`.
         Report { path: String },
     }
 }
 
-/// The answer of `count` and `progress`.
+/// The reply to `count` and `progress`.
 #[derive(Serialize, Deserialize)]
 struct Progress {
-    /// The version of the capsule.
+    /// Id of the capsule version being counted.
     id: String,
     size: u64,
-    /// Bytes so far.
+    /// Bytes processed so far.
     bytes: u64,
     lines: u64,
     words: u64,
@@ -70,7 +70,7 @@ struct Cursor {
     progress: Progress,
     is_in_word: bool,
     subtrees: Subtrees,
-    /// The id of the report, which `wc` holds.
+    /// Id of the report capsule, on which `wc` keeps a hold.
     report: Option<String>,
 }
 

@@ -1,12 +1,11 @@
-//! Lines and words. A line ends with `\n`. A word is a run of bytes other than ASCII white space.
+//! Counts lines and words. A line ends with `\n`. A word is a run of bytes other than ASCII whitespace.
 //!
-//! Each operator costs fuel, so the loop looks at eight bytes at once. A mask has the top bit of a byte set
-//! if the byte matches.
+//! To save fuel, the loop processes eight bytes at a time. Masks have the top bit set in each matching byte.
 
 const EACH_BYTE: u64 = u64::from_le_bytes([1; 8]);
 const TOP_BITS: u64 = EACH_BYTE << 7;
 
-/// The count of one block.
+/// Line and word counts for one block.
 pub(crate) struct Tally {
     pub(crate) lines: u64,
     /// Words that begin in the block.
@@ -16,7 +15,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Counts `block`. `is_in_word` comes from the block before.
+    /// Counts `block`. `is_in_word` is carried over from the previous block.
     pub(crate) fn of(block: &[u8], is_in_word: bool) -> Self {
         let (groups, rest) = block.as_chunks::<8>();
         let (mut lines, mut words) = (0, 0);
@@ -37,9 +36,9 @@ impl Tally {
     }
 }
 
-/// The mask of the bytes from `first` to `last`, which are both ASCII.
+/// Returns a mask of the bytes in the ASCII range `first..=last`.
 fn between(bytes: u64, first: u8, last: u8) -> u64 {
-    // Without its top bit, no byte carries into the next byte.
+    // Clear the top bits so that the addition cannot carry between bytes.
     let at_least = |low: u8| (bytes & !TOP_BITS).wrapping_add(EACH_BYTE * u64::from(0x80 - low));
     at_least(first) & !at_least(last + 1) & !bytes & TOP_BITS
 }

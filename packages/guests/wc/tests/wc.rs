@@ -50,7 +50,7 @@ fn counts_and_hash_are_correct_for_each_tree_shape() {
 }
 
 #[test]
-fn a_word_at_the_edge_of_a_step_counts_once() {
+fn word_spanning_two_steps_is_counted_once() {
     for edge in ["ab", "a ", " b", "  "] {
         let content = format!("{}{edge}", " ".repeat(BLOCK - 1));
         let mut realm = realm_with(content.as_bytes());
@@ -61,7 +61,7 @@ fn a_word_at_the_edge_of_a_step_counts_once() {
 }
 
 #[test]
-fn a_step_has_a_limit() {
+fn step_size_is_capped() {
     let mut realm = realm_with(&vec![b'a'; STEP_BYTES_MAX as usize + 1]);
     for step in [0, STEP_BYTES_MAX + 1] {
         let args = json!({"path": "/a", "step_bytes": step}).to_string();
@@ -71,7 +71,7 @@ fn a_step_has_a_limit() {
 }
 
 #[test]
-fn a_count_ends_with_the_version_that_it_began_with() {
+fn count_finishes_on_the_original_capsule_version() {
     let old = noise(BLOCK + 9);
     let mut realm = realm_with(&old);
     let first = realm.apply_with::<Wc>("count", ONE_BLOCK, &["/a"]).unwrap();
@@ -85,7 +85,7 @@ fn a_count_ends_with_the_version_that_it_began_with() {
 }
 
 #[test]
-fn the_report_is_a_capsule_and_nothing_stays_held() {
+fn report_is_stored_as_a_capsule_without_leaking_holds() {
     let mut realm = realm_with(b"one two\n");
     realm.apply_with::<Wc>("count", PATH, &["/a"]).unwrap();
     assert!(realm.query::<Wc>("report", PATH).unwrap_err().contains("no report"));

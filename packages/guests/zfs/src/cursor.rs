@@ -1,15 +1,15 @@
-//! Reading a tree in the order of its names. A cursor loads a node only when it must look inside.
+//! Iterates over a tree in name order, loading nodes lazily.
 
 use crate::node::{File, Item, Node, NodeId, Slot};
 use althing_sdk::Result;
 
 pub(crate) struct Cursor {
-    /// The rest of the tree, the next slot last. Each slot comes with the level of its node.
+    /// Stack of unvisited slots, each with its node's level.
     ahead: Vec<(u8, Slot)>,
 }
 
 impl Cursor {
-    /// A cursor at the first name that is not before `start`.
+    /// Creates a cursor at the first name greater than or equal to `start`.
     pub(crate) fn at(root: Option<NodeId>, start: &[u8]) -> Result<Self> {
         let mut cursor = Self { ahead: Vec::new() };
         root.iter().try_for_each(|root| cursor.enter(*root))?;
@@ -37,7 +37,7 @@ impl Cursor {
         self.ahead.pop();
     }
 
-    /// Takes the next slot if it is a file. Otherwise enters its child.
+    /// Returns the next slot if it is a file. Otherwise descends into the child node.
     pub(crate) fn step(&mut self) -> Result<Option<(String, File)>> {
         match self.ahead.pop() {
             Some((_, Slot { name, item: Item::File(file) })) => Ok(Some((name, file))),
@@ -62,7 +62,7 @@ impl Cursor {
     }
 }
 
-/// The file with exactly this name.
+/// Looks up a file by exact name.
 pub(crate) fn find(root: Option<NodeId>, name: &str) -> Result<Option<File>> {
     let mut cursor = Cursor::at(root, name.as_bytes())?;
     if cursor.peek().is_none_or(|(_, slot)| slot.name != name) {

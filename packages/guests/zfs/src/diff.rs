@@ -1,4 +1,4 @@
-//! The differences between two trees. A node that both trees share is never loaded.
+//! Compares two trees without loading their shared nodes.
 
 use crate::{
     cursor::{Cursor, behind},
@@ -9,7 +9,7 @@ use althing_sdk::{Reply, Result};
 use serde::Serialize;
 use std::cmp::Ordering;
 
-/// A page ends after this many equal files. Two trees can have equal files in nodes that they do not share.
+/// Maximum unchanged files scanned per page. Unshared nodes can still contain identical files.
 const EQUAL_FILES_MAX: u32 = 20_000;
 
 #[derive(Serialize)]

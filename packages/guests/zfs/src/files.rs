@@ -1,4 +1,4 @@
-//! Files by their paths: finding one, and changing several in one call.
+//! File lookup by path, and batched updates.
 
 use crate::{
     cursor,
@@ -24,7 +24,7 @@ pub(crate) fn require(path: &str) -> Result<File> {
     })
 }
 
-/// The dataset of a path that may be written, and the name inside the dataset.
+/// Validates a path for writing, and splits it into dataset and file name.
 pub(crate) fn place(path: &str) -> Result<(&str, &str)> {
     let length = path.len();
     ensure!(length <= PATH_BYTES_MAX, "path: has {length} bytes; use at most {PATH_BYTES_MAX}");
@@ -35,7 +35,7 @@ pub(crate) fn place(path: &str) -> Result<(&str, &str)> {
         !is_snapshot(dataset),
         "path {path}: lies in a snapshot, which never changes; clone it"
     );
-    // Nodes could not open such a path.
+    // Reject path components that a node could not open.
     let is_odd = |part| matches!(part, "." | ".." | ".vdfs");
     ensure!(
         !name.contains(char::is_control) && !name.split('/').any(is_odd),
@@ -44,7 +44,7 @@ pub(crate) fn place(path: &str) -> Result<(&str, &str)> {
     Ok((dataset, name))
 }
 
-/// The changes of one call. [`find`] sees them only after [`Changes::save`].
+/// Pending changes for one call, invisible to [`find`] until [`Changes::save`].
 #[derive(Default)]
 pub(crate) struct Changes {
     editor: Editor,
@@ -57,10 +57,10 @@ impl Changes {
         self.set(path, Some(File::new(&capsules::hold(capsule)?)?)).map(drop)
     }
 
-    /// Removes `path`. True if the path was there.
+    /// Removes `path` and returns whether it existed.
     pub(crate) fn remove(&mut self, path: &str) -> Result<bool> {
         place(path)?;
-        // For a missing name, no node is copied and no dataset is made.
+        // Check first, so that removing a missing file does not copy nodes or create a dataset.
         Ok(find(path)?.is_some() && self.set(path, None)?)
     }
 
@@ -70,7 +70,7 @@ impl Changes {
         shares::free(FREED_SLOTS).map(drop)
     }
 
-    /// True if `path` had a file before.
+    /// Sets or removes the file at `path`, and returns whether one existed.
     fn set(&mut self, path: &str, file: Option<File>) -> Result<bool> {
         let (dataset, name) = place(path)?;
         let volume = match self.datasets.entry(dataset.to_owned()) {

@@ -1,13 +1,13 @@
-//! A file tree with datasets, snapshots and clones. The contract keeps names, and capsules keep the bytes.
+//! A file tree with datasets, snapshots and clones. The contract stores file names, and capsules store the contents.
 //!
-//! Each dataset is a B+ tree of names in `db`. Trees share their nodes, so a snapshot is one more reference to a
-//! root. Nodes of the realm show the files below `/zfs` through `get`, `list` and `write`, and check the caller's
-//! grants at each path. A direct call has no such check, so a grant for a method reaches all datasets.
+//! Each dataset is a B+ tree of names in `db`. Trees share nodes, so a snapshot is just another reference to a root.
+//! The realm serves the files under `/zfs` through `get`, `list` and `write`, checking the caller's grants for each
+//! path. Direct calls skip that check, so a grant for a method applies to all datasets.
 //!
 //! ```text
 //!   volume    datasets and snapshots      files, list, diff    paths
-//!   tree      changes of a tree           cursor               reads of a tree
-//!   shares    references, freeing         node                 stored bytes
+//!   tree      tree updates                cursor               tree iteration
+//!   shares    reference counting          node                 node encoding
 //! ```
 
 mod cursor;
@@ -31,10 +31,10 @@ use volume::Volume;
 
 /// The maximum number of paths per `put` or `remove`. Each costs about 95,000 fuel, mostly for its hold.
 pub const PATHS_MAX: usize = 2_500;
-/// One `free` frees about this many slots. There is enough fuel even if all have capsules with large records.
+/// Approximate number of slots freed per `free` call. Fits the fuel limit even if every capsule has a large record.
 const FREED_SLOTS: usize = 2_000;
 
-/// A condition of `write`.
+/// A precondition for `write`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Expected {
@@ -45,7 +45,7 @@ pub struct Expected {
 }
 
 methods! {
-    /// Instructions. A path is written in full, like `/zfs/photos/a.jpg`.
+    /// Instructions. Paths are absolute, like `/zfs/photos/a.jpg`.
     pub enum Call {
         /// Links a capsule at the given paths, replacing existing files. A dataset's first file creates it. Replies
         /// with `{"files": paths written}`.
@@ -59,7 +59,7 @@ methods! {
         Move {
             /// The path of the file.
             from: String,
-            /// The new path. A file that is there is replaced.
+            /// The destination path. An existing file is replaced.
             to: String,
         },
         /// Removes files. Replies with `{"files": files removed}`.
@@ -74,7 +74,7 @@ methods! {
             /// The snapshot's own name, like `monday`.
             name: String,
         },
-        /// Makes a new dataset with the files of a snapshot. Replies with the dataset.
+        /// Creates a dataset from a snapshot. Replies with the dataset.
         Clone {
             /// The snapshot, like `photos@monday`.
             snapshot: String,
@@ -88,17 +88,17 @@ methods! {
         },
         /// Removes a snapshot, or a dataset that has no snapshots. Clones are kept. Replies like `free`.
         Destroy {
-            /// Like `photos` or `photos@monday`.
+            /// The dataset or snapshot, like `photos` or `photos@monday`.
             name: String,
         },
-        /// Releases some of the capsules that `rollback` and `destroy` have left without a name. Replies with
-        /// `{"freeing": true}` if another call has more to release.
+        /// Releases a batch of capsules orphaned by `rollback` or `destroy`. Replies with `{"freeing": true}` if more
+        /// remain.
         Free {},
-        /// The transaction of `sys/capsules.write` below `/zfs`. Replies with `{"succeeded": bool}`.
+        /// Handles a `sys/capsules.write` transaction under `/zfs`. Replies with `{"succeeded": bool}`.
         Write {
-            /// If one condition does not hold, nothing changes.
+            /// Preconditions. If any fails, nothing changes.
             expect: Vec<Expected>,
-            /// Paths that have a new capsule during this call.
+            /// Paths for which this transaction provides a new capsule.
             put: Vec<String>,
             /// Paths to remove.
             delete: Vec<String>,
@@ -111,50 +111,50 @@ methods! {
     pub enum Query {
         /// The file at a path, `{"path", "id", "size", "revision"}`, or `null`.
         Get {
-            /// Like `/zfs/photos/a.jpg` or `/zfs/photos@monday/a.jpg`.
+            /// An absolute path, like `/zfs/photos/a.jpg` or `/zfs/photos@monday/a.jpg`.
             path: String,
         },
-        /// Files as in `get`, and folders as `{"path"}`, in the order of their paths.
+        /// Lists files (formatted as in `get`) and folders (as `{"path"}`), sorted by path.
         List {
-            /// Only paths that begin with this text. Snapshots show only if the text has their `@`.
+            /// Path prefix to filter by. Snapshots are listed only if it includes their `@`.
             prefix: String,
             /// Paths that contain this text after the prefix are grouped into a folder.
             #[serde(default)]
             delimiter: Option<String>,
-            /// The `next` of the page before.
+            /// The `next` cursor from the previous page.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
-        /// The files that differ, `{"name", "change"}`. A change is `added`, `removed` or `changed`.
+        /// Lists differing files as `{"name", "change"}`, where `change` is `added`, `removed` or `changed`.
         Diff {
             /// A snapshot or a dataset.
             from: String,
             /// A snapshot or a dataset.
             to: String,
-            /// The `next` of the page before.
+            /// The `next` cursor from the previous page.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
-        /// The datasets, `{"name", "files", "bytes", "created_us"}`. A clone also has its `origin`.
+        /// Lists datasets as `{"name", "files", "bytes", "created_us"}`. Clones also include `origin`.
         Datasets {
-            /// The `next` of the page before.
+            /// The `next` cursor from the previous page.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
             #[serde(default)]
             limit: Option<usize>,
         },
-        /// The snapshots of a dataset, in the form of `datasets`.
+        /// Lists a dataset's snapshots, in the same format as `datasets`.
         Snapshots {
             /// The dataset.
             dataset: String,
-            /// The `next` of the page before.
+            /// The `next` cursor from the previous page.
             #[serde(default)]
             after: Option<String>,
             /// The page size, up to 1,000.
@@ -223,7 +223,7 @@ fn change(paths: &[String], each: impl Fn(&mut Changes, &str) -> Result<bool>) -
 
 fn rename(from: &str, to: String) -> Result<Reply> {
     ensure!(from != to, "file {from}: is at this path already; name another path");
-    // A node rewrites the data if the other dataset's policy requires it. A contract cannot.
+    // Reject moves between datasets. The target's policy may require rewriting the data, which only a node can do.
     ensure!(
         files::place(from)?.0 == files::place(&to)?.0,
         "path {to}: lies in another dataset than {from}; use `althing zfs move`"

@@ -9,7 +9,7 @@ use crate::{
 use althing_sdk::{Reply, Result, bail};
 use serde::Serialize;
 
-/// A file, or a folder if only the path is there.
+/// A listing entry. Folders have only a path.
 #[derive(Serialize)]
 pub(crate) struct Listed {
     path: String,

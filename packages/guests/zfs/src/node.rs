@@ -2,22 +2,22 @@
 
 use althing_sdk::{Error, Result, capsules::Info, context, db};
 
-/// Hexadecimal digits of a capsule's id.
+/// Length of a capsule id in hex digits.
 const ID_BYTES: usize = 64;
 
 pub(crate) type NodeId = u64;
 
-/// A name's capsule. Each file in a stored leaf has one hold of its capsule.
+/// A file's reference to its capsule. Each file in a stored leaf owns one hold on that capsule.
 #[derive(Clone, Copy)]
 pub(crate) struct File {
     pub(crate) id: [u8; ID_BYTES],
     pub(crate) size: u64,
-    /// Index of the entry that wrote the name.
+    /// Index of the log entry that wrote this file.
     pub(crate) revision: u64,
 }
 
 impl File {
-    /// A file that this entry writes.
+    /// Creates a file whose revision is the current log index.
     pub(crate) fn new(held: &Info) -> Result<Self> {
         let id =
             held.id.as_bytes().try_into().map_err(|_| "capsule: has an id of another length")?;
@@ -36,12 +36,12 @@ pub(crate) enum Item {
 }
 
 pub(crate) struct Slot {
-    /// The name of the file, or exactly the first name below the child.
+    /// The file name, or the smallest name in the child's subtree.
     pub(crate) name: String,
     pub(crate) item: Item,
 }
 
-/// A node has at least one slot, and its slots are in the order of their names.
+/// A B+ tree node with at least one slot. Slots are sorted by name.
 pub(crate) struct Node {
     /// 0 for a leaf. Only leaves have files.
     pub(crate) level: u8,

@@ -1,4 +1,4 @@
-//! One page of an answer.
+//! Query pagination.
 
 use althing_sdk::{Reply, Result, ensure, reply, serde_json};
 use serde::Serialize;
@@ -11,7 +11,7 @@ const BYTES_MAX: usize = 48 << 10;
 #[derive(Serialize)]
 pub(crate) struct Page<T> {
     items: Vec<T>,
-    /// If the page is full, the `after` of the next page.
+    /// Cursor for the next page, set once this page is full.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     #[serde(skip)]
@@ -27,7 +27,7 @@ impl<T: Serialize> Page<T> {
         Ok(Self { items: Vec::new(), next: None, limit, bytes: 0 })
     }
 
-    /// Adds the item at `place`.
+    /// Appends `item`. If that fills the page, `place` becomes the cursor for the next one.
     pub(crate) fn push(&mut self, place: &str, item: T) {
         self.bytes += serde_json::to_vec(&item).map_or(0, |json| json.len() + 1);
         self.items.push(item);

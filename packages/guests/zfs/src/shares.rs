@@ -1,14 +1,14 @@
 //! Reference counting and garbage collection for nodes.
 //!
-//! A volume or a parent refers to a node. A node without references keeps its own references and holds until
-//! [`free`] reaches the node. So dropping a tree of any size is one write.
+//! Nodes are referenced by volumes and parent nodes. An unreferenced node keeps its children and capsule holds until
+//! [`free`] collects it, so dropping a tree of any size takes one write.
 
 use crate::node::{Item, Node, NodeId, key};
 use althing_sdk::{Result, capsules, db};
 
-/// References beyond the first one. Most nodes have no row here.
+/// Table of reference counts minus one. Most nodes are unshared and have no row.
 const FURTHER: u8 = b'r';
-/// Nodes without references.
+/// Table of unreferenced nodes awaiting collection.
 const GARBAGE: u8 = b'g';
 
 fn further(id: NodeId) -> Result<u64> {
@@ -33,7 +33,7 @@ pub(crate) fn unshare(id: NodeId) -> Result<()> {
     }
 }
 
-/// Takes the references and holds for a copy of `node`.
+/// Acquires the child references and capsule holds that a copy of `node` needs.
 pub(crate) fn share_slots(node: &Node) -> Result<()> {
     node.slots.iter().try_for_each(|slot| match &slot.item {
         Item::Child(id) => share(*id),

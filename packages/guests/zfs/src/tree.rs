@@ -1,6 +1,6 @@
 //! Copy-on-write B+ trees. An update copies only the shared nodes on the path to its name.
 //!
-//! Nodes are never merged. A node is removed with its last slot, so a tree is never taller than at its largest.
+//! Nodes are never merged, only removed when empty. A tree's height is therefore bounded by its peak size.
 
 use crate::{
     node::{File, Item, Node, NodeId, Slot},
@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 
 /// The maximum slots per node. Copying a shared node takes a reference or a hold for each slot.
 const SLOTS_MAX: usize = 32;
-/// The id of the newest node.
+/// Key of the most recently allocated node id.
 const LAST_ID: &str = "i";
 
-/// The nodes that one call changes. Each is written once, by [`Editor::save`].
+/// Buffers the nodes modified by one call, so that [`Editor::save`] writes each only once.
 #[derive(Default)]
 pub(crate) struct Editor {
-    /// No other tree shares these nodes.
+    /// Modified nodes, none of which is shared with another tree.
     changed: BTreeMap<NodeId, Node>,
     last_id: Option<NodeId>,
 }

@@ -1,4 +1,4 @@
-//! Datasets and snapshots. Both are volumes: a name for the root of a tree.
+//! Datasets and snapshots. Both are volumes, which are named tree roots.
 
 use crate::{node::NodeId, page::Page, shares};
 use althing_sdk::{Error, Reply, Result, bail, context, db, ensure, reply};
@@ -18,7 +18,7 @@ pub(crate) struct Volume {
     pub(crate) files: u64,
     pub(crate) bytes: u64,
     created_us: u64,
-    /// The snapshot of which this dataset is a clone.
+    /// The snapshot that this dataset was cloned from.
     #[serde(skip_serializing_if = "Option::is_none")]
     origin: Option<String>,
     /// `None` if the volume is empty.
@@ -30,17 +30,17 @@ pub(crate) fn is_snapshot(name: &str) -> bool {
     name.contains('@')
 }
 
-/// The keys of datasets, or of snapshots, begin with this text.
+/// Returns the key prefix for datasets or snapshots, depending on `name`.
 fn table(name: &str) -> &'static str {
     if is_snapshot(name) { "s" } else { "d" }
 }
 
-/// The slash makes volumes sort in path order.
+/// Builds a volume's key. The trailing slash makes volumes sort in path order.
 fn key(name: &str) -> String {
     format!("{}{name}/", table(name))
 }
 
-/// The volume of `path`, and the name inside the volume.
+/// Splits `path` into volume and file name.
 pub(crate) fn split(path: &str) -> Option<(&str, &str)> {
     path.strip_prefix(ROOT)?.split_once('/')
 }
@@ -55,7 +55,7 @@ fn check_name(kind: &str, name: &str) -> Result<()> {
 }
 
 impl Volume {
-    /// A dataset without files. It is not saved yet.
+    /// Creates an empty dataset without saving it.
     pub(crate) fn new(name: &str) -> Result<Self> {
         check_name("dataset", name)?;
         let (name, created_us) = (name.to_owned(), context::timestamp_us());
@@ -75,7 +75,7 @@ impl Volume {
         })
     }
 
-    /// The datasets whose names, with a slash, begin with `prefix`. If `prefix` has an `@`, the snapshots.
+    /// Iterates over datasets whose `NAME/` starts with `prefix`, or over snapshots if `prefix` contains `@`.
     pub(crate) fn each(prefix: &str, after: &str) -> impl Iterator<Item = Result<Self>> + use<> {
         let table = table(prefix);
         let rows = db::scan(format!("{table}{prefix}")).after(format!("{table}{after}"));
@@ -94,7 +94,7 @@ impl Volume {
         self.save().map(|()| self)
     }
 
-    /// The volume for callers. They have no use for the root.
+    /// Strips the internal root id for use in a reply.
     fn shown(self) -> Self {
         Self { root: None, ..self }
     }
@@ -108,7 +108,7 @@ fn check_is_free(name: &str) -> Result<()> {
     Ok(())
 }
 
-/// The snapshot `name`, and the name of its dataset.
+/// Loads the snapshot `name`, and returns it with its dataset's name.
 fn require_snapshot(name: &str) -> Result<(Volume, &str)> {
     let Some((dataset, _)) = name.split_once('@') else {
         bail!("snapshot {name:?}: wants DATASET@NAME, like photos@monday");

@@ -1,4 +1,4 @@
-//! The contract against a model of plain maps, in the realm in memory. `ZFS_SEEDS=1000` makes the run long.
+//! Tests the contract against a map-based model in an in-memory realm. Set `ZFS_SEEDS=1000` for a long run.
 
 #![allow(clippy::unwrap_used)]
 
@@ -9,7 +9,7 @@ use althing_sdk::{
 use std::collections::{BTreeMap, BTreeSet};
 use zfs::{NAME_BYTES_MAX, PAGE_ITEMS_MAX, PATH_BYTES_MAX, PATHS_MAX, Zfs};
 
-/// The id of the capsule of each name.
+/// Maps file names to capsule ids.
 type Files = BTreeMap<String, String>;
 
 struct Pool {
@@ -36,7 +36,7 @@ impl Pool {
         self.realm.query::<Zfs>(method, &args.to_string()).unwrap()
     }
 
-    /// The items of all pages.
+    /// Runs a paginated query and collects all items.
     fn all(&mut self, method: &str, mut args: Value) -> Vec<Value> {
         let mut items = Vec::new();
         loop {
@@ -59,7 +59,7 @@ impl Pool {
         (1..).find(|_| self.call("free", json!({})).unwrap()["freeing"] == false).unwrap()
     }
 
-    /// The rows of the keyspace that a call changes.
+    /// Makes a call and returns the number of rows it changed.
     fn writes(&mut self, method: &str, args: Value) -> usize {
         let before = self.realm.db.clone();
         self.call(method, args).unwrap();
@@ -73,7 +73,7 @@ impl Pool {
         (self.random >> 33) as usize % bound
     }
 
-    /// Names that follow each other, so that whole nodes fill and empty.
+    /// Generates consecutive names, so that entire nodes are filled or emptied.
     fn names(&mut self) -> Vec<String> {
         let most = [3, 40, 900][self.below(3)];
         let first = self.below(1_500);
@@ -194,7 +194,7 @@ impl Pool {
 }
 
 #[test]
-fn random_calls_agree_with_the_model_and_leave_nothing_behind() {
+fn random_calls_match_the_model_without_leaks() {
     for seed in 0..std::env::var("ZFS_SEEDS").map_or(3, |seeds| seeds.parse().unwrap()) {
         println!("seed {seed}");
         let mut pool = Pool::new(seed);
@@ -214,7 +214,7 @@ fn random_calls_agree_with_the_model_and_leave_nothing_behind() {
 }
 
 #[test]
-fn snapshot_clone_and_rollback_write_the_same_for_any_size() {
+fn snapshot_clone_and_rollback_take_constant_writes() {
     let writes = |files| {
         let mut pool = Pool::new(0);
         pool.fill("a", files);
@@ -228,7 +228,7 @@ fn snapshot_clone_and_rollback_write_the_same_for_any_size() {
 }
 
 #[test]
-fn a_diff_loads_no_node_that_both_trees_share() {
+fn diff_does_not_load_shared_nodes() {
     let mut pool = Pool::new(0);
     pool.fill("a", 3_000);
     pool.call("snapshot", json!({"dataset": "a", "name": "x"})).unwrap();
@@ -274,7 +274,7 @@ fn a_write_happens_only_if_its_conditions_hold() {
 }
 
 #[test]
-fn bad_input_is_refused_with_its_reason() {
+fn invalid_input_is_rejected_with_a_reason() {
     let mut pool = Pool::new(0);
     pool.fill("a", 1);
     let put = |path: &str| ("put", json!({"capsule": "/in/0", "paths": ["/zfs/a/ok", path]}));

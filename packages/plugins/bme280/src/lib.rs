@@ -1,6 +1,6 @@
-//! The BME280: temperature, humidity and air pressure.
+//! Driver for the BME280 temperature, humidity and pressure sensor.
 //!
-//! Registers and formulas are those of its data sheet (BST-BME280-DS002).
+//! Registers and formulas follow the data sheet (BST-BME280-DS002).
 
 mod trimming;
 
@@ -13,7 +13,7 @@ use althing_sdk::{
 };
 use trimming::Trimming;
 
-/// The two addresses that the chip can have, and one behind an address translator.
+/// The chip's two standard I2C addresses, plus one for use with an address translator.
 const ADDRESSES: [u8; 3] = [0x76, 0x77, 0x75];
 const CHIP_ID: u8 = 0x60;
 
@@ -22,11 +22,11 @@ const REGISTER_STATUS: u8 = 0xF3;
 const REGISTER_DATA: u8 = 0xF7;
 const STATUS_MEASURING: u8 = 1 << 3;
 
-/// Humidity once, temperature once, pressure four times, without a filter. Then the chip sleeps.
-// Bits are grouped as the registers group them.
+/// Triggers one unfiltered measurement, then sleeps. Oversampling: humidity 1x, temperature 1x, pressure 4x.
+// The digit groups match the register fields.
 #[allow(clippy::unusual_byte_groupings)]
 const MEASURE_ONCE: [[u8; 2]; 3] = [[0xF2, 0b001], [0xF5, 0], [0xF4, 0b001_011_01]];
-/// The longest time that such a measurement takes.
+/// Maximum duration of a `MEASURE_ONCE` measurement.
 const MEASURING_US: u32 = 17_000;
 /// The raw value of a skipped measurement.
 const SKIPPED: i32 = 0x80000;
@@ -107,7 +107,7 @@ fn measure(address: u8) -> Result<Air, Fault> {
     })
 }
 
-/// The registers from `register` on.
+/// Reads `N` consecutive registers, starting at `register`.
 fn read<const N: usize>(address: u8, register: u8) -> Result<[u8; N], Fault> {
     sized(i2c::write_read(address, &[register], N as u32)?)
 }

@@ -2,7 +2,7 @@
 //!
 //! The integers are wider than in the data sheet, so that corrupt trimming values from a noisy bus cannot overflow.
 
-/// The trimming values, the first of each kind being T1, P1 and H1 of the data sheet.
+/// Calibration coefficients. Index 0 of each array is the data sheet's T1, P1 or H1.
 pub(crate) struct Trimming {
     t: [i128; 3],
     p: [i128; 9],
@@ -48,7 +48,7 @@ impl Trimming {
         straight + ((((distance * distance) >> 12) * t3) >> 14)
     }
 
-    /// The pressure, to a pascal. None when the chip has no calibration.
+    /// Computes the pressure in whole pascals, or `None` if the chip is uncalibrated.
     pub(crate) fn pascals(&self, raw: i32, warmth: i128) -> Option<f64> {
         let [p1, p2, p3, p4, p5, p6, p7, p8, p9] = self.p;
         let warmth = warmth - 128_000;
@@ -62,7 +62,7 @@ impl Trimming {
         Some(((fine + 128) >> 8) as f64)
     }
 
-    /// The relative humidity, to a hundredth.
+    /// Computes the relative humidity with a resolution of 0.01 %.
     pub(crate) fn percent(&self, raw: i32, warmth: i128) -> f64 {
         const MAX: i128 = 100 << 22;
         let [h1, h2, h3, h4, h5, h6] = self.h;
@@ -77,7 +77,7 @@ impl Trimming {
     }
 }
 
-/// The temperature, to a hundredth.
+/// Computes the temperature with a resolution of 0.01 °C.
 pub(crate) fn celsius(warmth: i128) -> f64 {
     hundredths((warmth * 5 + 128) >> 8)
 }
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn trimming_values_have_their_signs() {
+    fn trimming_values_are_parsed_with_the_correct_sign() {
         let mut low = [0; 26];
         low[..4].copy_from_slice(&[0xFF, 0xFF, 0xFE, 0xFF]);
         low[25] = 0xFF;
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_overflows() {
+    fn compensation_never_overflows() {
         for byte in [0, 0x7F, 0x80, 0xFF] {
             let trimming = Trimming::read(&[byte; 26], &[byte; 7]);
             for raw in [0, 1, 0xF_FFFF] {

@@ -7,7 +7,7 @@ use althing_sdk::plugin::{
 };
 use bme280::Bme280;
 
-/// A chip whose trimming values are known from the tests of another driver, with what it measured.
+/// Builds a fake chip with calibration and measurement data from another driver's tests.
 fn sensor() -> Registers {
     let words = [28_009, 25_654, 50, -26_391, -10_750, 3024, 5667, -120, -7, 15_500, -14_600, 6000];
     let words: Vec<u8> = words.iter().flat_map(|word: &i16| word.to_le_bytes()).collect();
@@ -45,7 +45,7 @@ fn the_sensor_is_found_at_each_address() {
         let shown: Vec<_> = readings.iter().map(|r| (r.name.as_str(), r.unit.as_str())).collect();
         assert_eq!(shown, [("temperature", "°C"), ("humidity", "%"), ("pressure", "hPa")]);
         assert_eq!(values(&mut board), [Some(24.79), Some(68.66), Some(1006.61)]);
-        // The chip takes a new setting for humidity with the write to 0xF4, which comes last.
+        // The humidity setting only takes effect on a write to 0xF4, so that write must come last.
         let writes = &board.devices[&address].as_ref().unwrap().writes;
         assert_eq!(writes[..3], [[0xF2, 1], [0xF5, 0], [0xF4, 0x2D]]);
         assert_eq!(board.waited_us, 2 * 17_000);
@@ -53,7 +53,7 @@ fn the_sensor_is_found_at_each_address() {
 }
 
 #[test]
-fn related_chips_are_left_alone() {
+fn chips_with_another_id_are_ignored() {
     let mut board = board(0x75, sensor());
     for (address, id) in [(0x76, 0x58), (0x77, 0x61)] {
         board.devices.insert(address, Ok(Registers::new(&[(0xD0, &[id])])));

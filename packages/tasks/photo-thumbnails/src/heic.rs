@@ -1,11 +1,11 @@
-//! Photos in HEIC.
+//! HEIC decoding.
 
 use crate::photo::{Photo, check_size, unreadable};
 use heic_rs::{ChromaFormat, PixelLayout};
 use image::{ColorType, metadata::Orientation};
 use pictures::{PIXELS_MAX, Pixels, Size};
 
-/// Videos and AVIF have this container too. [`read`] refuses them.
+/// Detects the HEIC container. Also matches videos and AVIF, which [`read`] rejects.
 pub(crate) fn is_container(file: &[u8]) -> bool {
     file.get(4..8) == Some(b"ftyp")
 }

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::io::Read;
 
-/// Larger than any real photo file.
+/// Input size limit, larger than any real photo.
 const FILE_BYTES_MAX: u64 = 200 << 20;
 
 /// Makes a small, upright JPEG of each input.
@@ -69,7 +69,7 @@ impl Thumbnails {
     }
 }
 
-/// The deepest folder that holds all `paths`, with its slash. Below it, no two paths are equal.
+/// Returns the deepest common folder of `paths`, with a trailing slash. Paths relative to it are unique.
 fn shared_folder(paths: &[String]) -> &str {
     let first = paths.first().map_or("", String::as_str);
     let mut folders = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);

@@ -5,7 +5,7 @@ use image::{ColorType, ImageEncoder, codecs::jpeg::JpegEncoder, metadata::Orient
 use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
 use std::{error::Error, fmt::Display};
 
-/// The longest side that JPEG allows. The scaler needs memory for each pixel of a side.
+/// JPEG's maximum width or height. Also bounds the scaler's memory, which grows with side length.
 const SIDE_PIXELS_MAX: u32 = 65_535;
 
 pub(crate) struct Photo {
@@ -35,7 +35,7 @@ impl Photo {
         Ok(Self { pixels, orientation, profile })
     }
 
-    /// The thumbnail has no camera metadata, so it does not reveal where the photo was taken.
+    /// Encodes a thumbnail, omitting camera metadata so that the location is not revealed.
     pub(crate) fn thumbnail(self, side: u32, quality: u8) -> Result<Vec<u8>, Box<dyn Error>> {
         let small = self.pixels.size.within(Size { width: side, height: side });
         let Pixels { size, colour, bytes } =
@@ -65,7 +65,7 @@ pub(crate) fn unreadable(reason: impl Display) -> String {
     format!("cannot be decoded ({reason}); replace it, or leave it out")
 }
 
-/// JPEG has no alpha channel. Works in place, because the picture may take most of the memory.
+/// Flattens transparency onto white for JPEG. Works in place, because the picture may take most of the memory.
 fn on_white(mut pixels: Pixels) -> Pixels {
     let colour = match pixels.colour {
         ColorType::La8 => ColorType::L8,

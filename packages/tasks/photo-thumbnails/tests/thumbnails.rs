@@ -1,5 +1,5 @@
-//! Pillow and libheif wrote the files in `pictures/`. Seen upright, each has 96 x 64 pixels and the `QUARTERS`.
-//! The last quarter of the files `clear.*` is transparent.
+//! Tests thumbnails of the fixtures in `pictures/`, generated with Pillow and libheif. When upright, each is 96 x 64
+//! pixels with quadrants coloured as in `QUARTERS`. In `clear.*`, the last quadrant is transparent.
 #![allow(clippy::unwrap_used)]
 
 use althing_sdk::task::{Failure, testing::MockJob};
@@ -59,7 +59,7 @@ fn cmyk_is_converted_with_its_profile() {
 }
 
 #[test]
-fn names_do_not_collide() {
+fn thumbnail_names_do_not_collide() {
     let add = |job: MockJob, path| job.with_input(path, picture("turned-1.jpg"));
     let mut job =
         ["/p/x/a.jpg", "/p/x/a.png", "/p/xy/a.jpg"].into_iter().fold(MockJob::default(), add);
@@ -69,7 +69,7 @@ fn names_do_not_collide() {
 }
 
 #[test]
-fn a_pixel_bomb_is_refused_by_its_header() {
+fn pixel_bomb_is_rejected_before_decoding() {
     let side = 60_000_u32.to_be_bytes();
     for (name, mark, offset, side) in
         [("turned-1.jpg", &b"\xff\xc0"[..], 5, &side[2..]), ("turned-1.heic", b"ispe", 8, &side)]

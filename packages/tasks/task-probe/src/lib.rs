@@ -1,4 +1,4 @@
-//! A task that does as its arguments say, for tests and for the bench. Without arguments it does nothing.
+//! A task scripted by its arguments, for tests and benchmarks. Does nothing by default.
 
 use althing_sdk::{
     info, task,
@@ -11,11 +11,11 @@ use std::{hint::black_box, io, time::Duration};
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 struct Probe {
-    /// The value of the job.
+    /// The job's return value.
     value: String,
-    /// A line for the log.
+    /// A message to log.
     log: Option<String>,
-    /// A key that gets the number of the attempt. `{id}` and `{attempt}` are replaced.
+    /// Write the attempt number to this key, expanding `{id}` and `{attempt}`.
     put: Option<String>,
     /// Copy each input to a file of the same name.
     copy: bool,
@@ -23,15 +23,15 @@ struct Probe {
     fill: usize,
     /// Keep this many readers of each input open.
     hold: u32,
-    /// Answer with this file of the granted folder `files`.
+    /// Return the contents of this file from the granted folder `files`.
     file: Option<String>,
-    /// Send the value to this granted address, and answer with the reply.
+    /// Send `value` to this granted address and return the response.
     ask: Option<String>,
     /// Sleep once, or in each step.
     sleep_ms: u64,
-    /// Steps with progress and a checkpoint each.
+    /// Number of steps to run. Each reports progress and saves a checkpoint.
     steps: u64,
-    /// The attempts before this one fail.
+    /// Fail until this attempt number is reached.
     fail_until: u32,
     end: Option<End>,
 }

@@ -11,7 +11,7 @@ use heic_rs::{
     transform,
 };
 
-/// The colours of a photo without `nclx`: the same as in a JPEG.
+/// Default colour parameters for a photo without `nclx`, matching JPEG.
 const USUAL: Nclx = Nclx {
     primaries: 1,
     transfer: 13,
@@ -20,7 +20,7 @@ const USUAL: Nclx = Nclx {
     range: Range::Full,
 };
 
-/// The upright pixels, as `Rgb8` or `Rgba8`.
+/// Decodes the photo to upright `Rgb8` or `Rgba8` pixels.
 pub fn decode(file: &[u8], pixels_max: u64) -> Result<Image, Error> {
     let file = Context::open(file)?;
     let item = file.meta.primary;
@@ -35,7 +35,7 @@ pub fn decode(file: &[u8], pixels_max: u64) -> Result<Image, Error> {
     transform::apply_all(lying, &turns)
 }
 
-/// The colour profile of those pixels.
+/// Returns the photo's ICC colour profile, if any.
 pub fn profile(file: &[u8]) -> Option<Vec<u8>> {
     let file = Context::open(file).ok()?;
     let items = [file.meta.primary, first_tile(&file).ok()?];
@@ -43,13 +43,13 @@ pub fn profile(file: &[u8]) -> Option<Vec<u8>> {
     (profile.get(16..20) == Some(b"RGB ")).then(|| profile.into())
 }
 
-/// Some writers describe the colours only at the tiles. A photo without tiles is its own first tile.
+/// Returns the first tile, or the primary item if untiled. Some encoders store colour information only on tiles.
 fn first_tile(file: &Context<'_>) -> Result<u32, Error> {
     let item = file.meta.primary;
     Ok(file.grid(item)?.and_then(|(_, tiles)| tiles.first().copied()).unwrap_or(item))
 }
 
-/// In libheif's files, `imir` 0 is a vertical flip. This library treats it as a horizontal one.
+/// Swaps the mirror axis: libheif writes `imir` 0 for a vertical flip, but `heic_rs` reads it as horizontal.
 fn mend_mirror(transform: Transform) -> Transform {
     match transform {
         Transform::Mirror(Mirror::LeftRight) => Transform::Mirror(Mirror::TopBottom),

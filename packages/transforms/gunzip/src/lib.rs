@@ -1,4 +1,4 @@
-//! Unpacks gzip. A file may have several members, one after the other, and zeros after the last.
+//! Decompresses gzip. Supports concatenated members and trailing zero padding.
 //!
 //! Truncated or corrupt input fails the run. A 64 KiB chunk expands to at most 65 MiB, DEFLATE's maximum ratio.
 
@@ -37,7 +37,7 @@ impl Gunzip {
         Ok(())
     }
 
-    /// Checks the length and the checksum of the member that has ended, and gets ready for another.
+    /// Verifies the finished gzip member's length and checksum, and resets the decoder.
     fn end_member(&mut self) -> Result<()> {
         let member = mem::replace(&mut self.member, GzDecoder::new(Output::default()));
         *self.member.get_mut() = member.finish().map_err(damaged)?;
@@ -52,7 +52,7 @@ impl Transform for Gunzip {
     }
 
     fn process(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<()> {
-        // The decoder writes into the output itself, which can be large.
+        // Let the decoder write directly to `output`, which can be large.
         mem::swap(&mut self.member.get_mut().0, output);
         self.write(input)?;
         mem::swap(&mut self.member.get_mut().0, output);
@@ -68,7 +68,7 @@ impl Transform for Gunzip {
     }
 }
 
-/// The output for a chunk. It grows by a quarter. A vector would double, and with 65 MiB that is too much memory.
+/// Output buffer that grows by 25 % at a time. `Vec`'s doubling would use too much memory at 65 MiB.
 #[derive(Debug, Default)]
 struct Output(Vec<u8>);
 

@@ -48,7 +48,7 @@ fn truncated_or_corrupt_input_is_rejected() {
         let second = [&whole, &whole[..end]].concat();
         assert_eq!(run::<Gunzip>(&[], &second, 5).is_err(), end > 0, "second cut after {end}");
     }
-    // From the first byte after the header on.
+    // Corrupt each byte after the header in turn.
     for at in 10..whole.len() {
         let mut damaged = whole.clone();
         damaged[at] ^= 0x10;

@@ -1,4 +1,4 @@
-//! Compresses with gzip. The argument `level` says how hard to try: 0 (not at all) to 9, and 6 if left out.
+//! Compresses with gzip. The `level` argument ranges from 0 (no compression) to 9, and defaults to 6.
 
 use althing_sdk::{
     Result, ensure, transform,
@@ -17,7 +17,7 @@ impl Transform for Gzip {
     fn new(args: &Args) -> Result<Self> {
         let level = args.parse("level")?.unwrap_or_else(|| Compression::default().level());
         ensure!(level <= LEVEL_MAX, "argument `level`: is {level}, wants 0 to {LEVEL_MAX}");
-        // The header has neither a name nor a time: the same input gives the same output.
+        // The header omits the file name and timestamp, so the output is deterministic.
         Ok(Self(GzEncoder::new(Vec::new(), Compression::new(level))))
     }
 

@@ -1,4 +1,4 @@
-//! The formats that can be read and written.
+//! Supported image formats.
 
 use image::{
     ImageDecoder, ImageResult,
@@ -6,7 +6,7 @@ use image::{
 };
 use std::io::Cursor;
 
-/// A format.
+/// An image format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     Jpeg,
@@ -18,7 +18,7 @@ impl Format {
     /// The number of bytes needed to detect the format.
     pub const HEAD_BYTES: usize = 12;
 
-    /// The format of a file that begins with `head`.
+    /// Detects the format from a file's first bytes.
     pub fn of(head: &[u8]) -> Option<Self> {
         match head {
             [0xFF, 0xD8, 0xFF, ..] => Some(Self::Jpeg),
@@ -28,8 +28,7 @@ impl Format {
         }
     }
 
-    /// Reads the beginning of `file`. There is no decoder for an animation, which would lose all frames but
-    /// one.
+    /// Parses the header and returns a decoder, or `None` for an animation, which would lose all but one frame.
     pub fn decoder(self, file: &[u8]) -> ImageResult<Option<Box<dyn ImageDecoder + '_>>> {
         let file = Cursor::new(file);
         Ok(match self {

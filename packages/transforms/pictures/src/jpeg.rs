@@ -1,4 +1,4 @@
-//! Decodes a JPEG, and finds its end.
+//! JPEG decoding and end marker detection.
 
 use crate::{Pixels, Size};
 use image::ColorType;
@@ -14,11 +14,12 @@ use zune_jpeg::{
 };
 
 const END: u8 = 0xD9;
-/// The smallest comes first. Above a half, the decoder's buffers would take more memory than the scale saves.
+/// Decoder scale factors, smallest first. Above one half, the decoder's buffers cost more memory than scaling saves.
 const SCALES: [JpegScale; 4] =
     [JpegScale::Eighth, JpegScale::Quarter, JpegScale::ThreeEighths, JpegScale::Half];
 
-/// Decodes at a smaller size if that is `enough`: a progressive file takes as much memory again as its pixels.
+/// Decodes at a reduced scale if the result still covers `enough`. A progressive JPEG needs twice the memory of its
+/// pixels.
 pub(crate) fn decode(
     file: &[u8],
     size: Size,
@@ -61,7 +62,7 @@ pub(crate) fn decode(
     decoder.set_options(options.jpeg_set_out_colorspace(space));
     let mut bytes = decoder.decode()?;
     if let Some(to_screen) = to_screen {
-        // In a JPEG, 0 is full ink.
+        // JPEG stores CMYK inverted, with 0 meaning full ink.
         let inks = Vec::from_iter(bytes.into_iter().map(|ink| !ink));
         bytes = vec![0; inks.len() / 4 * 3];
         to_screen.transform(&inks, &mut bytes)?;

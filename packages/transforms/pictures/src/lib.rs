@@ -1,4 +1,4 @@
-//! Decodes, shrinks and turns pictures, for the transform `resize` and the task `photo-thumbnails`.
+//! Image decoding, scaling and rotation for the `resize` transform and the `photo-thumbnails` task.
 
 mod format;
 pub mod jpeg;

@@ -19,12 +19,12 @@ pub struct Pixels {
     pub size: Size,
     /// Grey or RGB, with or without alpha.
     pub colour: ColorType,
-    /// Row after row.
+    /// Pixel data in row-major order.
     pub bytes: Vec<u8>,
 }
 
 impl Pixels {
-    /// Decodes `file`, whose beginning `decoder` has read. The result may be smaller, but is large `enough`.
+    /// Decodes `file`, whose header `decoder` has parsed. The result may be downscaled, but not below `enough`.
     pub fn decode(
         decoder: Box<dyn ImageDecoder + '_>,
         file: &[u8],
@@ -33,7 +33,7 @@ impl Pixels {
         let (width, height) = decoder.dimensions();
         let (size, decoded) = (Size { width, height }, decoder.color_type());
         if Format::of(file) == Some(Format::Jpeg) {
-            // It holds a copy of the file.
+            // Free the decoder's copy of the file.
             drop(decoder);
             return jpeg::decode(file, size, decoded, enough);
         }
@@ -52,7 +52,7 @@ impl Pixels {
         Ok(Self { size, colour, bytes })
     }
 
-    /// The same picture in another size.
+    /// Returns a copy scaled to `size`.
     pub fn scaled(&self, size: Size) -> Result<Self, String> {
         let scaled = match self.colour.channel_count() {
             1 => self.scaled_bytes::<U8>(size),

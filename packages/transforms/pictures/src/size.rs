@@ -1,6 +1,6 @@
 //! Width and height.
 
-/// In pixels.
+/// Image dimensions in pixels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
     pub width: u32,
@@ -8,7 +8,7 @@ pub struct Size {
 }
 
 impl Size {
-    /// Rotated by 90 degrees.
+    /// Returns the size after a 90 degree rotation.
     pub fn turned(self) -> Self {
         Self { width: self.height, height: self.width }
     }
@@ -20,7 +20,7 @@ impl Size {
         }
         let [width, height] = [self.width, self.height].map(u64::from);
         let [most_wide, most_high] = [bounds.width, bounds.height].map(u64::from);
-        // Which side reaches the box first?
+        // Determine whether width or height limits the scale.
         if width * most_high > height * most_wide {
             Self { width: bounds.width, height: scaled(height, most_wide, width) }
         } else {

@@ -15,7 +15,7 @@ const HELD_BYTES_MAX: usize = 16 * NUMBER_BYTES_MAX;
 /// Masks card numbers.
 #[derive(Debug, Default)]
 pub(crate) struct Cards {
-    /// Digits and single separators, from the first group that a number could begin with.
+    /// Buffered digits and single separators, starting at the earliest group that could begin a card number.
     held: Vec<u8>,
     /// The output for `held`, with any matches masked.
     masked: Vec<u8>,
@@ -42,7 +42,7 @@ impl Cards {
         }
     }
 
-    /// The input has ended.
+    /// Flushes the buffer at the end of input.
     pub(crate) fn end(&mut self, output: &mut Vec<u8>) {
         if self.ends_with_digit() {
             self.mask_number();
@@ -97,7 +97,7 @@ fn is_separator(byte: u8) -> bool {
     matches!(byte, b' ' | b'-')
 }
 
-/// What a digit adds to the sum. Every second one counts double, and `place` counts from the right.
+/// Returns a digit's contribution to the Luhn sum. Every second digit is doubled, with `place` counted from the right.
 fn luhn(digit: u8, place: usize) -> u32 {
     let digit = u32::from(digit);
     match (place % 2, digit) {

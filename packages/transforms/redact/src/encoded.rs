@@ -1,7 +1,7 @@
-//! Finds encodings within a text that hide addresses and card numbers from the searches.
+//! Detects encodings that could hide email addresses and card numbers from redaction.
 //!
-//! Logs and pages are full of harmless escapes, hashes and tokens. So an encoding that the text does not declare counts
-//! only if the decoded text has something to mask, or if the encoded part is a whole file.
+//! Logs and web pages are full of harmless escapes, hashes and tokens. An undeclared encoding is therefore reported
+//! only if it decodes to sensitive text or contains an entire file.
 
 use crate::Searches;
 
@@ -18,12 +18,12 @@ const DECLARATIONS: [(&str, &str); 8] = [
 ];
 /// Longer base64 is treated as a file. This length fits in the overlap of two windows.
 const TOKEN_BYTES_MAX: usize = 800;
-/// The beginnings of gzip, ZIP and PDF in base64.
+/// Base64-encoded magic numbers of gzip, ZIP and PDF.
 const FILES: [&str; 3] = ["H4sI", "UEsDB", "JVBERi"];
 /// Encoders never wrap lines shorter than this.
 const LINE_BYTES_MIN: usize = 60;
 
-/// Names the first such encoding in `text`.
+/// Returns the name of the first encoding in `text` that could hide sensitive data.
 pub(crate) fn find(text: &str) -> Option<&'static str> {
     declared(text).or_else(|| has_token(text).then_some("base64 or hexadecimal")).or_else(|| {
         has_escape(text).then_some("an address or a card number with escapes or special characters")
@@ -50,7 +50,7 @@ fn has_token(text: &str) -> bool {
         let is_joined = !token.is_empty();
         let digits = &part[..part.iter().take_while(|byte| sextet(**byte).is_some()).count()];
         token.extend(digits);
-        // The lines may also be a list of tokens.
+        // Check each line separately too, since the lines may be independent tokens.
         if is_joined && hides(digits) {
             return true;
         }
@@ -67,7 +67,7 @@ fn has_token(text: &str) -> bool {
 }
 
 fn hides(token: &[u8]) -> bool {
-    // The shortest address has six bytes.
+    // Too short to encode an email address, which needs at least six bytes.
     if token.len() < 8 {
         return false;
     }
@@ -79,7 +79,8 @@ fn hides(token: &[u8]) -> bool {
         || reveals(decoded(token, 4, |digit| char::from(digit).to_digit(16)))
 }
 
-/// The text in `token`, whose digits have `width` bits each. Empty for random bytes, which may look like an address.
+/// Decodes `token`, which has `width` bits per digit. Returns nothing for binary data, which could match an address by
+/// chance.
 fn decoded(token: &[u8], width: u32, value: fn(u8) -> Option<u32>) -> Vec<u8> {
     let (mut bytes, mut bits, mut count) = (Vec::new(), 0, 0);
     for digit in token.iter().map_while(|digit| value(*digit)) {
@@ -92,7 +93,7 @@ fn decoded(token: &[u8], width: u32, value: fn(u8) -> Option<u32>) -> Vec<u8> {
     let printable =
         bytes.iter().filter(|byte| matches!(byte, 0 | b'\t'..=b'\r' | b' '..=b'~')).count();
     if printable * 10 >= bytes.len() * 9 || str::from_utf8(&bytes).is_ok() {
-        // Without its zeros, UTF-16 can be searched too.
+        // Strip zero bytes so that UTF-16 can be searched too.
         bytes.retain(|byte| *byte != 0);
         return bytes;
     }
@@ -111,7 +112,7 @@ fn sextet(byte: u8) -> Option<u32> {
     }))
 }
 
-/// Whether the masked text has more to mask once its escapes are decoded.
+/// Returns whether decoding escapes reveals sensitive data that masking missed.
 fn has_escape(text: &str) -> bool {
     if unescaped(text) == text {
         return false;
@@ -143,7 +144,7 @@ fn unescaped(mut rest: &str) -> String {
 /// A zero-width space represents a soft line break.
 const NOTHING: char = '\u{200B}';
 
-/// If `rest` begins with an escape: the character that it means, and its length.
+/// Decodes an escape at the start of `rest`, returning the character and the escape's length.
 fn escape(before: &str, rest: &str) -> Option<(char, usize)> {
     let code = |digits: &str, radix| char::from_u32(u32::from_str_radix(digits, radix).ok()?);
     let hex = |from, to| Some((code(rest.get(from..to)?, 16)?, to));

@@ -14,7 +14,7 @@ pub(crate) fn is_wide(head: &[u8]) -> bool {
         || [(2, 0), (2, 1), (4, 0), (4, 3)].into_iter().any(has_letters)
 }
 
-/// Whether a file that begins with `head` is not text. A stray byte must not let a whole text pass unmasked.
+/// Returns whether `head` starts a non-text file. One stray control byte is not enough, or text could pass unmasked.
 pub(crate) fn is_other(head: &[u8]) -> bool {
     let start = head.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(head).trim_ascii_start();
     DOCUMENTS.iter().any(|mark| start.starts_with(mark))

@@ -1,11 +1,10 @@
-//! Replaces e-mail addresses and card numbers in text by as many asterisks. Refuses input that it cannot read.
+//! Masks email addresses and card numbers with asterisks, preserving length. Rejects input that it cannot inspect.
 //!
 //! Before masking, `format` and `encoded` check the input in overlapping windows. The windows are at fixed offsets, so
 //! the result does not depend on chunking.
 //!
-//! Both searches take one byte after another, so it does not matter where a chunk ends. They hold back no
-//! more than a candidate may have. Card numbers go first: an address may contain one, and asterisks are
-//! allowed in an address.
+//! Both scanners work byte by byte, so chunk boundaries do not matter, and they buffer only potential matches. Card
+//! numbers are masked first, because an address may contain one and still matches with asterisks.
 
 mod card;
 mod encoded;
@@ -21,7 +20,7 @@ use mail::Addresses;
 
 /// Replaces each matched byte.
 const MASK: u8 = b'*';
-/// The checks see this many bytes at once.
+/// Window size for the format and encoding checks.
 const WINDOW_BYTES: usize = 3 << 10;
 /// Anything up to this length is fully contained in some window.
 const OVERLAP_BYTES: usize = 1 << 10;
@@ -29,13 +28,13 @@ const OVERLAP_BYTES: usize = 1 << 10;
 /// The transform.
 #[derive(Debug, Default)]
 pub struct Redact {
-    /// The argument `other` is `pass`.
+    /// Whether non-text files may pass through unchanged (`other=pass`).
     may_pass: bool,
     /// The first window showed that the file is not text, and it is allowed to pass through.
     passes: bool,
     has_begun: bool,
     window: Vec<u8>,
-    /// Lines that have ended before the window.
+    /// Number of newlines before the current window.
     lines: u64,
     searches: Searches,
 }
@@ -68,7 +67,7 @@ impl Transform for Redact {
 }
 
 impl Redact {
-    /// Checks the window, and masks the part that the next window will lack.
+    /// Checks the window, then masks the part that does not overlap the next one.
     fn advance(&mut self, is_last: bool, output: &mut Vec<u8>) -> Result<()> {
         if !std::mem::replace(&mut self.has_begun, true) {
             ensure!(!format::is_wide(&self.window), "it is UTF-16 or UTF-32; save it as UTF-8");
@@ -109,12 +108,12 @@ fn line_ends(text: &[u8]) -> u64 {
     text.iter().filter(|byte| **byte == b'\n').count() as u64
 }
 
-/// Both searches, one after the other.
+/// Chains the card number and email address scanners.
 #[derive(Debug, Default)]
 struct Searches {
     cards: Cards,
     addresses: Addresses,
-    /// A chunk without its card numbers.
+    /// Intermediate buffer, with only card numbers masked.
     between: Vec<u8>,
 }
 

@@ -1,4 +1,4 @@
-//! E-mail addresses: `local@domain`, where the domain has a dot and ends with a name.
+//! Masks email addresses of the form `local@domain`, where the domain has a dot and a non-numeric last label.
 
 use crate::MASK;
 
@@ -12,15 +12,15 @@ const HELD_BYTES_MAX: usize = 16 * LOCAL_BYTES_MAX;
 /// Masks e-mail addresses.
 #[derive(Debug, Default)]
 pub(crate) struct Addresses {
-    /// Text that may turn out to be an address, or the beginning of one.
+    /// Buffered text that may be part of an address.
     held: Vec<u8>,
-    /// Where the domain begins in `held`, once there was an `@`.
+    /// Offset of the domain in `held`, once an `@` has been seen.
     domain: Option<usize>,
     /// The previous byte, needed to classify the second byte of a UTF-8 character.
     before: u8,
     /// Whether the previous byte was a backslash that escapes the next one.
     escapes: bool,
-    /// Does `held` begin after such a backslash?
+    /// Whether `held` directly follows an escaping backslash.
     is_escaped: bool,
 }
 
@@ -51,7 +51,7 @@ impl Addresses {
         }
     }
 
-    /// The input has ended.
+    /// Flushes the buffer at the end of input.
     pub(crate) fn end(&mut self, output: &mut Vec<u8>) {
         if let Some(domain) = self.domain {
             self.end_domain(domain, output);
@@ -70,7 +70,7 @@ impl Addresses {
         self.held.push(byte);
     }
 
-    /// A dot must separate two labels, and a domain has a maximum length.
+    /// Returns whether `byte` can extend the domain without creating an empty label or exceeding the length limit.
     fn continues_domain(&self, domain: usize, byte: u8, is_letter: bool) -> bool {
         let names = &self.held[domain..];
         let after_name = !names.is_empty() && !names.ends_with(b".");
@@ -78,8 +78,8 @@ impl Addresses {
         belongs && names.len() < DOMAIN_BYTES_MAX
     }
 
-    /// Masks the address, if it is one. What follows the `@` stays held, because it may be the local part of
-    /// another address: `a@b@example.org`.
+    /// Masks the buffered text if it is an address. Keeps the text after `@` buffered, since it may start another
+    /// address, as in `a@b@example.org`.
     fn end_domain(&mut self, domain: usize, output: &mut Vec<u8>) {
         let names = trimmed(&self.held[domain..]);
         if is_domain(names) {
@@ -118,7 +118,7 @@ fn is_domain(names: &[u8]) -> bool {
     last.len() >= 2 && !last[0].is_ascii_digit()
 }
 
-/// Letters and digits: those of ASCII, and those that have two bytes in UTF-8, such as `ü` and `ж`.
+/// Matches ASCII letters and digits, and two-byte UTF-8 characters such as `ü` and `ж`.
 fn is_letter(byte: u8, before: u8) -> bool {
     let begins_pair = |byte| matches!(byte, 0xC3..=0xDF);
     let ends_pair = matches!(byte, 0x80..=0xBF) && begins_pair(before);

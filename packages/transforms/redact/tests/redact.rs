@@ -10,7 +10,7 @@ fn redacted(text: &str) -> String {
     String::from_utf8(run::<Redact>(&[], text.as_bytes(), 64 << 10).unwrap()).unwrap()
 }
 
-/// In `expected`, `*` stands for a masked byte and everything else for itself.
+/// Asserts that `text` is redacted to `expected`.
 fn check(text: &str, expected: &str) {
     assert_eq!(redacted(text), expected, "{text}");
 }
@@ -63,10 +63,10 @@ fn address_lookalikes_are_kept() {
 }
 
 #[test]
-fn json_stays_json() {
+fn redacted_json_is_still_valid() {
     check(r#"{"x":"hi\na@b.io\n"}"#, r#"{"x":"hi\n******\n"}"#);
     check(r#""\u003ca@b.io\u003e""#, r#""\u003c******\u003e""#);
-    // A backslash that is escaped itself escapes nothing.
+    // An escaped backslash does not start another escape.
     check(r#""HOUSE\\nora@b.io""#, r#""HOUSE\\*********""#);
     check(r"HOUSE\ulrich@b.io", r"HOUSE\***********");
 }
@@ -145,7 +145,7 @@ proptest! {
         let whole = cut(64 << 10);
         match &whole {
             Ok(masked) => prop_assert_eq!(masked.len(), text.len()),
-            // An escape may hide an address. Nothing else in these texts is a reason to refuse.
+            // These inputs may only be rejected for an escape that could hide an address.
             Err(reason) => prop_assert!(["\\@", "\\.", "\\-"].iter().any(|it| text.contains(it)), "{}", reason),
         }
         prop_assert_eq!(cut(chunk_bytes), whole);

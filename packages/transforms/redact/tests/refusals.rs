@@ -1,4 +1,4 @@
-//! Input that cannot be read is refused before any of it comes out.
+//! Tests that input which cannot be inspected is rejected before any of it is output.
 
 #![allow(clippy::unwrap_used)]
 
@@ -14,7 +14,7 @@ fn refused(args: &[(&str, &str)], input: &[u8], reason: &str) {
 }
 
 #[test]
-fn other_files_pass_unchanged_only_if_the_argument_allows_it() {
+fn non_text_files_pass_through_only_if_enabled() {
     for head in [&b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"[..], b"%PDF-1.4\n", b"{\\rtf1"] {
         let file = [head, &b" ann@example.org".repeat(999)].concat();
         refused(&[], &file, "`other: pass`");

@@ -27,7 +27,7 @@ pub(crate) fn rewrite(old: &[u8], keeps_place: bool) -> Option<Vec<u8>> {
     notes.fields().filter(stays).for_each(|field| writer.push_field(field));
     writer.write(&mut Cursor::new(&mut new), notes.little_endian()).ok()?;
     if new.len() > old.len() {
-        // The writer aligns values, which not all cameras do.
+        // The output can grow, because the writer aligns values and some cameras do not.
         return notes.fields().all(|field| stays(&field)).then(|| old.to_vec());
     }
     Some(new)

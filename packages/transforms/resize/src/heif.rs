@@ -1,8 +1,8 @@
-//! Tells HEIC, AVIF and other HEIF files from videos, which have the same container with other brands.
+//! Distinguishes HEIF images, such as HEIC and AVIF, from videos, which use the same container with different brands.
 
-/// Room for 253 brands. Real files list a handful.
+/// Header size limit, enough for 253 brands. Real files list only a few.
 const HEAD_BYTES_MAX: usize = 1024;
-/// The generic brands, and then those of each codec.
+/// Generic HEIF brands, followed by codec-specific ones.
 const BRANDS: &str = "mif1 mif2 mif3 msf1 miaf heic heix heim heis hevc hevx hevm hevs \
     avif avis avio avci avcs jpeg jpgs j2ki j2is vvic vvis evbi evbs evmi evms";
 
@@ -10,7 +10,7 @@ const BRANDS: &str = "mif1 mif2 mif3 msf1 miaf heic heix heim heis hevc hevx hev
 pub(crate) fn head_bytes(head: &[u8]) -> usize {
     match head.split_first_chunk() {
         Some((length, rest)) if rest.starts_with(b"ftyp") => match u32::from_be_bytes(*length) {
-            // These lengths stand for "up to the end" and "see the next 64 bits", or are wrong.
+            // These lengths are either invalid or special ("to end of file", "64-bit length follows").
             0..12 => HEAD_BYTES_MAX,
             length => HEAD_BYTES_MAX.min(length as usize),
         },
@@ -18,7 +18,7 @@ pub(crate) fn head_bytes(head: &[u8]) -> usize {
     }
 }
 
-/// A camera may put a brand of its own first, so the compatible brands count too.
+/// Checks both the major and compatible brands, since cameras may list a vendor brand first.
 pub(crate) fn is_heif(head: &[u8]) -> bool {
     let mut words = head.chunks(4).take(head_bytes(head) / 4);
     words.any(|word| BRANDS.split(' ').any(|brand| brand.as_bytes() == word))

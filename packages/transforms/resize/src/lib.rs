@@ -1,10 +1,10 @@
-//! Shrinks photos to a box.
+//! Scales photos down to fit a bounding box.
 //!
 //! | argument | meaning |
 //! |---|---|
-//! | `width`, `height` | the box in pixels; one of them may be missing |
-//! | `quality` | of a JPEG or a lossy WebP: 1 to 100, and 85 if left out |
-//! | `place` | where the photo was taken: `remove`, which is the default, or `keep` |
+//! | `width`, `height` | the bounding box in pixels; either may be omitted |
+//! | `quality` | JPEG or lossy WebP quality: 1 to 100, default 85 |
+//! | `place` | location metadata: `remove` (default) or `keep` |
 //!
 //! The format is detected from the first bytes. Other files pass through unchanged, because they share folders with
 //! photos. HEIC, AVIF, animations and images that already fit keep their pixels. A TIFF or raw photo that may reveal
@@ -22,7 +22,7 @@ use althing_sdk::{
 use pictures::{Format, Size};
 
 const QUALITY_DEFAULT: u8 = 85;
-/// Larger than any real photo file.
+/// Input size limit, larger than any real photo.
 const FILE_BYTES_MAX: usize = 256 << 20;
 
 /// The transform.

@@ -15,7 +15,8 @@ use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
 use std::{error::Error, fmt::Display, io::Cursor};
 
 impl Resize {
-    /// The image in `file`, upright and within the box. It keeps its pixels if new ones would take more bytes.
+    /// Rotates the image upright and scales it to fit the bounds. Keeps the original pixels if re-encoding would
+    /// enlarge the file.
     pub(crate) fn fit(&self, format: Format, mut file: Vec<u8>) -> Result<Vec<u8>> {
         let bytes_max = file.len();
         let end = if format == Format::Jpeg {
@@ -68,7 +69,7 @@ fn damaged(error: impl Display) -> String {
 
 /// Image metadata. The encoders omit empty fields.
 struct Notes {
-    /// The profile, without which the colours of most phones look pale.
+    /// ICC colour profile. Most phone photos look washed out without it.
     profile: Vec<u8>,
     exif: Vec<u8>,
 }
@@ -76,7 +77,7 @@ struct Notes {
 impl Notes {
     fn read(decoder: &mut dyn ImageDecoder) -> ImageResult<Self> {
         let mut exif = decoder.exif_metadata()?.and_then(|notes| exif::rewrite(&notes, true));
-        // The photo will be upright.
+        // Clear the orientation tag, since the pixels will be rotated upright.
         let _ = exif.as_deref_mut().map(Orientation::remove_from_exif_chunk);
         Ok(Self {
             profile: pictures::profile(decoder)?.unwrap_or_default(),

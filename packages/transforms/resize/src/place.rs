@@ -5,11 +5,11 @@ use heic_rs::Error::Unsupported;
 use img_parts::{DynImage, ImageEXIF, jpeg::markers};
 use std::error::Error;
 
-/// The chunks of PNG and WebP that say how the picture looks.
+/// PNG and WebP chunk types needed to render the image.
 const CHUNKS: &[u8] = b"IHDRPLTEIDATIENDtRNSgAMAcHRMsRGBiCCPcICPpHYsacTLfcTLfdAT\
     VP8 VP8LVP8XALPHICCPANIMANMF";
 
-/// For JPEG, PNG and WebP.
+/// Strips location metadata from a JPEG, PNG or WebP file.
 pub(crate) fn remove(mut file: Vec<u8>) -> Result<Vec<u8>, Box<dyn Error>> {
     if let Some([b'V', b'P', b'8', b'X', .., flags]) = file.get_mut(12..21) {
         // The library would leave the WebP's XMP flag set.
@@ -22,7 +22,7 @@ pub(crate) fn remove(mut file: Vec<u8>) -> Result<Vec<u8>, Box<dyn Error>> {
         DynImage::Jpeg(jpeg) => jpeg.segments_mut().retain(|segment| match segment.marker() {
             markers::APP0 => segment.contents().starts_with(b"JFIF"),
             markers::APP2 => segment.contents().starts_with(b"ICC_PROFILE"),
-            // APP14 says how the colours are coded.
+            // Keep APP14, which specifies the colour encoding.
             markers::APP1..=markers::APP13 | markers::APP15 | markers::COM => false,
             _ => true,
         }),
@@ -33,7 +33,7 @@ pub(crate) fn remove(mut file: Vec<u8>) -> Result<Vec<u8>, Box<dyn Error>> {
     Ok(image.encoder().bytes().into())
 }
 
-/// For HEIC and AVIF. Overwrites the metadata in place, because the file is full of offsets.
+/// Strips location metadata from a HEIC or AVIF file. Overwrites it in place to keep the file's offsets valid.
 pub(crate) fn remove_from_heif(file: &[u8]) -> heic_rs::Result<Vec<u8>> {
     let meta = heic_rs::meta::parse(file)?;
     let mut output = file.to_vec();

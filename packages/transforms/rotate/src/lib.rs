@@ -2,7 +2,7 @@
 //!
 //! This is the example for ABI v1. Its error messages reach the user, and it is seekable.
 
-// The names of a component's exports mean nothing to a native linker.
+// Component export names are not valid for a native linker.
 #![cfg(target_arch = "wasm32")]
 #![allow(unreachable_pub, reason = "the generated bindings mark their private helpers `pub`")]
 
@@ -15,7 +15,7 @@ include!("bindings.rs");
 
 const LETTERS: u8 = 26;
 
-/// Each stream has an instance of its own, so a static belongs to one stream.
+/// The shift. A static is safe here, because each stream gets its own instance.
 static BY: AtomicU8 = AtomicU8::new(13);
 
 struct Rotate;
@@ -38,7 +38,7 @@ impl Guest for Rotate {
     }
 
     fn process(mut chunk: Vec<u8>) -> Result<Vec<u8>, Error> {
-        // No text has the bytes 0 to 6.
+        // Bytes 0 to 6 never occur in text.
         if chunk.iter().any(|byte| *byte < 7) {
             let reason = "it is binary or UTF-16; use this transform only for text in UTF-8";
             return Err(Error::InvalidInput(reason.into()));

@@ -1,6 +1,6 @@
 //! Actors: JSON state that changes in response to messages.
 //!
-//! An actor is a type with a state, messages, and a function from both to the next state:
+//! An actor defines a state type, a message type, and a handler that computes the next state:
 //!
 //! ```
 //! use althing_sdk::{Actor, Result, actor, data};

@@ -1,4 +1,4 @@
-//! Capsules, the files of the realm: hold them, read them and write new ones.
+//! Read, create and hold capsules, the realm's files.
 //!
 //! A `capsule` argument is a path like `/photos/a.jpg`, or the id of a capsule that this program holds.
 //! For paths, the program needs a grant: `althing grant program:THIS sys/get --prefix /photos/`.
@@ -34,13 +34,13 @@ pub const HANDLES_MAX: usize = 16;
 pub struct Info {
     /// Identifies this version, in 64 hexadecimal digits. The program can access the capsule by id while it holds it.
     pub id: String,
-    /// Bytes of the content.
+    /// Content size in bytes.
     pub size: u64,
     /// The number of holds that this program has on the capsule.
     pub holds: u64,
 }
 
-/// Describes a capsule.
+/// Returns a capsule's id, size and hold count.
 ///
 /// # Errors
 /// `not-found` if there is no such capsule, `denied` without the grant.
@@ -56,7 +56,7 @@ pub fn hold(capsule: &str) -> Result<Info> {
     host::hold(capsule)
 }
 
-/// Ends one hold of the capsule `id`.
+/// Releases one hold on the capsule `id`.
 ///
 /// # Errors
 /// `not-found` if this program does not hold the capsule, `denied` in a query.
@@ -64,11 +64,11 @@ pub fn release(id: &str) -> Result<()> {
     host::release(id)
 }
 
-/// Opens a capsule at its first byte. An instruction must name the capsule: `althing call --capsule`.
+/// Opens a capsule for reading. An instruction must declare the capsule with `althing call --capsule`.
 ///
 /// # Errors
-/// As [`stat`]. `denied` if the instruction does not name the capsule, or if the policy has `on-read`
-/// transforms and the program lacks the grant `sys/get_raw`. `exhausted` beyond [`HANDLES_MAX`].
+/// Same as [`stat`], plus `denied` if the instruction does not declare the capsule, or if the policy has `on-read`
+/// transforms and the program lacks the `sys/get_raw` grant. `exhausted` if [`HANDLES_MAX`] is exceeded.
 pub fn open(capsule: &str) -> Result<Reader> {
     Ok(Reader { handle: Handle(host::open(capsule)?), capsule: capsule.to_owned(), position: 0 })
 }
@@ -76,12 +76,12 @@ pub fn open(capsule: &str) -> Result<Reader> {
 /// Creates a capsule. The instruction must have a capsule list, which may be empty.
 ///
 /// # Errors
-/// `denied` in a query and in a plain instruction, `exhausted` beyond [`HANDLES_MAX`].
+/// `denied` in a query or in an instruction without a capsule list. `exhausted` if [`HANDLES_MAX`] is exceeded.
 pub fn create() -> Result<Writer> {
     Ok(Writer { handle: Handle(host::create()?) })
 }
 
-/// The host's number for a reader or a writer.
+/// A host handle for a reader or writer.
 #[derive(Debug)]
 struct Handle(u32);
 
@@ -139,7 +139,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Ends the writer. The new capsule has no path, and this program holds it once.
+    /// Finishes writing. The new capsule has no path, and this program has one hold on it.
     ///
     /// # Errors
     /// `exhausted` if the call has written too much.

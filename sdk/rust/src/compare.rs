@@ -1,4 +1,4 @@
-//! `memcmp` and `bcmp` of a guest, eight bytes at a time.
+//! Guest implementations of `memcmp` and `bcmp` that compare eight bytes at a time.
 //!
 //! The compiler's versions compare byte by byte. Map lookups compare keys, which takes a sixth of the work of an actor
 //! with a map in its state.
@@ -7,7 +7,7 @@
 
 use core::ffi::c_int;
 
-/// Below zero when `one` comes first, zero when they are equal. Both are of the same length.
+/// Compares two slices of equal length, with the same result convention as `memcmp`.
 fn compare(one: &[u8], other: &[u8]) -> c_int {
     let ((words, rest), (other_words, other_rest)) = (one.as_chunks(), other.as_chunks());
     for (word, other) in words.iter().zip(other_words) {
@@ -51,7 +51,7 @@ mod tests {
     use std::cmp::Ordering;
 
     #[test]
-    fn the_first_byte_that_differs_decides() {
+    fn first_differing_byte_determines_the_order() {
         for len in 0..40 {
             let one: Vec<u8> = (0..len).map(|at: u8| at.wrapping_mul(11)).collect();
             assert_eq!(compare(&one, &one), 0);

@@ -53,7 +53,7 @@ pub fn timestamp_us() -> u64 {
     host::timestamp_us()
 }
 
-/// A seed that no author could foresee, different for each instruction. Not a secret.
+/// Returns a per-instruction random seed. Authors cannot predict it, but it is not secret.
 pub fn seed() -> [u8; 32] {
     host::seed()
 }

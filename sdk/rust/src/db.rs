@@ -6,7 +6,7 @@ use crate::{Error, Result, host};
 use serde::{Serialize, de::DeserializeOwned};
 use std::vec;
 
-/// The value of `key`.
+/// Returns the value stored under `key`.
 ///
 /// # Errors
 /// When the key is empty or too long.
@@ -14,7 +14,7 @@ pub fn get(key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>> {
     host::db_get(key.as_ref())
 }
 
-/// The value of `key`, which is JSON.
+/// Returns the value stored under `key`, deserialised from JSON.
 ///
 /// # Errors
 /// As [`get`], and when the value is not a `T`.
@@ -52,7 +52,7 @@ pub fn delete(key: impl AsRef<[u8]>) -> Result<bool> {
     host::db_delete(key.as_ref())
 }
 
-/// Deletes the first keys that start with `prefix`, at most `limit` of them, and at most 10,000.
+/// Deletes up to `limit` keys starting with `prefix`, in key order. The limit is capped at 10,000.
 ///
 /// # Errors
 /// As [`delete`].
@@ -63,13 +63,13 @@ pub fn delete_prefix(prefix: impl AsRef<[u8]>, limit: u32) -> Result<Deleted> {
 /// The result of [`delete_prefix`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deleted {
-    /// Keys that were deleted.
+    /// Number of keys deleted.
     pub keys: u32,
     /// Whether keys with the prefix remain. Continue in this call or in the next instruction.
     pub more: bool,
 }
 
-/// The pairs whose keys start with `prefix`, in ascending order. They are fetched page by page.
+/// Iterates in ascending order over key-value pairs whose keys start with `prefix`, fetching them in pages.
 pub fn scan(prefix: impl Into<Vec<u8>>) -> Scan {
     let range = Range { prefix: prefix.into(), after: None, before: None, is_descending: false };
     Scan { range, page: 64, pairs: Vec::new().into_iter(), more: true }
@@ -84,7 +84,7 @@ pub fn decode<T: DeserializeOwned>(key: &[u8], value: &[u8]) -> Result<T> {
         .map_err(|error| Error::new(format!("value of {}: {error}", String::from_utf8_lossy(key))))
 }
 
-/// Pairs in order: see [`scan`].
+/// An ordered iterator over key-value pairs, created by [`scan`].
 #[derive(Debug)]
 pub struct Scan {
     range: Range,
@@ -103,21 +103,21 @@ pub(crate) struct Range {
 }
 
 impl Scan {
-    /// Only keys after `key`, which need not exist.
+    /// Restricts the scan to keys after `key`, which need not exist.
     #[must_use]
     pub fn after(mut self, key: impl Into<Vec<u8>>) -> Self {
         self.range.after = Some(key.into());
         self
     }
 
-    /// Only keys before `key`, which need not exist.
+    /// Restricts the scan to keys before `key`, which need not exist.
     #[must_use]
     pub fn before(mut self, key: impl Into<Vec<u8>>) -> Self {
         self.range.before = Some(key.into());
         self
     }
 
-    /// From the last key to the first.
+    /// Scans in descending key order.
     #[must_use]
     pub fn rev(mut self) -> Self {
         self.range.is_descending = true;

@@ -1,32 +1,32 @@
 use std::{fmt, io};
 
-/// `Result` with our [`Error`].
+/// A `Result` whose error type defaults to [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The category of an error, shared by all of Althing's APIs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
-    /// The request is malformed or breaks a limit; sending it again is pointless.
+    /// The request is malformed or exceeds a limit. Retrying will not help.
     Invalid,
-    /// The thing named does not exist.
+    /// The requested resource does not exist.
     NotFound,
-    /// It is not allowed here.
+    /// The operation is not permitted.
     Denied,
-    /// The state is not what the request assumed.
+    /// The request conflicts with the current state.
     Conflict,
-    /// A limit on use is reached.
+    /// A usage limit was reached.
     Exhausted,
     /// An actor's contract was violated.
     ContractViolation,
     /// A guest trapped or returned an error.
     GuestFailed,
-    /// This cannot be served now; later it may.
+    /// The service is temporarily unavailable.
     Unavailable,
     /// A bug in Althing.
     Internal,
 }
 
-/// Why a call fails. Its text becomes the outcome: name the thing, the reason and the remedy.
+/// An error that fails a call. Its message becomes the outcome, so it should state what failed, why, and how to fix it.
 ///
 /// The text is part of the replicated state, so it must be identical on every node. That is guaranteed, because a
 /// contract cannot observe anything that differs between nodes.
@@ -38,7 +38,7 @@ pub struct Error {
 }
 
 impl Error {
-    /// An error of the contract.
+    /// Creates a `guest-failed` error.
     pub fn new(message: impl Into<String>) -> Self {
         Self::of(Kind::GuestFailed, message)
     }
@@ -47,12 +47,12 @@ impl Error {
         Self { kind, message: message.into(), cause: None }
     }
 
-    /// The same error with a [cause](Self::cause), for the answers of a test host.
+    /// Sets the error's [cause](Self::cause). Intended for mock responses in tests.
     pub fn because(self, cause: impl Into<String>) -> Self {
         Self { cause: Some(cause.into()), ..self }
     }
 
-    /// What kind of error it is: one of the host's, or `guest-failed` for the contract's own.
+    /// Returns the kind reported by the host, or `guest-failed` for the contract's own errors.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -63,7 +63,7 @@ impl Error {
         self.cause.as_deref()
     }
 
-    /// The text.
+    /// Returns the error message.
     pub fn message(&self) -> &str {
         &self.message
     }
@@ -93,7 +93,7 @@ impl From<String> for Error {
     }
 }
 
-/// If the error comes from a reader or a writer of a capsule, the host's kind and text stay.
+/// Preserves the host's error kind and message for errors from a capsule reader or writer.
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
         error.downcast().unwrap_or_else(|error| Self::new(error.to_string()))
@@ -112,13 +112,13 @@ impl From<Error> for io::Error {
     }
 }
 
-/// Returns an error with a formatted text.
+/// Returns early with a formatted error.
 #[macro_export]
 macro_rules! bail {
     ($($text:tt)*) => { return ::std::result::Result::Err($crate::Error::new(::std::format!($($text)*))) };
 }
 
-/// Returns an error with a formatted text unless the condition holds.
+/// Returns early with a formatted error if the condition is false.
 #[macro_export]
 macro_rules! ensure {
     ($condition:expr, $($text:tt)*) => { if !$condition { $crate::bail!($($text)*); } };

@@ -11,7 +11,7 @@ pub fn emit(topic: &str, data: impl AsRef<[u8]>) -> Result<()> {
     host::emit(topic, data.as_ref())
 }
 
-/// Emits an event whose data are JSON.
+/// Emits an event with a JSON payload.
 ///
 /// # Errors
 /// As for [`emit`], and if `data` cannot be serialised as JSON.

@@ -1,7 +1,7 @@
 //! Extensions: guests that act on a realm through its operations, with grants of their own.
 //!
-//! By default, one instance runs on the leader's node. An instance keeps its fields between events, until
-//! the host replaces it. So lasting data belongs in the realm.
+//! By default, one instance runs on the leader. It keeps its fields between events, but the host may replace it, so
+//! store persistent data in the realm.
 //!
 //! ```
 //! use althing_sdk::{extension, extension::*};
@@ -34,8 +34,8 @@
 //! # Ok::<(), Error>(())
 //! ```
 //!
-//! The crate's type is `cdylib`, and it needs the feature `extension` of this crate. Panics, and the
-//! macros of [`log`](crate::log), write to `althing extension logs`.
+//! The crate must be a `cdylib` and enable this SDK's `extension` feature. Panics and output from the
+//! [`log`](crate::log) macros appear in `althing extension logs`.
 
 mod bytes;
 mod client;
@@ -64,13 +64,13 @@ pub use uuid::Uuid;
 
 /// The lifecycle of an extension instance.
 pub trait Extension: Sized {
-    /// Makes the instance, within 10 seconds. In a reload, the old instance still runs meanwhile.
+    /// Creates the instance. Must finish within 10 seconds. During a reload, the old instance is still running.
     ///
     /// # Errors
-    /// An error fails the install or the reload, and the old version stays.
+    /// An error aborts the install or reload, leaving the old version active.
     fn init(client: &Client) -> Result<Self>;
 
-    /// Handles an event of the manifest's `events` or `topics`. Events come in order, at least once.
+    /// Handles an event matching the manifest's `events` or `topics`. Events are delivered in order, at least once.
     ///
     /// # Errors
     /// After an error, the host redelivers the event after a pause, and later events wait. So only return errors that
@@ -87,7 +87,7 @@ pub trait Extension: Sized {
 #[macro_export]
 macro_rules! extension {
     ($extension:ty) => {
-        // Natively nothing is exported. This use keeps the type from counting as dead code.
+        // Native builds export nothing, so reference the type to avoid a dead code warning.
         const _: fn(&$crate::extension::Client) -> $crate::Result<$extension> =
             <$extension as $crate::extension::Extension>::init;
 

@@ -1,4 +1,4 @@
-//! The host, behind functions that are the same for a guest and for a native test.
+//! A common host interface for WebAssembly guests and native tests.
 
 #[cfg(target_arch = "wasm32")]
 mod guest;
@@ -8,5 +8,5 @@ pub(crate) use guest::*;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use crate::testing::host::*;
 
-/// Pairs of a page, and whether there are more.
+/// A page of key-value pairs, and whether another page follows.
 pub(crate) type Page = (Vec<(Vec<u8>, Vec<u8>)>, bool);

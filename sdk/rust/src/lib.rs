@@ -1,6 +1,5 @@
-//! Write contracts and actors for Althing in Rust. [`actor`] explains actors, this page contracts, and
-//! [`plugin`] the drivers of one machine. The feature `extension` adds a module for extensions, and
-//! the feature `task` one for the work of jobs.
+//! Write contracts and actors for Althing in Rust. This page covers contracts. See [`actor`] for actors and [`plugin`]
+//! for sensor drivers. The `extension` and `task` features add modules for extensions and job tasks.
 //!
 //! A contract is a type with two functions: one runs instructions, the other answers queries. Its
 //! messages are enums; a variant is a method, its fields are the arguments (JSON on the wire).
@@ -103,9 +102,9 @@ pub use {schemars, serde, serde_json};
 
 /// A replicated program.
 pub trait Contract {
-    /// Its instructions: an enum made by [`methods!`].
+    /// The instruction enum, declared with [`methods!`].
     type Call: serde::de::DeserializeOwned;
-    /// Its queries: an enum made by [`methods!`].
+    /// The query enum, declared with [`methods!`].
     type Query: serde::de::DeserializeOwned;
 
     /// Runs an instruction. An error undoes everything the call did, and its text becomes the
@@ -125,8 +124,8 @@ pub trait Contract {
 /// Declares an enum of methods. Each variant is a method, named in `snake_case`, and its fields are the arguments.
 /// Unknown methods, unknown fields and missing fields are rejected with an error that names them.
 ///
-/// Attributes of serde work on variants and fields: `#[serde(default)]` makes an argument optional.
-/// Structs inside should say `#[serde(deny_unknown_fields)]` themselves.
+/// Serde attributes work on variants and fields: `#[serde(default)]` makes an argument optional. Nested structs should
+/// have their own `#[serde(deny_unknown_fields)]`.
 ///
 /// `althing describe` shows the methods, their arguments and their documentation to users.
 #[macro_export]
@@ -193,7 +192,7 @@ macro_rules! contract {
     };
 }
 
-/// The functions of every contract, for [`contract!`].
+/// Generates the exports common to all contracts. Used by [`contract!`].
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __guest {
@@ -218,7 +217,7 @@ macro_rules! __guest {
     };
 }
 
-/// The export `apply`, for [`contract!`].
+/// Implements the `apply` export for [`contract!`].
 #[doc(hidden)]
 pub fn __apply<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String> {
     host::enter_contract();
@@ -228,7 +227,7 @@ pub fn __apply<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String
         .map_err(Error::into_text)
 }
 
-/// The export `query`, for [`contract!`].
+/// Implements the `query` export for [`contract!`].
 #[doc(hidden)]
 pub fn __query<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String> {
     host::enter_contract();
@@ -238,7 +237,7 @@ pub fn __query<C: Contract>(method: &str, args: &[u8]) -> Result<Vec<u8>, String
         .map_err(Error::into_text)
 }
 
-/// The export `migrate`, for [`contract!`].
+/// Implements the `migrate` export for [`contract!`].
 #[doc(hidden)]
 pub fn __migrate<C: Migrate>(from_version: &str) -> Result<(), String> {
     host::enter_contract();

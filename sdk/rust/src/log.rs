@@ -12,7 +12,7 @@ pub enum Level {
     Debug,
     /// Normal activity.
     Info,
-    /// Something is odd.
+    /// A potential problem.
     Warn,
     /// Something failed.
     Error,

@@ -37,9 +37,9 @@ struct Memory {
 
 // SAFETY: guests have one thread (the sandbox refuses shared memory).
 unsafe impl Sync for First {}
-// SAFETY: as above.
+// SAFETY: guests are single-threaded.
 unsafe impl Sync for Heap {}
-// SAFETY: as above.
+// SAFETY: guests are single-threaded.
 unsafe impl Send for Memory {}
 
 // SAFETY: each region is handed out once. It is either the part of `FIRST` after `first_used`, which only grows, or

@@ -1,4 +1,4 @@
-//! Methods and arguments in, replies out.
+//! Decodes method calls and encodes replies.
 
 use crate::{Error, Result};
 use serde::{
@@ -10,7 +10,7 @@ use serde::{
     forward_to_deserialize_any,
 };
 
-/// What a call returns: JSON, made by [`reply`].
+/// A call's return value, usually JSON created by [`reply`].
 #[derive(Debug)]
 pub struct Reply(Vec<u8>);
 
@@ -20,13 +20,13 @@ impl Reply {
         Self(bytes.into())
     }
 
-    /// The bytes.
+    /// Returns the encoded reply.
     pub fn into_bytes(self) -> Vec<u8> {
         self.0
     }
 }
 
-/// A reply with `value` as JSON; `reply(())` is `null`.
+/// Serialises `value` as a JSON reply. `reply(())` produces `null`.
 ///
 /// # Errors
 /// If `value` cannot be serialised as JSON, such as a map with non-string keys.
@@ -34,7 +34,7 @@ pub fn reply(value: impl Serialize) -> Result<Reply> {
     serde_json::to_vec(&value).map(Reply).map_err(|error| Error::new(format!("reply: {error}")))
 }
 
-/// The variant of `T` named `method`, with `args` as its fields. Empty args are `{}`.
+/// Deserialises `args` into the variant of `T` named `method`. Empty `args` are treated as `{}`.
 pub(crate) fn decode<T: DeserializeOwned>(method: &str, args: &[u8]) -> Result<T> {
     T::deserialize(Message { method, args }).map_err(|error| {
         let text = error.to_string();
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn every_shape_of_variant() {
+    fn all_variant_kinds_are_decoded() {
         for none in ["", "{}", "null"] {
             assert_eq!(of("reset", none), Ok(Call::Reset), "{none}");
         }
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_what_is_wrong() {
+    fn errors_identify_the_invalid_method_or_argument() {
         let error = of("incremant", "{}").unwrap_err();
         assert!(
             error.starts_with("unknown method `incremant`; there is one of `reset`"),

@@ -1,8 +1,8 @@
-//! The text of a panic, for the hooks of all kinds of guest.
+//! Panic formatting shared by the panic hooks of all guest types.
 
 use std::panic::PanicHookInfo;
 
-/// The location and message on one line. The standard library uses two, but a log or error shows only one.
+/// Formats a panic's location and message on one line. The default uses two, but logs and errors show only one.
 pub(crate) fn line_of(panic: &PanicHookInfo<'_>) -> String {
     panic.to_string().replace('\n', " ")
 }

@@ -17,11 +17,11 @@
 //! assert_eq!(decide(&facts), Ok(Decision::replicate(3)));
 //! ```
 //!
-//! The crate's type is `cdylib`, and it needs this SDK with the feature `placement`. The component imports nothing,
-//! so a realm refuses code that calls [`db`](crate::db) or [`context`](crate::context).
+//! The crate must be a `cdylib` and enable this SDK's `placement` feature. Placement programs may not have imports, so
+//! a realm rejects code that calls [`db`](crate::db) or [`context`](crate::context).
 //!
-//! If the function fails, panics or asks for the impossible, the node uses its default and warns. The warning has
-//! the text of an error, but not the text of a panic.
+//! If the function fails, panics or returns an unsatisfiable decision, the node falls back to its default and warns.
+//! The warning includes error messages, but not panic messages.
 
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
@@ -29,7 +29,7 @@ pub mod guest;
 
 use std::{collections::BTreeMap, str::FromStr};
 
-/// Names and values.
+/// Key-value labels.
 pub type Labels = BTreeMap<String, String>;
 
 /// The input of a placement program.
@@ -37,7 +37,7 @@ pub type Labels = BTreeMap<String, String>;
 pub struct Facts {
     /// The capsule.
     pub capsule: Capsule,
-    /// The members that offer to keep chunks.
+    /// The members available to store chunks.
     pub nodes: Vec<Node>,
     /// The `args` of `placement` in the policy.
     pub args: Labels,
@@ -48,7 +48,7 @@ pub struct Facts {
 pub struct Capsule {
     /// The path.
     pub path: String,
-    /// Bytes. If a sender does not say the size in advance, the first decision sees 4 MiB at most.
+    /// Size in bytes. For an upload of unknown length, the first decision sees at most 4 MiB.
     pub size: u64,
     /// The media type, like `video/mp4`.
     pub content_type: String,
@@ -58,7 +58,7 @@ pub struct Capsule {
     pub reads_a_day: u32,
 }
 
-/// A member that offers to keep chunks.
+/// A member available to store chunks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Node {
     /// The id of the member.
@@ -67,12 +67,12 @@ pub struct Node {
     pub labels: Labels,
     /// Free space, in coarse steps.
     pub free_bytes: u64,
-    /// Whether the member has been away for so long that it counts as gone.
+    /// Whether the member has been offline long enough to be considered lost.
     pub is_absent: bool,
 }
 
 impl Facts {
-    /// For tests: a capsule that nobody reads, and `nodes` members with 1 TiB of free space each.
+    /// Creates test input: a capsule with no reads, and `nodes` members with 1 TiB of free space each.
     pub fn example(path: &str, content_type: &str, size: u64, nodes: u64) -> Self {
         let (path, content_type) = (path.to_owned(), content_type.to_owned());
         let node = |id| Node { id, free_bytes: 1 << 40, ..Node::default() };
@@ -96,14 +96,14 @@ pub enum Scheme {
     Replicate(u8),
     /// Any `data` of the `data + parity` shards are enough to rebuild the bytes.
     Erasure {
-        /// Shards that hold a part of the bytes.
+        /// Number of data shards.
         data: u8,
         /// Parity shards. This many nodes may be lost.
         parity: u8,
     },
 }
 
-/// Reads `3` as copies, and `2+1` as shards.
+/// Parses a copy count like `3`, or an erasure scheme like `2+1`.
 impl FromStr for Scheme {
     type Err = String;
 
@@ -141,20 +141,20 @@ pub enum Encryption {
     Chacha,
 }
 
-/// The answer of a placement program. The node picks the members.
+/// A placement program's output. The node picks members that satisfy it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
     /// Copies or shards.
     pub scheme: Scheme,
-    /// Only nodes with all of these labels.
+    /// Use only nodes with all of these labels.
     pub require: Vec<(String, String)>,
-    /// No node with any of these labels.
+    /// Exclude nodes with any of these labels.
     pub avoid: Vec<(String, String)>,
-    /// Only nodes that have this label, each with a different value.
+    /// Use nodes with distinct values for this label, excluding those without it.
     pub spread_by: Option<String>,
-    /// If absent, the policy decides.
+    /// The compression to use. Defaults to the policy's.
     pub compression: Option<Compression>,
-    /// If absent, the policy decides.
+    /// The cipher to use. Defaults to the policy's.
     pub encryption: Option<Encryption>,
 }
 
@@ -166,43 +166,43 @@ impl From<Scheme> for Decision {
 }
 
 impl Decision {
-    /// Whole copies on any nodes.
+    /// Stores full copies, with no node constraints.
     pub fn replicate(copies: u8) -> Self {
         Scheme::Replicate(copies).into()
     }
 
-    /// Shards on any nodes.
+    /// Stores erasure-coded shards, with no node constraints.
     pub fn erasure(data: u8, parity: u8) -> Self {
         Scheme::Erasure { data, parity }.into()
     }
 
-    /// Only on nodes with this label.
+    /// Restricts placement to nodes with this label.
     #[must_use]
     pub fn require(mut self, name: &str, value: &str) -> Self {
         self.require.push((name.to_owned(), value.to_owned()));
         self
     }
 
-    /// On no node with this label.
+    /// Excludes nodes with this label.
     #[must_use]
     pub fn avoid(mut self, name: &str, value: &str) -> Self {
         self.avoid.push((name.to_owned(), value.to_owned()));
         self
     }
 
-    /// On nodes that differ in the label `name`.
+    /// Spreads data across nodes with distinct values for the label `name`.
     #[must_use]
     pub fn spread_by(self, name: &str) -> Self {
         Self { spread_by: Some(name.to_owned()), ..self }
     }
 
-    /// With this compression.
+    /// Sets the compression.
     #[must_use]
     pub fn compression(self, compression: Compression) -> Self {
         Self { compression: Some(compression), ..self }
     }
 
-    /// With this cipher.
+    /// Sets the cipher.
     #[must_use]
     pub fn encryption(self, encryption: Encryption) -> Self {
         Self { encryption: Some(encryption), ..self }

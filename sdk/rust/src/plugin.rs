@@ -35,8 +35,8 @@
 //! The crate must be a `cdylib` and enable this SDK's `plugin` feature. A component imports only the interfaces that
 //! its code uses, and cannot access others.
 //!
-//! **When it fails.** A panic ends the driver. Its message goes to the plugin's log, and the driver
-//! starts anew. [`info!`](crate::info!) and the other macros of [`log`](crate::log) write to the same log.
+//! **Failures.** A panic is written to the plugin's log and restarts the driver. [`info!`](crate::info!) and the other
+//! [`log`](crate::log) macros write to the same log.
 
 mod board;
 #[cfg(not(target_arch = "wasm32"))]
@@ -46,18 +46,18 @@ mod types;
 pub use board::{buzzer, fan, gpio, i2c, leds, sensors, spi, system, uart};
 pub use types::{Colour, Fault, Measured, Quality, Reading};
 
-/// A plugin that measures.
+/// A plugin that takes measurements.
 pub trait Driver: Default {
-    /// Measures, once a cycle. A value that could not be measured is a [`Reading::bad`].
+    /// Takes measurements. Called once per cycle. Report a failed measurement with [`Reading::bad`].
     fn poll(&mut self) -> Vec<Reading>;
 
-    /// The state for the next instance: at most 64 KiB. Empty text keeps nothing.
+    /// Serialises up to 64 KiB of state for the next instance. Return an empty string to save nothing.
     fn save(&self) -> String {
         String::new()
     }
 
-    /// Takes the text of [`save`](Driver::save), before the first poll. Another version of the driver may have
-    /// saved the text.
+    /// Restores state from [`save`](Driver::save) before the first poll. The state may come from another version of the
+    /// driver.
     fn restore(&mut self, _saved: &str) {}
 }
 

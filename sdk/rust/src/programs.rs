@@ -1,4 +1,4 @@
-//! Other programs of the realm.
+//! Calls to other programs in the realm.
 //!
 //! This program needs a grant for each method it calls, regardless of who signed the instruction: `althing grant
 //! program:THIS OTHER/METHOD`. The callee sees this program as its [`context::caller`](crate::context::caller).
@@ -9,7 +9,7 @@
 use crate::{Error, Result, host};
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Runs an instruction of `program`.
+/// Calls `method` on `program` as an instruction.
 ///
 /// # Errors
 /// `guest-failed` with the callee's error; `denied` without a grant, or in a query or migration; `not-found`;
@@ -26,7 +26,7 @@ pub fn query(program: &str, method: &str, args: impl AsRef<[u8]>) -> Result<Vec<
     host::call_program(program, method, args.as_ref(), true)
 }
 
-/// As [`call`], with JSON in and out.
+/// Like [`call`], but with JSON arguments and output.
 ///
 /// # Errors
 /// As [`call`], and when the output is not a `T`.
@@ -38,10 +38,10 @@ pub fn call_json<T: DeserializeOwned>(
     decode(program, method, &call(program, method, encode(program, method, args)?)?)
 }
 
-/// As [`query`], with JSON in and out.
+/// Like [`query`], but with JSON arguments and output.
 ///
 /// # Errors
-/// As [`query`], and when the answer is not a `T`.
+/// Same as [`query`], and if the output is not a `T`.
 pub fn query_json<T: DeserializeOwned>(
     program: &str,
     method: &str,

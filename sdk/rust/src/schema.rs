@@ -38,7 +38,7 @@ const ANNOTATIONS: [&str; 12] = [
     "contentEncoding",
 ];
 
-/// Keywords without schemas or patterns in them.
+/// Keywords whose values contain no subschemas or patterns.
 const PLAIN: [&str; 16] = [
     "type",
     "enum",
@@ -91,7 +91,7 @@ fn misfit<T>(reason: impl Into<String>) -> Fit<T> {
     Err(Misfit::new(reason))
 }
 
-/// The schema of a type.
+/// Generates the JSON Schema for `T`.
 pub(crate) fn of<T: JsonSchema>() -> Value {
     let mut schema = schemars::schema_for!(T).to_value();
     bound_integers(&mut schema);
@@ -141,7 +141,7 @@ fn unknown(keyword: &str) -> String {
     )
 }
 
-/// A schema whose parts may refer to each other.
+/// A root schema, used to resolve references.
 #[derive(Clone, Copy)]
 struct Schema<'a> {
     root: &'a Value,

@@ -1,14 +1,14 @@
-//! The text of a contract's messages, for `althing build`.
+//! Embeds the source of a contract's method enums for `althing build`.
 //!
-//! [`methods!`](crate::methods) keeps the text of its enum in a constant. [`contract!`](crate::contract)
-//! puts the texts of both enums into a custom section of the core module. `althing build` makes the
-//! contract's description of them, and takes the section out again.
+//! [`methods!`](crate::methods) stores its enum's source in a constant. [`contract!`](crate::contract) writes both
+//! enums' sources to a custom section of the core module. `althing build` generates the contract's description from
+//! that section, then strips it.
 
 use std::marker::PhantomData;
 
-/// An enum of [`methods!`](crate::methods).
+/// Implemented by enums declared with [`methods!`](crate::methods).
 pub trait Methods {
-    /// Its definition.
+    /// The enum's source code.
     const SOURCE: &'static str;
 }
 
@@ -22,7 +22,7 @@ impl<T: Methods> SourceOf<T> {
 
 /// The fallback that [`SourceOf`] implements for every type.
 pub trait Unknown {
-    /// No text.
+    /// Empty, because the source is unavailable.
     const TEXT: &'static str = "";
 }
 
@@ -37,12 +37,12 @@ pub const fn both<const N: usize>(calls: &str, queries: &str) -> [u8; N] {
     bytes
 }
 
-/// Implements [`Methods`] for the enum `$name`. `$if` gathers its `cfg` attributes: where they leave out
-/// the enum, there must be no implementation either.
+/// Implements [`Methods`] for the enum `$name`. `$if` collects the enum's `cfg` attributes, so that they also apply to
+/// the impl.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __source {
-    // A macro may call itself 128 times, and each line of documentation is an attribute.
+    // Skip four doc lines at a time, because each is an attribute and macro recursion is limited to 128 levels.
     ($name:ident $text:tt $if:tt #[doc = $_1:tt] #[doc = $_2:tt] #[doc = $_3:tt] #[doc = $_4:tt] $($rest:tt)*) => {
         $crate::__source!($name $text $if $($rest)*);
     };
@@ -60,7 +60,7 @@ macro_rules! __source {
     };
 }
 
-/// Puts the texts of a contract's enums into the core module, for [`contract!`](crate::contract).
+/// Embeds the source of a contract's enums in the core module. Used by [`contract!`](crate::contract).
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __sources {

@@ -1,6 +1,6 @@
-//! Tasks: guests that do the work of a job on one worker.
+//! Tasks are guests that run a job on a worker.
 //!
-//! The type of a task holds its arguments. Each attempt gets a fresh instance.
+//! A task's fields are its arguments. Each attempt gets a fresh instance.
 //!
 //! ```
 //! use althing_sdk::{schemars::JsonSchema, serde::Deserialize, task, task::*};
@@ -30,8 +30,8 @@
 //! # Ok::<(), Failure>(())
 //! ```
 //!
-//! The crate's type is `cdylib`, and it needs the feature `task` of this crate. Panics, and the macros
-//! of [`log`](crate::log), write to `althing job logs`.
+//! The crate must be a `cdylib` and enable this SDK's `task` feature. Panics and output from the [`log`](crate::log)
+//! macros appear in `althing job logs`.
 
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
@@ -50,61 +50,61 @@ use std::{
 /// `Result` with a [`Failure`].
 pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
-/// The arguments of a task. Arguments that do not fit the type's schema are a permanent failure.
+/// A task, deserialised from the job's arguments. Arguments that do not match its schema fail the job permanently.
 pub trait Task: serde::de::DeserializeOwned + schemars::JsonSchema {
-    /// The usual place for results.
+    /// The default output path.
     const PLACE: Option<&'static str> = None;
 
-    /// Does the work. The text becomes the value of the job.
+    /// Runs the task and returns the job's result value.
     ///
     /// # Errors
-    /// After a failure, no file and no key of the attempt reaches the realm.
+    /// On failure, all files and keys written by the attempt are discarded.
     fn run(self, job: &dyn Job) -> Result<String>;
 }
 
 /// One attempt at a job. Only this crate implements the trait, and later versions may add methods.
 pub trait Job {
-    /// The number of the job.
+    /// Returns the job id.
     fn id(&self) -> u64;
-    /// Counts from 1.
+    /// Returns the attempt number, starting at 1.
     fn attempt(&self) -> u32;
-    /// Paths of capsules.
+    /// Returns the paths of the input capsules.
     fn inputs(&self) -> &[String];
-    /// The result may write at and under these paths.
+    /// Returns the paths at or under which the job may write results.
     fn places(&self) -> &[String];
 
-    /// Reads one of the inputs. The reader has no buffer.
+    /// Opens an input for unbuffered reading.
     fn open(&self, input: &str) -> Result<Box<dyn Read + '_>>;
-    /// Adds a file to the result. `name` is relative to the job's folder or, with a leading slash, a path within one of
-    /// the places. Each name can be used once. The writer is unbuffered.
+    /// Creates an output file. `name` is either relative to the job's folder, or an absolute path within
+    /// [`places`](Self::places). Each name can be used once. The writer is unbuffered.
     fn create(&self, name: &str) -> Result<Box<dyn Write + '_>>;
     /// Adds a key with a small value to the result. `name` is as for [`create`](Self::create).
     fn put(&self, name: &str, value: &[u8]) -> Result<()>;
 
     /// Reports progress. A `total` of 0 means unknown.
     fn progress(&self, done: u64, total: u64, note: &str);
-    /// Whether the attempt is over. The task then has one second to return.
+    /// Returns whether the attempt was cancelled. If so, the task has one second to return.
     fn is_cancelled(&self) -> bool;
-    /// Waits.
+    /// Blocks for `time`.
     fn sleep(&self, time: Duration);
 
     /// Reads a scratch key. An attempt begins with the scratch keys of the last checkpoint.
     fn scratch(&self, key: &str) -> Option<Vec<u8>>;
     /// Sets a scratch key. None removes the key.
     fn set_scratch(&self, key: &str, value: Option<&[u8]>) -> Result<()>;
-    /// Saves the scratch keys for the next attempt. Files and keys of the result are not saved.
+    /// Saves the scratch keys for the next attempt. Output files and keys are not saved.
     fn checkpoint(&self) -> Result<()>;
 
-    /// Reads a file of a folder that the worker's owner has granted under the name `folder`.
+    /// Opens a file in a host folder that the worker's owner has granted as `folder`.
     fn open_file(&self, folder: &str, path: &str) -> Result<Box<dyn Read + '_>>;
     /// Opens a TCP connection to an address that the worker's owner has granted under this name.
     fn connect(&self, address: &str) -> Result<(Box<dyn Read + '_>, Box<dyn Write + '_>)>;
 }
 
-/// The reason why a call or an attempt fails.
+/// The error type for host calls and task attempts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// Another attempt may succeed.
+    /// A transient failure. A retry may succeed.
     Passing(String),
     /// No attempt can succeed, so the job becomes a dead letter at once.
     Permanent(String),
@@ -142,7 +142,7 @@ fn parse<T: Task>(arguments: &str) -> Result<T> {
 #[macro_export]
 macro_rules! task {
     ($task:ty) => {
-        // Natively nothing is exported. This use keeps the type from counting as dead code.
+        // Native builds export nothing, so reference the type to avoid a dead code warning.
         const _: fn($task, &dyn $crate::task::Job) -> $crate::task::Result<::std::string::String> =
             <$task as $crate::task::Task>::run;
 

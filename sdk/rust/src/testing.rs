@@ -1,4 +1,4 @@
-//! To test natively, with `cargo test`: a realm in memory for contracts, and a [`Stage`] for actors.
+//! Helpers for native tests with `cargo test`: an in-memory realm for contracts, and a [`Stage`] for actors.
 //!
 //! The realm enforces the rules that a contract can observe: key and value limits, read-only queries, rollback of
 //! failed calls, and calls between programs. It does not meter fuel or memory, and grants everything except
@@ -50,7 +50,7 @@ pub type Db = BTreeMap<Vec<u8>, Vec<u8>>;
 /// An in-memory realm: a keyspace, and the events and logs of its calls.
 #[derive(Clone, Debug, Default)]
 pub struct Realm {
-    /// The keyspace of the program that is tested.
+    /// The keyspace of the program under test.
     pub db: Db,
     /// The context of the next call.
     pub context: Context,
@@ -88,7 +88,7 @@ struct Other {
 }
 
 thread_local! {
-    /// The realm that the call on this thread runs in.
+    /// The test realm active on this thread.
     static CURRENT: RefCell<Option<Realm>> = const { RefCell::new(None) };
 }
 
@@ -101,7 +101,7 @@ impl Realm {
     /// Runs an instruction with JSON args; its output is JSON too.
     ///
     /// # Errors
-    /// The text of the contract's error. Then nothing but the logs has changed.
+    /// The contract's error message. All changes except logs are rolled back.
     ///
     /// # Panics
     /// When the output is not JSON.
@@ -110,8 +110,8 @@ impl Realm {
         self.all_or_nothing(Mode::Apply, || crate::__apply::<C>(method, args.as_bytes())).map(json)
     }
 
-    /// As [`Self::apply`], for an instruction that names `capsules` by path or id. Only such an instruction
-    /// opens these capsules, and creates new ones.
+    /// Like [`Self::apply`], but declares `capsules` by path or id. This is required to open them or to create new
+    /// capsules.
     ///
     /// # Errors
     /// As [`Self::apply`], and if one of the capsules does not exist.
@@ -130,7 +130,7 @@ impl Realm {
     /// Runs the contract's migration from `from_version`.
     ///
     /// # Errors
-    /// The text of the contract's error. Then nothing but the logs has changed.
+    /// The contract's error message. All changes except logs are rolled back.
     pub fn migrate<C: Migrate>(&mut self, from_version: &str) -> Result<(), String> {
         self.context.index += 1;
         self.all_or_nothing(Mode::Migrate, || crate::__migrate::<C>(from_version))
@@ -151,7 +151,7 @@ impl Realm {
         output
     }
 
-    /// Makes `C` the program `id`, which the one under test may call: it starts with an empty keyspace.
+    /// Registers `C` as `id`, with an empty keyspace, so that the program under test can call it.
     pub fn register<C: Contract>(&mut self, id: &str) {
         let (apply, query): (Entry, Entry) = (crate::__apply::<C>, crate::__query::<C>);
         self.others.insert(id.to_owned(), Other { db: Db::new(), apply, query });
@@ -171,7 +171,7 @@ impl Realm {
     /// Runs a query with JSON args, and returns its JSON output.
     ///
     /// # Errors
-    /// The text of the contract's error.
+    /// The contract's error message.
     ///
     /// # Panics
     /// When the output is not JSON.
@@ -442,6 +442,6 @@ pub(crate) mod host {
         super::stage::send(actor, message);
     }
 
-    /// The test runner reports panics.
+    /// Does nothing, because the test runner already reports panics.
     pub(crate) fn enter_contract() {}
 }

@@ -1,4 +1,4 @@
-//! Transforms: they change a stream of bytes, such as a stored file, on the machine that reads or writes it.
+//! Transforms modify a byte stream, such as a stored file, on the machine that reads or writes it.
 //!
 //! A transform receives the stream in chunks, and keeps its fields from the first chunk to the last.
 //!
@@ -29,12 +29,12 @@
 //! assert!(run::<Turn>(&[("by", "one")], b"HAL", 2).is_err());
 //! ```
 //!
-//! The crate's type is `cdylib`. `althing build` makes a plain WebAssembly module of it, which imports
-//! nothing: a transform knows its arguments and its input, and the same input gives the same output
-//! everywhere. Code that calls the host ([`db`](crate::db), [`context`](crate::context)) does not build.
+//! The crate must be a `cdylib`. `althing build` compiles it to a core WebAssembly module with no imports, so the
+//! output depends only on the arguments and input. Code that calls the host ([`db`](crate::db),
+//! [`context`](crate::context)) does not build.
 //!
-//! **When it fails.** An error or a panic ends the run. The text of an error reaches the reader of the
-//! stream, so it should not quote the input. The macros of [`log`](crate::log) write nowhere.
+//! **Failures.** An error or panic aborts the run. Error messages are shown to the stream's reader, so they should not
+//! quote the input. Output from the [`log`](crate::log) macros is discarded.
 
 // Non-generic functions in this module are `#[inline]`. Otherwise they would be compiled into the SDK and change the
 // link order of every contract and actor, giving the same source a different hash.
@@ -48,9 +48,9 @@ pub mod testing;
 use crate::Result;
 pub use args::Args;
 
-/// A change to a stream of bytes.
+/// A streaming byte transform.
 pub trait Transform: Sized {
-    /// Begins a run. An argument that this function does not ask for is refused.
+    /// Creates the transform for one stream. Arguments that it does not read are rejected.
     ///
     /// # Errors
     /// When an argument is missing or wrong.
@@ -63,10 +63,10 @@ pub trait Transform: Sized {
     /// If the input is invalid.
     fn process(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<()>;
 
-    /// The input has ended. Adds the rest of the output.
+    /// Appends any remaining output at the end of input.
     ///
     /// # Errors
-    /// When the input ended too early.
+    /// If the input is truncated.
     fn finish(&mut self, output: &mut Vec<u8>) -> Result<()> {
         let _ = output;
         Ok(())
@@ -117,7 +117,7 @@ macro_rules! transform {
     };
 }
 
-/// Begins a run of `T`.
+/// Creates a `T`, rejecting unknown arguments.
 fn start<T: Transform>(args: &Args) -> Result<T> {
     let transform = T::new(args)?;
     args.refuse_unknown()?;

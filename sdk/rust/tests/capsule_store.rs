@@ -1,4 +1,4 @@
-//! Capsules in the test realm: the rules of a node, in memory.
+//! Tests that the in-memory realm enforces the same capsule rules as a node.
 #![allow(clippy::unwrap_used)]
 
 use althing_sdk::{
@@ -23,7 +23,7 @@ methods! {
     }
 }
 
-/// Has the same methods as instructions and as queries.
+/// A contract that exposes every method as both an instruction and a query.
 struct Files;
 
 impl Contract for Files {
@@ -89,7 +89,7 @@ fn realm() -> Realm {
 }
 
 #[test]
-fn holds_outlive_the_path_and_are_counted() {
+fn holds_are_counted_and_survive_path_deletion() {
     let mut realm = realm();
     let info = realm.apply::<Files>("hold", &args("/docs/a")).unwrap();
     let id = args(info["id"].as_str().unwrap());
@@ -106,7 +106,7 @@ fn holds_outlive_the_path_and_are_counted() {
 }
 
 #[test]
-fn reading_needs_a_grant_and_an_instruction_must_name_the_capsule() {
+fn reading_requires_a_grant_and_a_declared_capsule() {
     let (mut realm, a) = (realm(), args("/docs/a"));
     assert_eq!(realm.query::<Files>("text", &args("/secret")).unwrap_err(), "Denied");
     assert_eq!(realm.query::<Files>("text", &args("/docs/none")).unwrap_err(), "NotFound");
@@ -120,7 +120,7 @@ fn reading_needs_a_grant_and_an_instruction_must_name_the_capsule() {
 }
 
 #[test]
-fn only_an_instruction_with_capsules_writes() {
+fn creating_a_capsule_requires_a_capsule_list() {
     let (mut realm, long) = (realm(), args("/docs/long"));
     for method in ["copy", "hold", "release"] {
         assert_eq!(realm.query::<Files>(method, &long).unwrap_err(), "Denied");
@@ -132,7 +132,7 @@ fn only_an_instruction_with_capsules_writes() {
 }
 
 #[test]
-fn a_failed_call_holds_nothing() {
+fn failed_call_rolls_back_its_holds() {
     let mut realm = realm();
     realm.register::<Files>("other");
     realm.capsules.grant("other", "/");

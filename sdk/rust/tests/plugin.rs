@@ -1,4 +1,4 @@
-//! A driver on a board that the test makes.
+//! Tests drivers against the fake board.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -67,7 +67,7 @@ fn the_register_address_auto_increments() {
 }
 
 #[test]
-fn the_kernel_has_a_dht22_at_some_pins() {
+fn dht22_kernel_driver_is_available_only_on_configured_pins() {
     let climate = gpio::Climate { celsius: 21.5, humidity_percent: 40.0 };
     let dht22s = [(4, Ok(climate)), (5, Err(Fault::NoAnswer))].into();
     let answers = FakeBoard { dht22s, ..FakeBoard::default() }.run(|| [4, 5, 6].map(gpio::dht22));

@@ -1,4 +1,4 @@
-//! The test realm: the rules of a real one, in memory.
+//! Tests that the in-memory realm enforces the same rules as a real one.
 #![allow(clippy::unwrap_used)]
 
 pub mod released;
@@ -144,7 +144,7 @@ fn realm() -> Realm {
 }
 
 #[test]
-fn a_call_writes_in_the_keyspace_of_the_callee() {
+fn nested_call_writes_to_the_callees_keyspace() {
     let mut realm = realm();
     assert_eq!(realm.apply::<Shop>("buy", r#"{"amount":5}"#).unwrap(), 5);
     assert_eq!(realm.apply::<Shop>("buy", r#"{"amount":7}"#).unwrap(), 12);
@@ -161,7 +161,7 @@ fn only_the_failed_call_is_rolled_back() {
     assert_eq!(said, "bank: 100 is too much");
     assert!(realm.db_of("bank").is_empty() && realm.events.is_empty());
     assert_eq!(realm.db["tried".as_bytes()], b"yes");
-    // A caller that fails undoes what its callee did.
+    // If the caller fails, the callee's writes are rolled back too.
     let mut realm = self::realm();
     realm.apply::<Shop>("buy", r#"{"amount":500}"#).unwrap_err();
     assert!(realm.db_of("bank").is_empty());
@@ -180,7 +180,7 @@ fn reentrant_calls_are_rejected() {
 }
 
 #[test]
-fn scans_go_both_ways() {
+fn scans_support_ascending_and_descending_order() {
     let mut realm = realm();
     realm.apply::<Shop>("fill", "").unwrap();
     let keys = |realm: &mut Realm, args: &str| realm.query::<Shop>("keys", args).unwrap();
@@ -203,7 +203,7 @@ fn a_migration_may_write_and_query() {
 }
 
 #[test]
-fn hashes_and_signatures_are_the_real_ones() {
+fn crypto_functions_are_not_mocked() {
     let key = ed25519_zebra::SigningKey::from([3; 32]);
     let public: [u8; 32] = ed25519_zebra::VerificationKeyBytes::from(&key).into();
     let signature: [u8; 64] = key.sign(b"message").into();

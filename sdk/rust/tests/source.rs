@@ -1,4 +1,4 @@
-//! The text of a contract's messages, from which `althing build` makes its description.
+//! Tests the embedded enum source that `althing build` uses to describe a contract.
 
 use althing_sdk::{
     methods,
@@ -44,12 +44,12 @@ fn an_enums_source_text_is_complete() {
 }
 
 #[test]
-fn an_enum_that_was_made_by_hand_has_no_text() {
+fn enum_declared_without_the_macro_has_no_source_text() {
     assert_eq!(SourceOf::<Query>::TEXT, "");
 }
 
 #[test]
-fn a_zero_byte_separates_the_two_texts() {
+fn call_and_query_sources_are_separated_by_a_zero_byte() {
     const BOTH: [u8; 6] = both("ab", "cde");
     assert_eq!(&BOTH, b"ab\0cde");
 }

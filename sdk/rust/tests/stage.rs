@@ -1,4 +1,4 @@
-//! The stage runs actors in the same order as a realm.
+//! Tests that `Stage` runs actors in the same order as a realm.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 use althing_sdk::{
@@ -98,7 +98,7 @@ fn contracts_run_before_and_after_handle() {
 }
 
 #[test]
-fn a_rejection_names_its_source_and_changes_nothing() {
+fn rejection_reports_its_source_and_leaves_the_state_unchanged() {
     let mut stage = stage();
     for text in ["1", "2", "3"] {
         stage.send("a", note(text)).unwrap();
@@ -179,7 +179,7 @@ data! {
     }
 }
 
-/// Its state is its message.
+/// An actor that stores each message as its state.
 struct Mirror;
 
 impl Actor for Mirror {
@@ -214,7 +214,7 @@ impl Actor for Endless {
 }
 
 #[test]
-fn actors_that_send_without_end_fail_the_test() {
+fn exceeding_the_delivery_limit_panics() {
     let mut stage = Stage::new();
     stage.spawn::<Endless>("e").unwrap();
     let send = AssertUnwindSafe(|| stage.send("e", json!({"json": 1})));

@@ -9,11 +9,11 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Event {
-    /// The program that emitted it.
+    /// The program that emitted the event.
     pub program: String,
-    /// Its topic.
+    /// The event's topic.
     pub topic: String,
-    /// Index of the entry.
+    /// Index of the log entry that emitted the event.
     pub index: u64,
     /// The data, if it is JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -50,14 +50,14 @@ impl<A: Actor> Instance<A> {
         Ok(())
     }
 
-    /// The export `init`.
+    /// Implements the `init` export.
     pub fn init(&self) -> Result<String, String> {
-        // Report schema errors before the first message, however this was built.
+        // Report schema errors before the first message, even if the build did not call `prepare`.
         self.prepare()?;
         text(&A::init())
     }
 
-    /// The export `message-contract`.
+    /// Implements the `message-contract` export.
     pub fn message_contract(&mut self, message: String, state: String) -> Result<(), String> {
         let message = self.message.read(message).as_ref()?;
         match self.state.read(state) {
@@ -67,19 +67,19 @@ impl<A: Actor> Instance<A> {
         }
     }
 
-    /// The export `state-contract`.
+    /// Implements the `state-contract` export.
     pub fn state_contract(&mut self, state: String) -> Result<(), String> {
         let state = self.state.read(state).as_ref()?;
         A::state_contract(state).map_err(Error::into_text)
     }
 
-    /// The export `handle`.
+    /// Implements the `handle` export.
     pub fn handle(&mut self, message: String, state: String) -> Result<String, String> {
         let (message, state) = (self.message.take(message)?, self.state.take(state)?);
         text(&A::handle(message, state).map_err(Error::into_text)?)
     }
 
-    /// The export `describe`.
+    /// Implements the `describe` export.
     pub fn describe(&self) -> String {
         let (message, state) = (self.message.plan().schema(), self.state.plan().schema());
         serde_json::json!({ "message": message, "state": state }).to_string()
@@ -118,7 +118,7 @@ impl<T: DeserializeOwned + JsonSchema> Reader<T> {
     }
 }
 
-/// The export `migrate`.
+/// Implements the `migrate` export.
 #[doc(hidden)]
 pub fn migrate_text<A: MigrateState>(state: &str, from_version: &str) -> Result<String, String> {
     let state = serde_json::from_str(state).map_err(|e| e.to_string())?;

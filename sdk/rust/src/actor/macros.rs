@@ -50,7 +50,7 @@ macro_rules! actor {
     };
 }
 
-/// The functions of every actor, for [`actor!`].
+/// Generates the exports common to all actors. Used by [`actor!`].
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __actor {
@@ -98,7 +98,7 @@ macro_rules! __actor {
 
         $crate::bindings::actor::export!(Component with_types_in $crate::bindings::actor);
 
-        /// Called by `althing build`, and never again.
+        /// Called once at build time by `althing build`.
         #[unsafe(export_name = "althing-prepare")]
         extern "C" fn prepare() {
             $crate::actor::guest::or_trap(|| INSTANCE.with_borrow(|instance| instance.prepare()));
@@ -106,7 +106,7 @@ macro_rules! __actor {
     };
 }
 
-/// The function of an actor that migrates, for [`actor!`].
+/// Generates the `migrate` export. Used by [`actor!`].
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __actor_migration {

@@ -8,17 +8,17 @@ use std::fmt::Display;
 
 /// The node's maximum read size. Larger upload pieces would only waste memory.
 pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
-/// Room in a reply for the other fields of a piece.
+/// Bytes reserved in a reply for fields other than the data.
 const PIECE_FRAME_BYTES: usize = 256;
 /// The upload path for OCR input and mails.
 pub(super) const SCRATCH: &str = "/.althing/scratch";
 
-/// An operation that takes bytes inside its input, or as an upload.
+/// An operation that accepts data either inline or as an upload.
 pub trait TakesBytes: Operation {
     /// The fields `data_base64` and `upload`.
     fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>);
 
-    /// The path for which the upload must be sent.
+    /// Returns the upload's destination path.
     fn upload_path(&self, client: &Client) -> Result<String>;
 }
 
@@ -75,25 +75,25 @@ impl Client {
         self.send(&input)
     }
 
-    /// Puts a capsule at `path`. If an entry is there, the entry keeps its UUID, metadata and sidecars.
+    /// Writes a capsule to `path`. An existing entry keeps its UUID, metadata and sidecars.
     pub fn put_capsule(&self, path: &str, data: &[u8]) -> Result<()> {
         let ops::Upload { name: upload, size } = self.upload(path.into(), data)?;
         self.send(&ops::PutCapsule { path: path.into(), upload, size, ..Default::default() })
             .map(drop)
     }
 
-    /// All bytes of the capsule at `path`.
+    /// Reads the entire capsule at `path`.
     pub fn read_capsule(&self, path: &str) -> Result<Vec<u8>> {
         gathered(|take| self.capsule_in_pieces(path, take))
     }
 
-    /// All bytes of an entry, which is a capsule or a plain value.
+    /// Reads the entire content of an entry, whether a capsule or a plain value.
     pub fn content(&self, entry: &Entry) -> Result<Vec<u8>> {
         gathered(|take| self.content_in_pieces(entry, take))
     }
 
-    /// Hands the bytes of an entry to `take`, piece by piece. So a file may be larger than the memory.
-    /// A plain value is one piece, and must fit into a reply.
+    /// Streams an entry's content to `take`, so files need not fit in memory. A plain value arrives in one piece, and
+    /// must fit in a reply.
     pub fn content_in_pieces(&self, entry: &Entry, mut take: impl FnMut(&[u8])) -> Result<()> {
         if entry.content_type.is_some() {
             return self.capsule_in_pieces(&entry.path, &mut take);
@@ -106,12 +106,12 @@ impl Client {
         Ok(())
     }
 
-    /// All bytes of a sidecar that this extension wrote.
+    /// Reads a sidecar written by this extension.
     pub fn read_sidecar(&self, entry: impl Display, name: &str) -> Result<Vec<u8>> {
         self.sidecar(entry.to_string(), None, name)
     }
 
-    /// All bytes of a sidecar of `writer`, which is `extension:NAME` or `key:HEX`.
+    /// Reads a sidecar written by `writer`, which is `extension:NAME` or `key:HEX`.
     pub fn read_sidecar_of(
         &self,
         entry: impl Display,
@@ -139,11 +139,11 @@ impl Client {
     }
 
     fn upload(&self, path: String, data: &[u8]) -> Result<ops::Upload> {
-        // In a reload, two instances have one key. Their uploads for one path must not mix.
+        // Use a unique upload name, because two instances share a key during a reload and may upload to the same path.
         let (upload, size) = (format!("sdk-{}", self.now_us()), data.len() as u64);
-        // No offset has more digits than the size.
+        // Measure the request with the largest possible offset.
         let mut append = ops::Append { path, upload, offset: size, data_base64: String::new() };
-        // Without any room, the host's error names the limit.
+        // Send at least one byte even if none fits, so that the host reports the limit.
         let room = self.room_in(&append)?.clamp(1, PIECE_BYTES_MAX);
         append.offset = 0;
         // Empty data still needs one request to create the upload.
@@ -167,7 +167,7 @@ impl Client {
 
 type Take<'a> = &'a mut dyn FnMut(&[u8]);
 
-/// The number of bytes whose base64 fits into the rest of `limit`.
+/// Returns how many bytes fit in `limit - used` once base64-encoded.
 pub(super) fn room(limit: u32, used: usize) -> usize {
     (limit as usize).saturating_sub(used) / 4 * 3
 }

@@ -5,7 +5,7 @@ use crate::{Error, Kind, Result};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
-/// The kinds of errors, by their names in JSON.
+/// Maps JSON error names to kinds.
 pub(super) const KINDS: [(&str, Kind); 9] = [
     ("invalid", Kind::Invalid),
     ("not-found", Kind::NotFound),
@@ -23,9 +23,9 @@ thread_local! {
     static CURRENT: RefCell<Option<Client>> = const { RefCell::new(None) };
 }
 
-/// The other side of a [`Client`]: a node, or a stand-in in a test.
+/// The backend of a [`Client`]: a node, or a mock in tests.
 pub trait Host {
-    /// The import `call` of the world, for the extension's own realm.
+    /// Calls an operation in the extension's own realm. Corresponds to the WIT import `call`.
     ///
     /// # Errors
     /// JSON: `{"error": {"kind", "message", "retry_after_ms"}}`.
@@ -38,18 +38,17 @@ pub trait Host {
     fn now_us(&self) -> u64;
 }
 
-/// The input of an operation. [`ops`](super::ops) has such types.
+/// An operation's input type. See [`ops`](super::ops) for implementations.
 pub trait Operation: Serialize {
-    /// The name in the registry.
+    /// The operation's registered name.
     const NAME: &'static str;
-    /// The output.
+    /// The operation's output type.
     type Output: DeserializeOwned;
 }
 
-/// Calls operations. Each function blocks until the answer is there.
+/// A blocking client for calling operations.
 ///
-/// A parameter `entry` takes a [`Uuid`](super::Uuid) or a path. An error has the kind and the message
-/// that the operation gave.
+/// `entry` parameters accept a [`Uuid`](super::Uuid) or a path. Errors preserve the operation's kind and message.
 #[derive(Clone)]
 pub struct Client {
     host: Rc<dyn Host>,
@@ -84,12 +83,12 @@ impl Client {
         self.host.now_us()
     }
 
-    /// Calls the operation whose input this is.
+    /// Calls the operation associated with the type of `input`.
     pub fn send<O: Operation>(&self, input: &O) -> Result<O::Output> {
         self.call(O::NAME, input)
     }
 
-    /// Calls any operation. `althing ops list` shows all.
+    /// Calls an operation by name. See `althing ops list` for the available names.
     ///
     /// On `exhausted` with `retry_after_ms`, the client waits and retries. It returns the error if the call's total
     /// wait would exceed half of `wall_ms_max`.
@@ -111,7 +110,7 @@ impl Client {
                 Ok(reply) => return Ok(reply),
                 Err(refusal) => read_refusal(&refusal),
             };
-            // After `unavailable`, an action may have taken effect. So only `exhausted` is repeated.
+            // Retry only on `exhausted`. An action that returned `unavailable` may have taken effect.
             match retry_after_ms.map(|ms| ms.max(1)) {
                 Some(ms) if error.kind() == Kind::Exhausted && ms <= patience_ms => {
                     patience_ms -= ms;
@@ -152,9 +151,9 @@ impl From<serde_json::Error> for Error {
     }
 }
 
-/// For calls about a thing that may be gone.
+/// Extension trait for calls whose target may no longer exist.
 pub trait Optional<T> {
-    /// Turns `not-found` into `None`. Other errors stay.
+    /// Converts `not-found` to `None`, and passes other errors through.
     fn optional(self) -> Result<Option<T>>;
 }
 

@@ -1,4 +1,4 @@
-//! The argument of `init`.
+//! Configuration passed to `init`.
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -19,20 +19,20 @@ pub struct Config {
     pub limits: Limits,
 }
 
-/// The limits of an extension. The default is the default of a manifest.
+/// An extension's resource limits. The defaults match the manifest's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct Limits {
-    /// Calls of operations in a minute.
+    /// Maximum operation calls per minute.
     pub calls_per_minute: u32,
-    /// Linear memory.
+    /// Maximum size of linear memory.
     pub memory_bytes_max: u32,
     /// CPU time per call of an export.
     pub cpu_ms_max: u32,
     /// Wall-clock time per call of an export, including waits.
     pub wall_ms_max: u32,
-    /// The input of an operation.
+    /// Maximum size of an operation's input.
     pub payload_bytes_max: u32,
-    /// The output of an operation.
+    /// Maximum size of an operation's output.
     pub reply_bytes_max: u32,
 }
 

@@ -1,4 +1,4 @@
-//! The argument and the result of `on-event`.
+//! Input and output types for `on-event`.
 
 use super::ops::Published;
 use crate::Result;
@@ -22,15 +22,15 @@ pub enum Event {
     Other {
         /// The topic.
         topic: String,
-        /// JSON.
+        /// The raw JSON payload.
         payload: String,
     },
 }
 
-/// The change of one entry. The entry may be gone by now.
+/// A change to one entry, which may have been deleted since.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Change {
-    /// The UUID. An entry that is gone may have none.
+    /// The entry's UUID. May be missing for a deleted entry.
     pub id: Option<Uuid>,
     /// The path.
     pub path: String,
@@ -45,16 +45,16 @@ pub struct Change {
     pub sidecar: Option<String>,
 }
 
-// JSON has no NaN.
+// Equality is reflexive, because JSON cannot contain NaN.
 impl Eq for Published {}
 
-/// The kind of a change. A move is `Deleted` and then `Written`, with one UUID.
+/// The kind of change. A move is reported as `Deleted` followed by `Written`, with the same UUID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ChangeKind {
     /// The entry is new, or has new content.
     Written,
-    /// The entry is gone.
+    /// The entry was deleted.
     Deleted,
     /// The metadata changed.
     Metadata,
@@ -65,7 +65,7 @@ pub enum ChangeKind {
     Unknown,
 }
 
-/// The state of the work on an event.
+/// Whether an event has been fully handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
     /// The event is handled.
@@ -75,10 +75,10 @@ pub enum Progress {
 }
 
 impl Event {
-    /// Reads an event as the host sends it.
+    /// Parses an event received from the host.
     ///
     /// # Errors
-    /// `invalid` if the payload does not fit a known topic.
+    /// `invalid` if the topic is known but the payload is malformed.
     pub fn parse(topic: &str, payload: &str) -> Result<Self> {
         #[derive(Deserialize)]
         struct Resync {

@@ -14,7 +14,7 @@ use crate::{
 use std::{any::Any, cell::RefCell, marker::PhantomData, time::Duration};
 
 thread_local! {
-    /// The extension and its client, from `init` to `cleanup`. A static cannot be generic.
+    /// The running extension and its client. Type-erased, because a static cannot be generic.
     static RUNNING: RefCell<Box<dyn Any>> = RefCell::new(Box::new(()));
 }
 

@@ -1,4 +1,4 @@
-//! Mails and their attachments. The node takes a mail apart, so a guest needs no parser.
+//! Email and attachment helpers. The node does the parsing, so guests need no parser.
 
 use super::{
     Client,
@@ -7,27 +7,27 @@ use super::{
 };
 use crate::{Error, Kind, Result};
 
-/// The node's limit.
+/// The node's size limit for one attachment read.
 const PIECE_BYTES_MAX: usize = 8 << 20;
 
-/// A mail as in an `.eml` file.
+/// An email in `.eml` format.
 #[derive(Clone, Copy, Debug)]
 pub enum MailSource<'a> {
     /// The capsule at this path. The mail does not pass through the guest.
     Path(&'a str),
-    /// These bytes.
+    /// An email held in memory.
     Bytes(&'a [u8]),
 }
 
 impl Client {
-    /// The headers and the text of a mail, and the list of its attachments.
+    /// Parses an email into its headers, body text and attachment list.
     pub fn parse_mail(&self, mail: MailSource<'_>) -> Result<ParsedMail> {
         self.send_mail(mail, ParseMail::default())
     }
 
-    /// All bytes of an attachment that [`parse_mail`](Self::parse_mail) has listed.
+    /// Reads an attachment listed by [`parse_mail`](Self::parse_mail).
     pub fn attachment(&self, mail: MailSource<'_>, file: &MailAttachment) -> Result<Vec<u8>> {
-        // The other half of a reply is for the headers.
+        // Reserve half of each reply for the headers.
         let length = room(self.config().limits.reply_bytes_max / 2, 0).clamp(1, PIECE_BYTES_MAX);
         let mut bytes = Vec::new();
         while (bytes.len() as u64) < file.size {
@@ -41,7 +41,7 @@ impl Client {
         Ok(bytes)
     }
 
-    /// The first PDF of a mail, also an inline one, and one in an attached mail or in `winmail.dat`.
+    /// Extracts an email's first PDF, including inline PDFs and those inside an attached email or `winmail.dat`.
     ///
     /// # Errors
     /// `not-found` if the mail has no PDF.

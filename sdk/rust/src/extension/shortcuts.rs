@@ -1,4 +1,4 @@
-//! The common calls, with their common fields. [`Client::send`] takes all fields.
+//! Convenience methods for common operations. Use [`Client::send`] to set every field.
 
 use super::{Client, Entry, EntryPage, OcrOutput, ops};
 use crate::Result;
@@ -7,18 +7,18 @@ use serde_json::Value;
 use std::fmt::Display;
 use uuid::Uuid;
 
-/// A new entry without content. [`ops::CreateEntry`] has the other fields.
+/// Input for creating an empty entry. See [`ops::CreateEntry`] for more options.
 #[derive(Clone, Copy, Debug)]
 pub struct CreateEntryInput<'a> {
     /// The display name.
     pub name: &'a str,
-    /// The path. If the path is taken, it gets a number: `scan-2.pdf`.
+    /// The path. If it is taken, a numeric suffix is added, as in `scan-2.pdf`.
     pub path: &'a str,
     /// A type of the caller's choice.
     pub entry_type: &'a str,
 }
 
-/// The options of text recognition.
+/// OCR options.
 #[derive(Clone, Debug, Default)]
 pub struct OcrOptions {
     /// The pages to read. Default: all pages.
@@ -43,13 +43,13 @@ impl Client {
         self.send(&ops::GetEntry { entry: entry.to_string() })
     }
 
-    /// One page of the entries below `folder`, at any depth. `after` is the `next` of the page before.
+    /// Lists one page of the entries under `folder`, recursively. Pass the previous page's `next` as `after`.
     pub fn list_entries(&self, folder: &str, after: Option<&str>) -> Result<EntryPage> {
         let after = after.map(str::to_owned);
         self.send(&ops::ListEntries { path: folder.into(), recursive: true, after, limit: None })
     }
 
-    /// Sets the fields of the object `fields` in one namespace. A null removes a field.
+    /// Merges the object `fields` into a metadata namespace. A null value removes a field.
     pub fn update_metadata(
         &self,
         entry: impl Display,
@@ -92,9 +92,9 @@ impl Client {
         self.send(&ops::Ocr { path: Some(path.into()), pages: options.pages, ..Default::default() })
     }
 
-    /// A model's answer to `prompt` about `text`, as JSON. The text may leave the machine.
+    /// Sends `prompt` and `text` to a model and returns its JSON response. The text may leave this machine.
     ///
-    /// The answer is not validated. [`ops::ClassifyText`] takes a schema, and its output names the model.
+    /// The response is not validated. Use [`ops::ClassifyText`] to supply a schema or see which model responded.
     pub fn classify_text(&self, text: &str, prompt: &str) -> Result<Value> {
         let (text, prompt) = (text.to_owned(), Some(prompt.to_owned()));
         Ok(self.send(&ops::ClassifyText { text, prompt, ..Default::default() })?.result)
@@ -108,7 +108,7 @@ impl Client {
         Ok(serde_json::from_value(answer.result["label"].clone())?)
     }
 
-    /// The embedding of `text`. [`ops::SearchSimilar`] takes one.
+    /// Computes the embedding of `text`, for use with [`ops::SearchSimilar`].
     pub fn embed(&self, text: &str) -> Result<Vec<f64>> {
         Ok(self.send(&ops::GenerateEmbedding { text: text.into() })?.embedding)
     }

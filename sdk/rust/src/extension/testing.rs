@@ -1,9 +1,8 @@
 //! A mock host for `cargo test`, with an in-memory tree, simulated denials and stubbed responses.
 //!
-//! The mock runs the operations on entries, capsules and keys but compare-and-swap, and it notes published events. All other
-//! operations need an [`answer`](MockHost::answer). The mock enforces
-//! `payload_bytes_max` and `reply_bytes_max`, and no other limit. It does not read the manifest, so
-//! it allows each call until the test denies it.
+//! The mock implements entry, capsule and key operations, except compare-and-swap, and records published events. Stub
+//! other operations with [`answer`](MockHost::answer). It enforces only `payload_bytes_max` and `reply_bytes_max`. It
+//! does not read the manifest, so every call is allowed unless the test denies it.
 
 mod bytes;
 mod entries;
@@ -21,9 +20,9 @@ use std::{
 };
 use tree::Tree;
 
-/// The writer of the changes that [`MockHost::owner`] makes.
+/// The writer recorded for changes made through [`MockHost::owner`].
 pub const OWNER: &str = "key:0000000000000000000000000000000000000000000000000000000000000000";
-/// Steps of one [`MockHost::settle`]. An extension that always wants more must not hang a test.
+/// Iteration limit for [`MockHost::settle`], so that an extension that never finishes cannot hang a test.
 const STEPS_MAX: usize = 100_000;
 
 type Answer = Rc<dyn Fn(&Value) -> Result<Value>>;
@@ -57,13 +56,13 @@ impl Default for MockHost {
 }
 
 impl MockHost {
-    /// An empty realm. The extension has the name `mock`, no settings and the default limits.
+    /// Creates an empty realm with an extension named `mock`, no settings and the default limits.
     pub fn new() -> Self {
         let config = Config { name: "mock".into(), ..Config::default() };
         Self { config, state: Rc::default() }
     }
 
-    /// Gives the extension another name.
+    /// Sets the extension's name.
     pub fn named(mut self, name: &str) -> Self {
         self.config.name = name.into();
         self
@@ -81,14 +80,15 @@ impl MockHost {
         self
     }
 
-    /// Adds a path, as in the manifest's `events`. By default, the extension receives events for the whole tree.
+    /// Subscribes to a path, like the manifest's `events`. By default, the extension receives events for the whole
+    /// tree.
     pub fn hearing(self, path: &str) -> Self {
         self.state.borrow_mut().heard.push(tree::folder(path));
         self
     }
 
-    /// The extension's client. From now on, this host gets the log lines of this thread, and its calls of
-    /// [`extract_pdf`](super::extract_pdf).
+    /// Returns the extension's client, and routes this thread's logs and [`extract_pdf`](super::extract_pdf) calls to
+    /// this host.
     pub fn client(&self) -> Client {
         CURRENT.set(Rc::downgrade(&self.state));
         let extension = Some(self.config.clone());
@@ -101,7 +101,7 @@ impl MockHost {
         Client::new(Caller { state: Rc::clone(&self.state), extension: None }, Config::default())
     }
 
-    /// Runs `init`, as an install does. One `resync` takes the place of all earlier events.
+    /// Simulates an install: runs `init`, and replaces all pending events with one `resync`.
     pub fn start<E: Extension>(&self) -> Result<E> {
         let extension = E::init(&self.client())?;
         self.state.borrow_mut().events = [Event::Resync { reason: "start".into() }].into();
@@ -113,10 +113,10 @@ impl MockHost {
         self.state.borrow_mut().events.push_back(event);
     }
 
-    /// Delivers all waiting events.
+    /// Delivers all pending events.
     ///
     /// # Errors
-    /// The first error of the extension. The event then waits for the next `settle`.
+    /// The extension's first error. The failed event stays queued for the next `settle`.
     pub fn settle(&self, extension: &mut impl Extension) -> Result<()> {
         let client = self.client();
         for _ in 0..STEPS_MAX {
@@ -135,13 +135,13 @@ impl MockHost {
         self.state.borrow_mut().denied.insert(pattern.into());
     }
 
-    /// Takes back the [`deny`](Self::deny) of the same pattern.
+    /// Undoes a [`deny`](Self::deny) with the same pattern.
     pub fn allow(&self, pattern: &str) {
         self.state.borrow_mut().denied.remove(pattern);
     }
 
-    /// Lets `answer` serve the extension's calls of `operation`. It gets the input. For OCR and mails, an
-    /// upload arrives as `data_base64`.
+    /// Stubs `operation` with `answer`, which receives the call's input. OCR and email uploads are inlined as
+    /// `data_base64`.
     pub fn answer(&self, operation: &str, answer: impl Fn(&Value) -> Result<Value> + 'static) {
         self.state.borrow_mut().answers.insert(operation.into(), Rc::new(answer));
     }
@@ -151,7 +151,8 @@ impl MockHost {
         self.state.borrow().calls.clone()
     }
 
-    /// The events that were published so far, as topics and payloads. Only [`emit`](Self::emit) delivers one.
+    /// Returns the published events as (topic, payload) pairs. They are not delivered unless passed to
+    /// [`emit`](Self::emit).
     pub fn published(&self) -> Vec<(String, Value)> {
         self.state.borrow().tree.published.clone()
     }
@@ -162,12 +163,12 @@ impl MockHost {
     }
 }
 
-/// An error of any kind, for [`MockHost::answer`].
+/// Creates an error of the given kind, for use in [`MockHost::answer`].
 pub fn error(kind: Kind, message: impl Into<String>) -> Error {
     Error::of(kind, message)
 }
 
-/// Keeps a line, if this thread has a host.
+/// Records a log line. Returns false if this thread has no mock host.
 pub(crate) fn log(level: Level, text: &str) -> bool {
     let state = CURRENT.with_borrow(Weak::upgrade);
     state.map(|state| state.borrow_mut().logs.push((level, text.into()))).is_some()
@@ -205,7 +206,7 @@ impl Caller {
         let output = match state.answers.get(method).cloned() {
             Some(answer) => {
                 state.tree.inline_scratch_upload(method, &mut input)?;
-                // The answer may use a client, too.
+                // Release the borrow, because the stub may call back into a client.
                 drop(state);
                 answer(&input)?
             }

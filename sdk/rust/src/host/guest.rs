@@ -1,4 +1,4 @@
-//! The host, when this runs as a guest.
+//! Host interface for WebAssembly builds.
 
 pub(crate) mod capsules;
 
@@ -151,7 +151,7 @@ pub(crate) fn enter_actor() {
         Level::Warn => log_line(&format!("warn: {text}")),
         Level::Error => log_line(&format!("error: {text}")),
     });
-    // The last line becomes the reason of the error, so this one has no level.
+    // Omit the level prefix, because the last log line becomes the error message.
     std::panic::set_hook(Box::new(|panic| log_line(&panics::line_of(panic))));
 }
 
@@ -164,12 +164,12 @@ pub(crate) fn send(actor: &str, message: &str) {
     actor_host::send(actor, message);
 }
 
-/// Without this hook, a panic ends the guest with no message.
+/// Installs a panic hook. Without it, the guest would abort with no message.
 fn report_panics() {
     std::panic::set_hook(Box::new(|panic| log(Level::Error, &panics::line_of(panic))));
 }
 
-/// The host returns exactly 32 bytes wherever the world specifies that.
+/// Converts a host result that the WIT interface guarantees to be 32 bytes.
 fn bytes32(bytes: &[u8]) -> [u8; 32] {
     let mut array = [0; 32];
     array.copy_from_slice(bytes);

@@ -1,4 +1,4 @@
-//! The world of a placement program, for [`placement!`](crate::placement!).
+//! WIT bindings used by [`placement!`](crate::placement!).
 
 #![allow(missing_docs, unreachable_pub, unsafe_code, clippy::all, clippy::unwrap_used)]
 
@@ -7,7 +7,7 @@ use crate::placement as plain;
 include!("../bindings/placement.rs");
 
 fn labels(labels: Vec<Label>) -> plain::Labels {
-    // `collect` would link a sort into each program.
+    // Avoid `collect`, which would link sorting code into every program.
     let mut map = plain::Labels::new();
     map.extend(labels.into_iter().map(|Label { name, value }| (name, value)));
     map

@@ -76,7 +76,7 @@ pub mod uart {
         host::uart::write(data)
     }
 
-    /// Sets the speed of the line, in bits a second.
+    /// Sets the baud rate, in bits per second.
     ///
     /// # Errors
     /// Any serial line fault.
@@ -85,20 +85,20 @@ pub mod uart {
     }
 }
 
-/// The board's lines, by their numbers.
+/// GPIO pins, addressed by number.
 pub mod gpio {
     use super::{Result, host};
 
-    /// A change of a line.
+    /// A level change on a pin.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub struct Edge {
-        /// The line is high from then on.
+        /// Whether this is a rising edge.
         pub high: bool,
-        /// Microseconds after the host let go of the line.
+        /// Microseconds since the host released the pin.
         pub at_us: u32,
     }
 
-    /// One measurement of a DHT22.
+    /// A DHT22 measurement.
     #[derive(Clone, Copy, Debug, PartialEq)]
     pub struct Climate {
         /// The temperature.
@@ -115,7 +115,7 @@ pub mod gpio {
         host::gpio::read(pin)
     }
 
-    /// Drives the line.
+    /// Drives the pin high or low.
     ///
     /// # Errors
     /// When there is no such line.
@@ -123,8 +123,8 @@ pub mod gpio {
         host::gpio::write(pin, high)
     }
 
-    /// Holds the line low for `low_us`, lets go of it, and records its changes for `window_us`. Zero
-    /// `low_us` only listens.
+    /// Pulls the pin low for `low_us`, releases it, then records edges for `window_us`. If `low_us` is zero, only
+    /// records.
     ///
     /// # Errors
     /// When there is no such line, or a device holds it.
@@ -132,16 +132,16 @@ pub mod gpio {
         host::gpio::edges(pin, low_us, window_us)
     }
 
-    /// Asks the kernel's driver for the DHT22 at `pin`. If no such driver has the pin, the answer is
-    /// none, and [`edges`] can time the pulses.
+    /// Reads the DHT22 on `pin` through the kernel driver. Returns `None` if the pin has no such driver, in which case
+    /// use [`edges`] to time the pulses.
     ///
     /// # Errors
-    /// When the sensor gives no measurement.
+    /// If the sensor does not return a measurement.
     pub fn dht22(pin: u8) -> Result<Option<Climate>> {
         host::gpio::dht22(pin)
     }
 
-    /// Switches the line `frequency_hz` times a second, high for `duty` of the time: 0 to 1.
+    /// Outputs PWM at `frequency_hz`, with a duty cycle from 0 to 1.
     ///
     /// # Errors
     /// If the line does not exist, or the frequency or duty cycle is invalid.
@@ -154,7 +154,7 @@ pub mod gpio {
 pub mod leds {
     use super::{Colour, Result, host};
 
-    /// Sets one LED. The first has the index 0.
+    /// Sets the LED at the zero-based `index`.
     ///
     /// # Errors
     /// When there is no such LED.
@@ -171,11 +171,11 @@ pub mod leds {
     }
 }
 
-/// The machine that the board belongs to.
+/// System metrics for the host machine.
 pub mod system {
     use super::{Result, host};
 
-    /// Memory of the machine.
+    /// System memory usage.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub struct MemoryUse {
         /// Total memory.
@@ -184,7 +184,7 @@ pub mod system {
         pub available_bytes: u64,
     }
 
-    /// In degrees Celsius.
+    /// Returns the CPU temperature in degrees Celsius.
     ///
     /// # Errors
     /// If the machine does not report it.
@@ -192,7 +192,7 @@ pub mod system {
         host::system::cpu_temperature()
     }
 
-    /// Processes that ran or waited to run, on average over the last minute.
+    /// Returns the one-minute load average.
     ///
     /// # Errors
     /// If the machine does not report it.
@@ -200,7 +200,7 @@ pub mod system {
         host::system::load()
     }
 
-    /// The machine's memory.
+    /// Returns the total and available memory.
     ///
     /// # Errors
     /// If the machine does not report it.
@@ -221,7 +221,7 @@ pub mod system {
 pub mod buzzer {
     use super::{Result, host};
 
-    /// Sounds for `duration_ms`, at most ten seconds, and returns at once.
+    /// Starts a beep lasting `duration_ms`, at most ten seconds. Does not block.
     ///
     /// # Errors
     /// If there is no buzzer, or the frequency or duration is invalid.

@@ -11,10 +11,10 @@ use crate::{
 };
 use std::{cell::RefCell, collections::BTreeMap};
 
-/// LEDs in the board's row.
+/// Number of LEDs on the board.
 const LED_COUNT: usize = 8;
 
-/// A device with registers. Those that were never set are zero.
+/// A fake I²C device whose registers default to zero.
 ///
 /// The first byte of a write selects a register, and the remaining bytes set consecutive registers. A read continues
 /// from there.
@@ -22,7 +22,7 @@ const LED_COUNT: usize = 8;
 pub struct Registers {
     /// The register values.
     pub values: [u8; 256],
-    /// Every write that set something.
+    /// Log of the writes that set at least one register.
     pub writes: Vec<Vec<u8>>,
     next: u8,
 }
@@ -37,7 +37,7 @@ impl Registers {
         device
     }
 
-    /// Sets the registers from `register` on.
+    /// Sets consecutive registers, starting at `register`.
     pub fn set(&mut self, register: u8, data: &[u8]) {
         self.next = register;
         for byte in data {
@@ -64,27 +64,27 @@ impl Registers {
 /// A fake board. Missing hardware fails as it would on a real machine.
 #[derive(Clone, Debug, Default)]
 pub struct FakeBoard {
-    /// Devices on the I²C bus by address, or how they fail.
+    /// The device, or the fault to return, for each I²C address.
     pub devices: BTreeMap<u8, Result<Registers, Fault>>,
     /// The total delay requested on the I²C bus. The fake does not sleep.
     pub waited_us: u64,
-    /// What was sent to the device on the SPI bus. It answers zeros.
+    /// Data sent over SPI. The fake device responds with zeros.
     pub spi: Vec<Vec<u8>>,
-    /// What has arrived on the serial line.
+    /// Serial input waiting to be read by the driver.
     pub received: Vec<u8>,
-    /// What was sent on the serial line.
+    /// Serial output written by the driver.
     pub sent: Vec<u8>,
-    /// The speed of the serial line.
+    /// The serial baud rate.
     pub baud: u32,
-    /// Lines that are high or low.
+    /// The level of each pin, where true is high.
     pub pins: BTreeMap<u8, bool>,
-    /// The changes that each line will show.
+    /// The edges that `gpio::edges` returns for each pin.
     pub edges: BTreeMap<u8, Vec<Edge>>,
     /// The results of `gpio::dht22`, by pin. Other pins have no kernel driver.
     pub dht22s: BTreeMap<u8, Result<Climate, Fault>>,
     /// The frequency and duty cycle of each PWM line.
     pub pwm: BTreeMap<u8, (u32, f64)>,
-    /// What the row of LEDs shows.
+    /// The current LED colours.
     pub leds: [Colour; LED_COUNT],
     /// The CPU temperature, if available.
     pub cpu_temperature: Option<f64>,
@@ -98,14 +98,14 @@ pub struct FakeBoard {
     pub beeps: Vec<(u32, u32)>,
     /// The speed of the fan.
     pub fan_speed: f64,
-    /// What the other plugins measured.
+    /// Readings from other plugins.
     pub measured: Vec<Measured>,
     /// The plugin's log.
     pub lines: Vec<(Level, String)>,
 }
 
 thread_local! {
-    /// The board of the driver that is polled on this thread.
+    /// The fake board active on this thread.
     static CURRENT: RefCell<Option<FakeBoard>> = const { RefCell::new(None) };
 }
 
@@ -115,7 +115,7 @@ impl FakeBoard {
         self.run(|| driver.poll())
     }
 
-    /// Runs a part of a driver on this board.
+    /// Runs `part` with this board as the host.
     pub fn run<T>(&mut self, part: impl FnOnce() -> T) -> T {
         let before = CURRENT.replace(Some(std::mem::take(self)));
         let output = part();
@@ -124,7 +124,7 @@ impl FakeBoard {
     }
 }
 
-/// Adds a line to the log of the driver that runs, if one does.
+/// Appends a line to the active board's log. Returns false if no board is active.
 pub(crate) fn log(level: Level, text: &str) -> bool {
     CURRENT.with_borrow_mut(|board| {
         board.as_mut().map(|board| board.lines.push((level, text.to_owned()))).is_some()

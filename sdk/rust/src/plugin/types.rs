@@ -10,32 +10,32 @@ pub enum Quality {
     Good,
     /// The value may be inaccurate for the given reason, such as a sensor warming up.
     Uncertain(String),
-    /// There is no value, for this reason: a sensor that did not answer.
+    /// The measurement failed for the given reason, such as an unresponsive sensor.
     Bad(String),
 }
 
 /// One measurement.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reading {
-    /// Unique in the plugin. Lower case letters, digits, `-` and `_`.
+    /// A name unique within the plugin, made of lowercase letters, digits, `-` and `_`.
     pub name: String,
-    /// Finite. None when the quality is bad.
+    /// A finite value, or `None` if the quality is bad.
     pub value: Option<f64>,
-    /// As people write it: `°C`. Empty for a bare number.
+    /// The unit symbol, like `°C`. Empty for a dimensionless value.
     pub unit: String,
-    /// Good, or the reason why not.
+    /// How reliable the value is.
     pub quality: Quality,
-    /// When it was measured, in microseconds since 1970. None is now.
+    /// Measurement time in microseconds since the Unix epoch. Defaults to now.
     pub time_us: Option<u64>,
 }
 
 impl Reading {
-    /// A good value.
+    /// Creates a reading with good quality.
     pub fn new(name: &str, value: f64, unit: &str) -> Self {
         Self::of(name, Some(value), unit, Quality::Good)
     }
 
-    /// A value that may be off, for this reason.
+    /// Creates a reading that may be inaccurate for the given reason.
     pub fn uncertain(name: &str, value: f64, unit: &str, reason: impl fmt::Display) -> Self {
         Self::of(name, Some(value), unit, Quality::Uncertain(reason.to_string()))
     }
@@ -50,16 +50,16 @@ impl Reading {
     }
 }
 
-/// The newest reading of a series, as others see it.
+/// The latest reading of a series, as seen by other plugins.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measured {
     /// The machine's name.
     pub node: String,
-    /// The name of the plugin that measured.
+    /// The plugin that took the reading.
     pub plugin: String,
-    /// What it measured.
+    /// The reading.
     pub reading: Reading,
-    /// The board that measured is a simulated one.
+    /// Whether the reading came from a simulated board.
     pub simulated: bool,
     /// Three intervals passed without a new reading.
     pub stale: bool,
@@ -68,7 +68,7 @@ pub struct Measured {
 /// Why a bus operation failed. The text is for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Nothing answers at this address.
+    /// No device responded at this address.
     NoAnswer,
     /// A device holds the line, and the host could not free it.
     Stuck,
@@ -76,7 +76,7 @@ pub enum Fault {
     Absent(String),
     /// The request is invalid.
     Invalid(String),
-    /// The plugin's world does not have this interface.
+    /// The plugin's WIT world does not import this interface.
     Denied(String),
     /// Any other system error, or an invalid response from a device.
     Broken(String),
@@ -96,13 +96,13 @@ impl fmt::Display for Fault {
 
 impl std::error::Error for Fault {}
 
-/// What an LED shows.
+/// An RGB colour for an LED.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Colour {
-    /// 0 to 255.
+    /// Red intensity, 0 to 255.
     pub red: u8,
-    /// 0 to 255.
+    /// Green intensity, 0 to 255.
     pub green: u8,
-    /// 0 to 255.
+    /// Blue intensity, 0 to 255.
     pub blue: u8,
 }

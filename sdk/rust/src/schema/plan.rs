@@ -37,7 +37,7 @@ enum Node {
 struct Plain {
     types: u8,
     bounds: Vec<(Bound, Number)>,
-    /// In characters.
+    /// String length bounds, in characters.
     text: Size,
     list: Size,
     object: Size,

@@ -7,7 +7,7 @@ use super::{
 use serde_json::{Number, Value};
 use std::{cmp::Ordering, collections::BTreeSet};
 
-/// The patterns of maps whose keys are integers.
+/// Key patterns generated for maps with integer keys.
 const UNSIGNED_KEYS: &str = r"^\d+$";
 const SIGNED_KEYS: &str = r"^-?\d+$";
 

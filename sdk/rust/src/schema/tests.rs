@@ -16,7 +16,7 @@ fn misfits(schema: &Value, value: &Value, reason: &str) {
 }
 
 #[test]
-fn every_keyword() {
+fn every_keyword_is_validated() {
     for (schema, good, bad, reason) in [
         (json!({"type": "integer"}), json!(1.0), json!(1.5), "1.5, wants integer"),
         (json!({"type": ["string", "null"]}), json!(null), json!(1), "1, wants string, null"),
@@ -200,7 +200,7 @@ fn patterns_require_a_cargo_feature() {
 }
 
 #[test]
-fn integers_of_32_bits_are_bounded() {
+fn schemas_for_32_bit_integers_have_bounds() {
     #[derive(schemars::JsonSchema)]
     #[allow(dead_code)]
     struct Fields {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Characters of a wrong value that are shown.
+/// Invalid values are truncated to this many characters in errors.
 const SHOWN_CHARS_MAX: usize = 64;
 
 pub(super) fn items(value: &Value) -> &[Value] {

@@ -1,4 +1,4 @@
-//! A job in memory, for `cargo test`. It checks no limits and no places, and it grants no address.
+//! An in-memory job for `cargo test`. It does not enforce limits or output paths, and denies network access.
 
 use super::{Failure, Job, Result, Task, parse};
 use std::{
@@ -11,7 +11,7 @@ use std::{
 type Files = BTreeMap<String, Vec<u8>>;
 
 thread_local! {
-    /// Present while a task runs.
+    /// Captured log lines, or `None` if no task is running.
     static LOG: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }
 
@@ -20,14 +20,14 @@ pub(crate) fn log(text: &str) -> bool {
     LOG.with_borrow_mut(|lines| lines.as_mut().map(|lines| lines.push(text.into())).is_some())
 }
 
-/// A job. Each [`run`](Self::run) is its next attempt.
+/// A mock job. Each call to [`run`](Self::run) is a new attempt.
 #[derive(Debug, Default)]
 pub struct MockJob {
-    /// The places that the task sees.
+    /// The value returned by `Job::places`.
     pub places: Vec<String>,
-    /// Whether the task finds its attempt cancelled.
+    /// The value returned by `Job::is_cancelled`.
     pub is_cancelled: bool,
-    /// Files of granted folders, each under `FOLDER/PATH`.
+    /// Contents of granted folders, keyed by `FOLDER/PATH`.
     pub granted: BTreeMap<String, Vec<u8>>,
     attempt: u32,
     inputs: Vec<String>,
@@ -37,14 +37,14 @@ pub struct MockJob {
     done: RefCell<Done>,
 }
 
-/// An attempt that has succeeded.
+/// The result of a successful attempt.
 #[derive(Debug, Default)]
 pub struct Done {
-    /// The value of the job.
+    /// The task's return value.
     pub value: String,
-    /// Files and keys, by the names that the task gave.
+    /// Output files and keys, by name.
     pub outputs: BTreeMap<String, Vec<u8>>,
-    /// The last progress: done and total.
+    /// The last reported progress, as (done, total).
     pub progress: (u64, u64),
     /// The logged lines.
     pub log: Vec<String>,
@@ -62,7 +62,7 @@ impl MockJob {
     /// Runs the task `T` with `arguments` in JSON.
     ///
     /// # Errors
-    /// The failure of the task.
+    /// If the task fails.
     pub fn run<T: Task>(&mut self, arguments: &str) -> Result<Done> {
         self.attempt += 1;
         self.scratch = self.checkpoint.clone();

@@ -10,16 +10,16 @@ use std::{collections::BTreeMap, sync::Arc};
 #[derive(Clone, Debug, Default)]
 pub struct Capsules {
     paths: BTreeMap<String, Capsule>,
-    /// By program and id.
+    /// Holds, keyed by program and capsule id.
     pub(super) holds: BTreeMap<(String, String), Hold>,
-    /// Programs and prefixes with `sys/get`.
+    /// `sys/get` grants, as (program, prefix) pairs.
     grants: Vec<(String, String)>,
-    /// Programs and prefixes with `sys/get_raw`.
+    /// `sys/get_raw` grants, as (program, prefix) pairs.
     raw_grants: Vec<(String, String)>,
     on_read: Vec<String>,
     /// A counter that makes each id unique.
     versions: u64,
-    /// The ids that the running instruction names. A plain instruction has no list.
+    /// Capsule ids declared by the current instruction, or `None` if it has no capsule list.
     pub(super) named: Option<Vec<String>>,
     pub(super) handles: host::Handles,
 }
@@ -27,7 +27,7 @@ pub struct Capsules {
 #[derive(Clone, Debug)]
 struct Capsule {
     id: String,
-    /// The first path. A capsule that a program wrote has none.
+    /// The original path, or `None` for a capsule created by a program.
     path: Option<String>,
     content: Arc<[u8]>,
 }
@@ -47,7 +47,7 @@ impl Capsules {
         id
     }
 
-    /// Deletes `path`; true if the path was there. A held capsule stays.
+    /// Deletes `path` and returns whether it existed. A capsule with a hold remains accessible by id.
     pub fn delete(&mut self, path: &str) -> bool {
         self.paths.remove(path).is_some()
     }
@@ -67,18 +67,18 @@ impl Capsules {
         self.on_read.push(prefix.to_owned());
     }
 
-    /// The content at a path, or of a held capsule with this id.
+    /// Returns a capsule's content, looked up by path or, if it has a hold, by id.
     pub fn content(&self, capsule: &str) -> Option<&[u8]> {
         self.find(capsule).map(|capsule| &*capsule.content)
     }
 
-    /// The ids that `program` holds, each with its number of holds.
+    /// Returns `program`'s hold count for each capsule id.
     pub fn held(&self, program: &str) -> BTreeMap<String, u64> {
         let holds = self.holds.iter().filter(|((holder, _), _)| holder == program);
         holds.map(|((_, id), hold)| (id.clone(), hold.count)).collect()
     }
 
-    /// The ids of the capsules that an instruction names.
+    /// Resolves an instruction's declared capsules to ids.
     pub(super) fn ids(&self, capsules: &[&str]) -> Result<Vec<String>, String> {
         let id = |name: &&str| match self.find(name) {
             Some(capsule) => Ok(capsule.id.clone()),

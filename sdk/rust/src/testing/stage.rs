@@ -1,4 +1,4 @@
-//! Actors in memory.
+//! An in-memory actor runtime for tests.
 
 use crate::{
     Actor, MigrateState,
@@ -37,7 +37,7 @@ pub struct Stage {
     pub logs: Vec<(String, String)>,
     /// All messages that actors sent so far.
     pub sent: Vec<Sent>,
-    /// Those of them that could not be delivered.
+    /// Messages that could not be delivered.
     pub letters: Vec<Letter>,
     actors: BTreeMap<String, Member>,
     /// The actors that have queued messages, each listed once.
@@ -69,13 +69,13 @@ pub struct Letter {
 #[derive(Debug)]
 struct Member {
     code: Code,
-    /// Canonical.
+    /// The actor's state as canonical JSON.
     state: String,
     /// Queued messages with their hop counts.
     inbox: VecDeque<(String, u32)>,
 }
 
-/// The functions of an actor's type. Each call is an instance of its own.
+/// Type-erased actor functions. Each call uses a fresh instance.
 #[derive(Clone, Copy, Debug)]
 struct Code {
     init: fn() -> Result<String, String>,
@@ -93,7 +93,7 @@ impl Code {
     }
 }
 
-/// The part of a turn that runs in the first instance.
+/// Runs the contract checks and `handle` in one instance, without checking the new state.
 fn turn<A: Actor>(message: &str, state: &str) -> Result<String, String> {
     let mut instance = Instance::<A>::default();
     instance
@@ -135,7 +135,7 @@ pub(crate) fn log(text: &str) -> bool {
         .is_some()
 }
 
-/// The import `send`.
+/// Implements the `send` import.
 pub(crate) fn send(actor: &str, message: &str) {
     CAPTURED.with_borrow_mut(|hands| match hands {
         Some(hands) if hands.may_send => hands.sends.push((actor.to_owned(), message.to_owned())),
@@ -177,7 +177,7 @@ impl Stage {
     /// Follow-up messages that fail go to `letters`.
     ///
     /// # Panics
-    /// When more than 10,000 messages follow.
+    /// If more than 10,000 follow-up messages are delivered.
     pub fn send(&mut self, id: &str, message: impl Serialize) -> Result<Value, String> {
         let message = serde_json::to_string(&message).map_err(|e| format!("message: {e}"))?;
         let message = canonical("message", &message, MESSAGE_BYTES_MAX)?;
@@ -200,7 +200,7 @@ impl Stage {
     /// Migrates the actor `id` from `from_version` to `A`, and returns its new state.
     ///
     /// # Errors
-    /// When `migrate` fails, or the state contract refuses what it returns. Then nothing has changed.
+    /// If `migrate` fails or the state contract rejects its result. The actor is left unchanged.
     pub fn migrate<A: MigrateState>(
         &mut self,
         id: &str,
@@ -282,7 +282,7 @@ impl Stage {
         assert!(self.ready.is_empty(), "more than {DELIVERIES_MAX} messages follow from this one");
     }
 
-    /// Runs functions of the actor `id`, and keeps what they log.
+    /// Runs `work` as the actor `id`, capturing its logs.
     fn run<T>(&mut self, id: &str, work: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
         CAPTURED.set(Some(Captured::default()));
         let result = work();
@@ -292,7 +292,7 @@ impl Stage {
     }
 }
 
-/// The canonical form of a state that a function returned, if the state contract takes it.
+/// Canonicalises the state returned by `function`, and validates it with the state contract.
 fn accepted(code: Code, function: &str, state: &str) -> Result<String, String> {
     let what = format!("the state that `{function}` returned");
     let state = canonical(&what, state, STATE_BYTES_MAX)?;

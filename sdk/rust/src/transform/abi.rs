@@ -1,7 +1,7 @@
-//! The exports of a module with a transform, for [`transform!`](crate::transform!).
+//! WebAssembly exports used by [`transform!`](crate::transform!).
 //!
-//! The host asks for a buffer with `alloc`, copies a chunk into it, calls `process`, copies the output out,
-//! and gives both buffers back with `dealloc`. An output is `(address << 32) | length`.
+//! The host allocates a buffer with `alloc`, copies a chunk into it, calls `process`, copies the output, and frees both
+//! buffers with `dealloc`. Outputs are packed as `(address << 32) | length`.
 
 #![allow(unsafe_code)]
 
@@ -21,11 +21,11 @@ use std::{
 const EMPTY: u32 = 1;
 
 thread_local! {
-    /// The text of the error or panic that has ended the run, as an output.
+    /// Packed address and length of the error or panic message that aborted the run.
     static REFUSAL: Cell<u64> = const { Cell::new(0) };
 }
 
-/// A buffer of `len` bytes.
+/// Allocates a buffer of `len` bytes.
 #[inline]
 pub fn alloc(len: u32) -> u32 {
     let Some(layout) = layout(len) else { return EMPTY };
@@ -37,7 +37,7 @@ pub fn alloc(len: u32) -> u32 {
     buffer as u32
 }
 
-/// Frees a buffer of [`alloc`], or an output.
+/// Frees an output buffer, or a buffer returned by [`alloc`].
 #[inline]
 pub fn dealloc(ptr: u32, len: u32) {
     if let Some(layout) = layout(len) {
@@ -53,7 +53,7 @@ fn layout(len: u32) -> Option<Layout> {
     (len > 0).then(layout)
 }
 
-/// The transform of this instance, which [`configure`](Self::configure) or the first chunk begins.
+/// The instance's transform, created by [`configure`](Self::configure) or on the first chunk.
 #[derive(Debug)]
 pub struct Run<T> {
     transform: RefCell<Option<T>>,
@@ -66,12 +66,12 @@ impl<T: Transform> Run<T> {
         Self { transform: RefCell::new(None) }
     }
 
-    /// Begins the run with the arguments at `ptr`.
+    /// Creates the transform from the JSON arguments at `ptr`.
     pub fn configure(&self, ptr: u32, len: u32) {
         self.transform.replace(Some(begin(&or_trap(Args::from_json(bytes(ptr, len))))));
     }
 
-    /// The output for the chunk at `ptr`.
+    /// Processes the chunk at `ptr` and returns the output buffer.
     pub fn process(&self, ptr: u32, len: u32) -> u64 {
         let input = bytes(ptr, len);
         // Most outputs are about as long as their inputs.
@@ -80,12 +80,12 @@ impl<T: Transform> Run<T> {
         })
     }
 
-    /// The rest of the output.
+    /// Finishes the stream and returns the remaining output.
     pub fn finish(&self) -> u64 {
         self.output(Vec::new(), T::finish)
     }
 
-    /// After a trap: the text of the error or the panic, as an output.
+    /// Returns the buffer with the error or panic message after a trap.
     pub fn refusal(&self) -> u64 {
         REFUSAL.get()
     }
@@ -107,7 +107,7 @@ fn begin<T: Transform>(args: &Args) -> T {
     or_trap(start(args))
 }
 
-/// A trap is the only way to report an error to the host.
+/// Unwraps `result` or traps, which is the only way to report an error to the host.
 fn or_trap<V>(result: Result<V>) -> V {
     result.unwrap_or_else(|error| {
         REFUSAL.set(hand_over(error.into_text().into_bytes()));
@@ -122,7 +122,7 @@ fn hand_over(output: Vec<u8>) -> u64 {
     (u64::from(output.as_ptr() as u32) << 32) | output.len() as u64
 }
 
-/// The bytes that the host wrote into a buffer of [`alloc`].
+/// Borrows a buffer that the host obtained from [`alloc`] and filled.
 #[inline]
 fn bytes<'a>(ptr: u32, len: u32) -> &'a [u8] {
     // SAFETY: the buffer has `len` bytes, and the host frees it only after the call that reads it.

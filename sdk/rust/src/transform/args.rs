@@ -1,4 +1,4 @@
-//! The arguments of a run.
+//! Transform arguments.
 
 use crate::{Error, Result, ensure};
 use std::{
@@ -18,14 +18,14 @@ pub struct Args {
 }
 
 impl Args {
-    /// The text of the argument `name`, if it was given.
+    /// Returns the argument `name` as a string, if present.
     #[inline]
     pub fn get(&self, name: &str) -> Option<&str> {
         self.asked.borrow_mut().insert(name.to_owned());
         self.texts.get(name).map(String::as_str)
     }
 
-    /// The value of the argument `name`, if it was given.
+    /// Parses the argument `name`, if present.
     ///
     /// # Errors
     /// If the text cannot be parsed as `T`. The error includes the argument's name and text.

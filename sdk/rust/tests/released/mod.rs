@@ -1,4 +1,4 @@
-//! The public names that the releases had in the SDK. If a name is lost, this file does not compile.
+//! Public SDK names from past releases. Removing one makes this file fail to compile.
 
 /// `althing_sdk`
 pub mod sdk {

@@ -77,7 +77,7 @@ impl Tree {
         Ok(ops::Sidecars { sidecars: sidecars.collect() })
     }
 
-    /// A test's answer should see the same input, whatever the size of the file.
+    /// Inlines an upload as `data_base64`, so that stubs see the same input format for any file size.
     pub(super) fn inline_scratch_upload(&mut self, method: &str, input: &mut Value) -> Result<()> {
         if [ops::Ocr::NAME, ops::ParseMail::NAME].contains(&method)
             && let Some(upload) = input.as_object_mut().and_then(|input| input.remove("upload"))
@@ -88,7 +88,7 @@ impl Tree {
         Ok(())
     }
 
-    /// The bytes of an input, in one of their three forms.
+    /// Extracts an input's data, given as text, base64 or an upload.
     pub(super) fn receive(
         &mut self,
         path: &str,

@@ -43,7 +43,7 @@ fn key(text: Option<String>, base64: Option<String>) -> Result<String> {
         .map_err(|_| error(Kind::Internal, "key: the mock keeps only UTF-8; use MockHost::answer"))
 }
 
-/// The value of a capsule's key is a sealed record, which the mock does not have.
+/// Converts a file to a key-value item. Capsules get no value, because the mock has no sealed records.
 fn item(file: &File, keys_only: bool) -> ops::KvItem {
     let is_capsule = file.entry.content_type.is_some();
     let (value, value_base64) = match str::from_utf8(&file.bytes) {

@@ -1,4 +1,4 @@
-//! The tree in memory, and the table of the operations on it.
+//! The mock's in-memory tree and operation dispatch.
 
 use super::error;
 use crate::{
@@ -16,15 +16,15 @@ const START_US: u64 = 1_767_225_600_000_000;
 #[derive(Default)]
 pub(super) struct Tree {
     pub(super) files: BTreeMap<String, File>,
-    /// By path and name.
+    /// Pending uploads, keyed by path and upload name.
     pub(super) uploads: BTreeMap<(String, String), Vec<u8>>,
-    /// Topics and payloads.
+    /// Published events, as (topic, payload) pairs.
     pub(super) published: Vec<(String, Value)>,
     /// The number of actions so far.
     pub(super) index: u64,
     /// The caller of the running operation.
     pub(super) writer: String,
-    /// The changes of the running operation.
+    /// Changes made by the current operation.
     changes: Vec<Change>,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct File {
     pub(super) entry: Entry,
     pub(super) created: u64,
     pub(super) bytes: Vec<u8>,
-    /// Bytes and time, by writer and name.
+    /// Sidecar data and timestamp, keyed by writer and name.
     pub(super) sidecars: BTreeMap<(String, String), (Vec<u8>, u64)>,
 }
 
@@ -66,7 +66,7 @@ impl Tree {
             ops::KvPut::NAME => self.typed(input, Self::kv_put),
             ops::KvDelete::NAME => self.typed(input, Self::kv_delete),
             ops::Publish::NAME => self.typed(input, Self::publish),
-            // An extension would take `not-found` for an entry that is gone, and the test would pass.
+            // Avoid `not-found`, which the extension would treat as a deleted entry, letting the test pass.
             _ => Err(error(
                 Kind::Internal,
                 format!("{method}: is not in the mock; use MockHost::answer"),
@@ -104,7 +104,7 @@ impl Tree {
         file.ok_or_else(|| error(Kind::NotFound, format!("entry {entry}: does not exist")))
     }
 
-    /// Gives `path` new content. With a media type, the content is a capsule.
+    /// Writes `bytes` to `path`, as a capsule if a media type is given.
     pub(super) fn write(
         &mut self,
         path: &str,
@@ -137,7 +137,7 @@ impl Tree {
         Some(file)
     }
 
-    /// Records a change. Keys without a slash in front are outside the tree, and have no events.
+    /// Records a change. Keys without a leading slash are outside the tree and produce no events.
     pub(super) fn note(
         &mut self,
         entry: Entry,
@@ -190,7 +190,7 @@ pub(super) fn folder(path: &str) -> String {
     format!("{}/", rooted(path).trim_end_matches('/'))
 }
 
-/// The number of items on a page.
+/// Validates the page size, which defaults to 100.
 pub(super) fn page_length(limit: Option<u64>) -> Result<usize> {
     match limit.unwrap_or(100) {
         limit @ 1..=1_000 => Ok(limit as usize),

@@ -1,4 +1,4 @@
-//! The interface `capsules`. A component imports the interface only if its code calls one of these functions.
+//! Wrappers for the `capsules` interface, which a component imports only if it calls one of them.
 
 use crate::{Result, bindings::capsules::althing::contract::capsules as wit, capsules::Info};
 

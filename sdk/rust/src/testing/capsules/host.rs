@@ -1,4 +1,4 @@
-//! The interface `capsules` over the capsules in memory, with the rules of a node.
+//! In-memory implementation of the `capsules` interface, with the same rules as a node.
 
 use super::{Capsule, Hold};
 use crate::{
@@ -54,7 +54,7 @@ fn not_held(id: &str) -> Error {
     Error::of(Kind::NotFound, format!("capsule {id}: this program does not hold it"))
 }
 
-/// A prefix matches whole names: `/a` covers `/a/b`, but not `/ab`.
+/// Matches a prefix on component boundaries: `/a` covers `/a/b`, but not `/ab`.
 fn is_below(prefix: &str, path: &str) -> bool {
     let rest = path.strip_prefix(prefix.trim_end_matches('/'));
     rest.is_some_and(|rest| rest.starts_with('/') || path == prefix)
@@ -121,7 +121,7 @@ pub(crate) fn open(name: &str) -> Result<u32> {
     with(|realm| {
         let capsule = reach(realm, name)?;
         let store = &realm.capsules;
-        // A query that an instruction asks is a part of that instruction.
+        // Queries made during an instruction are also limited to its declared capsules.
         let is_named = store.named.as_ref().is_some_and(|ids| ids.contains(&capsule.id));
         if realm.is_entry && !is_named {
             let text =

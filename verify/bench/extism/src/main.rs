@@ -1,7 +1,7 @@
-//! Prints the nanoseconds of one call from a guest of Extism to its host. Arguments: a count of calls, and a payload.
+//! Prints the latency of an Extism guest-to-host call, in nanoseconds. Arguments: call count and payload.
 //!
-//! As with Althing, the guest hands over JSON from its own memory, the host parses it and answers with JSON, and the
-//! guest gets the answer into its own memory. Unlike Althing, the host has no registry, rates, metrics or journal.
+//! As in Althing, the guest passes JSON from its own memory, the host parses it, and the JSON response is copied back
+//! to the guest. Unlike Althing, the host has no registry, rate limits, metrics or journal.
 
 use extism::{Error, PTR, PluginBuilder, UserData, convert::Json, host_fn};
 use serde_json::Value;
@@ -17,7 +17,7 @@ fn main() -> Result<(), Error> {
     let builder = PluginBuilder::new(guest.as_bytes()).with_cache_disabled();
     let mut plugin =
         builder.with_function("echo", [PTR], [PTR], UserData::new(()), echo).build()?;
-    // The first call makes the instance.
+    // Warm up, because the first call instantiates the plugin.
     plugin.call::<&str, ()>("run", payload)?;
     let begun = Instant::now();
     plugin.call::<&str, ()>("run", payload)?;

@@ -1,4 +1,4 @@
-//! (k) Actors: the cost of a message in the sandbox, in the machine and through a node, and the cost of idle actors.
+//! (k) Benchmarks actor messages in the sandbox, in the state machine and through a node, and the cost of idle actors.
 
 use crate::{
     Bench,
@@ -23,7 +23,7 @@ use std::{hint::black_box, time::Duration};
 const ACCOUNTS: u64 = 54;
 const ISSUED: u64 = 1 << 40;
 const LEDGER: &str = "bench/ledger";
-/// Actors over which messages are spread.
+/// Number of actors to spread messages across.
 const SPREAD: u64 = 10_000;
 /// The number of idle actors.
 const IDLE: u64 = 100_000;
@@ -61,7 +61,7 @@ fn runner(number: u64) -> String {
     format!("bench/runner/{number:06}")
 }
 
-/// A message that sends no other.
+/// Builds a relay message that triggers no follow-up messages.
 fn run_alone() -> Vec<u8> {
     canonical(&json!({"run": {"legs": 0}}))
 }
@@ -131,7 +131,7 @@ fn chain(world: &mut World, rounds: u64) -> Result<Row> {
     Ok(row(&format!("a chain of {CHAIN} sends, in one entry"), &times, &goes))
 }
 
-/// Times a message without the machine, and separately the contract check in its own instance.
+/// Times a message without the state machine, and separately the contract check in its own instance.
 fn in_sandbox(image: &Image, state: &[u8], rounds: u64) -> Result<[Row; 2]> {
     let limits = ActorLimits { fuel: 50_000_000, memory_bytes_max: 64 << 20, deadline: None };
     let ended = |turn: Turn| -> Result<u64> {
@@ -169,7 +169,7 @@ fn to_many(client: usize, number: u64) -> v1::Instruction {
     actor::request(runner(at), run_alone())
 }
 
-/// The whole path: clients, signatures, log and flush.
+/// Measures end to end, including clients, signatures, log and flush.
 fn through_a_node(bench: &mut Bench) -> Result<()> {
     let runtime = tokio::runtime::Handle::clone(bench.runtime.handle());
     let rows = runtime.block_on(async {
@@ -211,7 +211,7 @@ fn load(bench: &Bench, what: &str, sample: &Sample, per_signature: u64) -> Row {
     Row::load('k', what, sample).goes(format!("crypto {crypto:.0} %, {}", sample.cpu()))
 }
 
-/// Makes runners with these numbers.
+/// Spawns one relay actor per number.
 async fn spawn(node: &Node, numbers: std::ops::Range<u64>) -> Result<()> {
     let client = node.client(Some(key(KEYS))).await?;
     node.admit(&key(KEYS).public()).await?;

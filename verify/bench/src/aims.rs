@@ -1,7 +1,7 @@
-//! Compares our result with a peer's over several rounds, for an aim or for a regression guard.
+//! Compares Althing with another system over several rounds, against a performance target or regression guard.
 //!
-//! The speed of a shared machine drifts. So the two sides take turns, each round gives one ratio,
-//! and the median of these ratios is judged.
+//! A shared machine's speed drifts, so the two systems run alternately. Each round yields a ratio, and the median ratio
+//! decides the result.
 
 use crate::{
     Bench,
@@ -22,7 +22,7 @@ pub(crate) fn rounds(bench: &Bench) -> Range<usize> {
     0..if bench.is_glimpse() { 1 } else { ROUNDS }
 }
 
-/// The window of a load in one round.
+/// Returns the warm-up and measurement times for one round.
 pub(crate) fn window(bench: &Bench) -> Window {
     if bench.is_glimpse() {
         return GLIMPSE;
@@ -35,12 +35,12 @@ pub(crate) fn median(mut values: Vec<f64>) -> Option<f64> {
     values.get(values.len() / 2).copied()
 }
 
-/// `1.95 s`.
+/// Formats a duration, like `1.95 s`.
 pub(crate) fn seconds(seconds: f64) -> String {
     time(Duration::from_secs_f64(seconds))
 }
 
-/// The loads of one side, one for each round. A peer that is not installed has none.
+/// One system's samples, one per round. Empty if the system is not installed.
 pub(crate) struct Rounds {
     pub(crate) name: String,
     samples: Vec<Sample>,
@@ -62,12 +62,12 @@ impl Rounds {
         samples.get(samples.len() / 2).copied()
     }
 
-    /// The side whose median rate is highest.
+    /// Returns the system with the highest median rate.
     pub(crate) fn fastest<'a>(sides: impl IntoIterator<Item = &'a Self>) -> Option<&'a Self> {
         sides.into_iter().max_by_key(|side| side.middle().map(|sample| sample.count))
     }
 
-    /// The latencies and costs of that round, for the table of figures.
+    /// Builds a results row with the median round's latencies and CPU cost.
     pub(crate) fn row(&self, letter: char, work: &str) -> Option<Row> {
         let sample = self.middle()?;
         let row = Row::load(letter, format!("{work}: {}", self.name), sample);
@@ -84,7 +84,7 @@ impl Rounds {
     }
 }
 
-/// The figures of one side, one for each round.
+/// One system's measurements, one per round.
 pub(crate) struct Figures {
     name: String,
     values: Vec<f64>,
@@ -101,17 +101,17 @@ impl Figures {
     }
 }
 
-/// The bound for our figure divided by the peer's.
+/// A bound on the ratio of our result to the other system's.
 #[derive(Clone, Copy)]
 pub(crate) enum Bound {
     AtLeast(f64),
     AtMost(f64),
 }
 
-/// What a comparison is judged by.
+/// The pass criterion for a comparison.
 #[derive(Clone, Copy)]
 pub(crate) enum Target {
-    /// What we want to reach.
+    /// A performance goal.
     Aim(Bound),
     /// A regression limit: 0.5 to 0.9 of the speed in the manual. The margin allows for noise on a shared machine.
     Guard(Bound),
@@ -125,7 +125,7 @@ impl Target {
     }
 }
 
-/// A line of the table of aims, or of the table of guards.
+/// A row in the table of performance goals or regression guards.
 pub(crate) struct Comparison {
     work: String,
     ours: Figures,
@@ -151,7 +151,7 @@ impl Comparison {
         self.ours.values.iter().zip(&self.peer.values).map(|(ours, peer)| ours / peer).collect()
     }
 
-    /// Without a figure of the peer, there is no verdict.
+    /// Returns whether the target is met, or `None` if the other system has no results.
     pub(crate) fn is_met(&self) -> Option<bool> {
         median(self.ratios()).map(|ratio| match self.target.bound() {
             Bound::AtLeast(least) => ratio >= least,
@@ -159,7 +159,7 @@ impl Comparison {
         })
     }
 
-    /// Work, peer, ours, ratio, the ratio of each round, bound and verdict.
+    /// Formats the table cells: workload, peer, ours, median ratio, per-round ratios, bound and verdict.
     pub(crate) fn cells(&self, is_judged: bool) -> [String; 7] {
         let shown = |ratio: f64| format!("{ratio:.2}");
         [
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn the_median_of_the_rounds_ratios_is_judged() {
+    fn verdict_uses_the_median_of_per_round_ratios() {
         // The ratio of the medians would be 2, and meet the aim.
         let ours = [10.0, 40.0, 60.0];
         let peer = [20.0, 10.0, 50.0];
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn aims_come_first_and_one_without_a_peer_is_not_counted() {
+    fn aims_are_listed_first_and_not_counted_without_a_baseline() {
         let mut table = Table::default();
         table.add(Row::new('a', "a figure", "1"));
         table.note("a note");

@@ -30,7 +30,7 @@ const OF_CP_MIN: f64 = 0.5;
 /// The changed 1% is spread over this many places in the file.
 const CHANGED_PLACES: u64 = 10;
 
-/// The times of one tool.
+/// Backup timings for one tool.
 struct Times {
     whole: Duration,
     increment: Duration,
@@ -61,13 +61,13 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
-/// The one file of a realm, which has `full` MiB unless the command line names a size.
+/// Generates the file to back up, of `full` MiB unless overridden on the command line.
 fn data(bench: &Bench, full: u64) -> Result<Data> {
     let usual = if bench.is_glimpse() { 2 } else { bench.count(full, 2) };
     Data::write(bench, Kind::Random, bench.backup_mebibytes.unwrap_or(usual))
 }
 
-/// A node that holds `data`. Its recovery key is in the file `words`.
+/// Starts a node that stores `data`, and writes its recovery key to the file `words`.
 fn realm(bench: &Bench, name: &str, data: &Data, words: &Path) -> Result<Node> {
     let node = start(bench, name, &[])?;
     output(node.command().args(["key", "recovery", "--out"]).arg(words))?;
@@ -99,7 +99,7 @@ fn althing(bench: &mut Bench, data: &Data, dir: &Path, cp: f64) -> Result<Times>
     stop(node).map(|()| Times { whole, increment })
 }
 
-/// Bytes per second. A backup ends with a flush, so the copy does too.
+/// Measures `cp` in bytes per second, including a final flush to match a backup.
 fn cp(bench: &Bench, data: &Data) -> Result<f64> {
     let copy = bench.place("backup-copy");
     let speed = data.speed_of(|| {

@@ -1,4 +1,4 @@
-//! (n) Capsules: puts and gets by stage and end to end, transforms, and two other tools.
+//! (n) Benchmarks capsule puts, gets and transforms, per stage and end to end, against restic and rclone.
 
 mod beside;
 pub(crate) mod data;
@@ -59,7 +59,7 @@ fn whole(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
     beside::run(bench, data, put_speed, got.speed)
 }
 
-/// The peak of a fresh node's memory over a put and a get of ten times the usual size.
+/// Measures a fresh node's peak memory during a put and get of ten times the usual size.
 fn memory(bench: &mut Bench) -> Result<()> {
     say("n: memory");
     let node = start(bench, "capsules-memory", &[])?;
@@ -82,12 +82,12 @@ pub(crate) fn stop(node: Node) -> Result<()> {
     fs::remove_dir_all(&node.launch.data).context("removing a directory")
 }
 
-/// Bytes per second of `althing capsule put`.
+/// Runs `althing capsule put` and returns its throughput in bytes per second.
 pub(crate) fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
     data.speed_of(|| node.althing(&["capsule", "put", &data.file.to_string_lossy(), path]))
 }
 
-/// Waits until all capsules are whole, and no node has work left.
+/// Waits until all capsules are fully replicated and no background work is pending.
 fn settle(bench: &Bench, node: &Node) -> Result<()> {
     let begun = Instant::now();
     let client = bench.runtime.block_on(node.client(None))?;
@@ -102,7 +102,7 @@ fn settle(bench: &Bench, node: &Node) -> Result<()> {
     }
 }
 
-/// One read over HTTP.
+/// Measurements from one HTTP download.
 struct Download {
     speed: f64,
     first_byte: Duration,
@@ -130,7 +130,7 @@ fn download(bench: &Bench, server: &Endpoint, path: &str, expected: u64) -> Resu
     })
 }
 
-/// `1,234 MB/s`.
+/// Formats a throughput, like `1,234 MB/s`.
 pub(crate) fn speed(bytes_per_second: f64) -> String {
     format!("{} MB/s", thousands((bytes_per_second / 1e6) as u64))
 }

@@ -1,14 +1,14 @@
-//! Draws the charts of the manual from the tables of a run, so that no chart can differ from its figures.
+//! Generates the manual's charts from the benchmark tables, which keeps them in sync.
 
 use anyhow::{Context, Result};
 use std::{fmt::Write as _, fs, path::Path};
 
 const TABLES: &str = "docs/internals/bench.md";
 
-/// The width of the labels, and that of a bar whose ratio is 1, in pixels.
+/// Pixel widths of the label column and of a bar with ratio 1.
 const LABEL_WIDTH: f64 = 370.0;
 const UNIT_WIDTH: f64 = 110.0;
-/// A chart whose longest bar would exceed this gets a smaller unit.
+/// Maximum bar width in pixels. Charts are scaled down to fit.
 const BAR_WIDTH_MAX: f64 = 340.0;
 const LINE_HEIGHT: usize = 30;
 
@@ -16,7 +16,7 @@ const LINE_HEIGHT: usize = 30;
 enum Source {
     /// The row for this workload in the table of aims or guards.
     Compared(&'static str),
-    /// Our line and the peer's line among the other figures. Both are speeds in one unit.
+    /// Names of our row and the other system's row in the general results table. Both are throughputs in the same unit.
     Lines(&'static str, &'static str),
 }
 
@@ -132,7 +132,7 @@ impl Chart {
             let width = ratio * unit;
             let base = top + 15;
             let colour = if ratio < 1.0 { "#d9822b" } else { "#2f7d6d" };
-            // The figure stays clear of the peer's line.
+            // Place the value label so that it does not overlap the baseline marker.
             let end = LABEL_WIDTH + width.max(unit) + 8.0;
             writeln!(
                 parts,
@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_charts_of_the_manual_show_its_tables() -> Result<()> {
+    fn manual_charts_match_the_benchmark_tables() -> Result<()> {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let tables = fs::read_to_string(root.join(TABLES))?;
         for chart in &CHARTS {
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn the_error_names_a_row_without_a_figure() {
+    fn missing_value_error_includes_the_row_name() {
         let tables = "| puts | etcd: no figure | 9 /s | | |\n| n | ours | 1,200 MB/s |\n| n | peer | 400 MB/s |";
         assert_eq!(Source::Lines("ours", "peer").ratio(tables).ok(), Some(3.0));
         assert!(

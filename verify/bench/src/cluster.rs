@@ -22,7 +22,7 @@ use crate::{
 use anyhow::{Result, ensure};
 use members::{Cluster, MEMBERS};
 
-/// The guard for the middle stream count, as a multiple of etcd's rate with as many clients.
+/// Minimum streaming throughput at the middle client count, as a multiple of etcd's with the same number of clients.
 const STREAMED_TIMES_ETCD: f64 = 2.5;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -55,7 +55,7 @@ fn beside_nats(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
-/// Puts, local reads, and a leader that is killed.
+/// Benchmarks puts, local reads and leader failover.
 fn puts(bench: &mut Bench, etcd: Option<&Sample>) -> Result<Vec<Sample>> {
     say("j: puts to three nodes");
     let (streamed, follower, reads, failover) = bench.runtime.block_on(async {
@@ -84,7 +84,7 @@ fn puts(bench: &mut Bench, etcd: Option<&Sample>) -> Result<Vec<Sample>> {
     Ok(streamed)
 }
 
-/// Calls of a contract.
+/// Benchmarks contract calls.
 fn calls(bench: &mut Bench, puts_streamed: &[Sample]) -> Result<()> {
     say("j: calls to three nodes");
     let (single, streamed) = bench.runtime.block_on(async {

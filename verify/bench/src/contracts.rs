@@ -17,7 +17,7 @@ use hdrhistogram::Histogram;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-/// The same counter in three languages, with how many calls are measured at full size.
+/// The counter contract in three languages, each with its call count for a full run.
 const COUNTERS: [(&str, &str, u64); 3] = [
     ("counter", "Rust", 50_000),
     ("counter-js", "JavaScript", 5_000),
@@ -51,7 +51,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
-/// A component, and how long it took to become an image.
+/// A compiled component and its startup times.
 pub(crate) struct Guest {
     name: &'static str,
     language: &'static str,
@@ -106,7 +106,7 @@ impl Guest {
         let size = mebibytes(self.wasm.len() as u64);
         let cached = Duration::from_nanos(self.cached_in.value_at_quantile(0.5));
         let worst = Duration::from_nanos(self.cached_in.value_at_quantile(0.99));
-        // The image of Python is by far the largest.
+        // Only guard Python, whose image is by far the largest.
         let limit = (self.language == "Python").then(|| {
             let max = CACHED_START_MAX;
             Limit::at_most(time(max), cached.as_secs_f64(), max.as_secs_f64())
@@ -121,7 +121,7 @@ impl Guest {
     }
 }
 
-/// A fresh instance for each call, without the machine around it; and the bare engine.
+/// Times calls with a fresh instance each, in the sandbox without the state machine and in bare Wasmtime.
 fn fresh(engine: &Engine, guest: &Guest, rounds: u64) -> Result<[Row; 2]> {
     let image = engine.load(&Hash::of(&guest.wasm), &guest.wasm)?;
     let ours = sandboxed(&image, rounds)?;
@@ -132,7 +132,7 @@ fn fresh(engine: &Engine, guest: &Guest, rounds: u64) -> Result<[Row; 2]> {
     ])
 }
 
-/// Times the same reads and writes in `sys`.
+/// Times equivalent reads and writes in the native `sys` program.
 fn native(world: &mut World, rounds: u64) -> Result<[Row; 2]> {
     world.apply(sys::put(b"/bench/counter", 0_u64.to_le_bytes()))?;
     let swaps = world.measure(rounds, |number| {
@@ -187,7 +187,7 @@ fn pair(number: u64) -> (u64, u64) {
     (from, (from + 1 + number / ACCOUNTS % (ACCOUNTS - 1)) % ACCOUNTS)
 }
 
-/// Median, rate and spread.
+/// Builds a results row with the median, rate and spread.
 fn row(what: &str, times: &Histogram<u64>, goes: &str) -> Row {
     let at = |quantile| Duration::from_nanos(times.value_at_quantile(quantile));
     let spread = format!("8 of 10 take {} to {}; {goes}", time(at(0.1)), time(at(0.9)));

@@ -31,10 +31,10 @@ const FURTHER_BYTES_MAX: f64 = 5.0 * 1_048_576.0;
 const SETTINGS: [&str; 2] = ["board.kind=machine", "polling.interval_seconds=1"];
 const CYCLE: Duration = Duration::from_secs(1);
 const RELOADS: u64 = 5;
-/// Compiling an interpreter takes a while, the first time.
+/// Generous, because the first run has to compile an interpreter.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// A node without a board. Its plugins can access only the machine.
+/// A node without sensor hardware. Its plugins can access only system metrics.
 struct Machine {
     node: Node,
     plugins: PathBuf,
@@ -72,7 +72,7 @@ async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
         let devices = machine.fill(count).await?;
         let now = machine.anonymous_bytes()?;
         let each = now.saturating_sub(before) as f64 / (count - running) as f64;
-        // Among a few plugins, the allocator's spare memory hides their cost.
+        // Only guard the largest count, because allocator slack hides the cost of a few plugins.
         let limit =
             (count == COUNTS[3]).then(|| Limit::at_most("5 MiB each", each, FURTHER_BYTES_MAX));
         let what = format!("memory of a plugin in Python, {count} at once");
@@ -99,7 +99,7 @@ async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
     Ok(rows)
 }
 
-/// From the change of a file to the first poll of the new version, while the other plugins run.
+/// Measures the time from editing a plugin to the new version's first poll, with other plugins running.
 async fn reload(bench: &Bench, machine: &Machine) -> Result<Row> {
     let mut longest = Duration::ZERO;
     for version in 0..bench.count(RELOADS, 1) {
@@ -195,7 +195,7 @@ impl Machine {
         Ok(client.call("query:device.list.v1", json!({}), Freshness::Local).await?)
     }
 
-    /// Memory that no file backs, in bytes.
+    /// Returns the node's anonymous resident memory in bytes.
     fn anonymous_bytes(&self) -> Result<u64> {
         self.node.process.memory_bytes("RssAnon:")
     }

@@ -1,4 +1,4 @@
-//! etcd as a peer: fsync on, the same disk, the same clients in the same loop, a connection each.
+//! Runs etcd as a baseline, with fsync enabled, the same disk and client loop, and one connection per client.
 
 use crate::{
     Bench,
@@ -23,7 +23,7 @@ use tonic_prost::ProstCodec;
 
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// `etcdserverpb.PutRequest`, the fields that are used.
+/// The subset of `etcdserverpb.PutRequest` that we use.
 #[derive(Clone, PartialEq, prost::Message)]
 struct PutRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -40,7 +40,7 @@ struct PutResponse {}
 #[derive(Clone, PartialEq, prost::Message)]
 struct StatusRequest {}
 
-/// `etcdserverpb.StatusResponse`, the fields that are used.
+/// The subset of `etcdserverpb.StatusResponse` that we use.
 #[derive(Clone, PartialEq, prost::Message)]
 struct StatusResponse {
     #[prost(message, optional, tag = "1")]
@@ -49,14 +49,14 @@ struct StatusResponse {
     leader: u64,
 }
 
-/// `etcdserverpb.ResponseHeader`, the field that is used.
+/// The subset of `etcdserverpb.ResponseHeader` that we use.
 #[derive(Clone, PartialEq, prost::Message)]
 struct ResponseHeader {
     #[prost(uint64, tag = "2")]
     member_id: u64,
 }
 
-/// Its name and version, if it is installed.
+/// Returns etcd's name and version, if installed.
 fn name(bench: &mut Bench) -> Option<String> {
     if !bench.has_peer(bench.etcd.clone(), "micromamba install -c conda-forge etcd") {
         return None;
@@ -70,14 +70,14 @@ fn name(bench: &mut Bench) -> Option<String> {
     Some(format!("etcd {}", version.unwrap_or("of an unknown version")))
 }
 
-/// The guard that a load reaches `factor` times the rate of etcd.
+/// Builds a regression guard that requires `factor` times etcd's throughput.
 pub(crate) fn times(factor: f64, ours: &Sample, etcd: &Sample) -> Limit {
     let aim = factor * etcd.per_second();
     Limit::at_least(format!("{factor} x etcd, {}", rate(aim)), ours.per_second(), aim)
 }
 
-/// The line that counts hops. With one client, each hop wakes a thread, which then sleeps again.
-/// Waits for the disk count as sleeps too.
+/// Builds the row for context switches per request. With one client, each thread handoff causes one sleep, as does each
+/// disk wait.
 pub(crate) fn switches(section: char, ours: &Sample, etcd: Option<&Sample>) -> Row {
     let each = |sample: &Sample| {
         [sample.switches.slept, sample.switches.preempted].map(|n| n as f64 / sample.count as f64)
@@ -152,7 +152,7 @@ impl Etcd {
         bail!("no member of etcd leads")
     }
 
-    /// Puts to `member`.
+    /// Runs a put workload against `member`.
     pub(crate) async fn load(
         &self,
         member: usize,

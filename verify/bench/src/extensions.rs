@@ -1,4 +1,4 @@
-//! (o) Extensions: a call, loads, reloads, memory, OCR, events, AI and mail.
+//! (o) Benchmarks extension calls, loading, reloading, memory, OCR, events, AI and email.
 //!
 //! The guest is `packages/extensions/probe`, in a real node. It has no clock, so timings come from its log timestamps.
 
@@ -147,7 +147,7 @@ async fn idle(bench: &Bench, house: &House) -> Result<Row> {
     for number in 0..count {
         house.install(&format!("idle-{number}"), json!([])).await?;
     }
-    // Each extension maps its code by itself, so the count holds for different components too.
+    // Extensions do not share code mappings, so this result also applies to distinct components.
     let bytes = house.node.process.resident_bytes()?;
     let per_gib = count as f64 * GIB / bytes as f64;
     let row = Row::new('o', "idle extensions per GiB", thousands(per_gib as u64));
@@ -174,7 +174,7 @@ impl House {
         Ok(staged)
     }
 
-    /// The times of an extension's last lines.
+    /// Returns the timestamps of an extension's recent log lines.
     async fn logged(&self, name: &str) -> Result<Vec<SystemTime>> {
         let logs = self.call("query:extension.logs.v1", json!({"name": name})).await?;
         let times = logs["lines"]
@@ -185,7 +185,7 @@ impl House {
         Ok(times.map(|us| UNIX_EPOCH + Duration::from_micros(us)).collect())
     }
 
-    /// The time of all pings so far in the function that also serves HTTP.
+    /// Returns the total time that pings have spent in the request handler, which is shared with HTTP.
     async fn native_time(&self) -> Result<Duration> {
         let metrics =
             String::from_utf8(self.node.endpoint().get("/metrics").await?.all(1 << 20).await?)?;

@@ -1,4 +1,4 @@
-//! (t) A house after five years, compared with one a tenth of its size.
+//! (t) Benchmarks a realm with five years of data against one a tenth of its size.
 
 mod contents;
 mod figures;
@@ -17,7 +17,7 @@ use std::time::Duration;
 const FILES: u64 = 1_000_000;
 const SERIES: u64 = 200;
 const DAYS: u64 = 5 * 365;
-/// How many times slower a response of the same size may be in the larger house.
+/// Maximum slowdown in the larger realm for a response of the same size.
 const GROWTH_MAX: f64 = 2.0;
 const MEMORY_BYTES_MAX: u64 = 300 << 20;
 

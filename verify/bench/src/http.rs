@@ -15,7 +15,7 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) struct Connection {
     stream: BufReader<TcpStream>,
-    /// The body of the last answer.
+    /// The last response body.
     body: Vec<u8>,
 }
 
@@ -34,7 +34,7 @@ impl Connection {
     }
 }
 
-/// Reads one answer. Any status but a success is an error.
+/// Reads one response, failing on a non-success status.
 async fn read_answer(stream: impl AsyncBufRead + Unpin, body: &mut Vec<u8>) -> Result<()> {
     let mut stream = stream.take(ANSWER_BYTES_MAX);
     let mut head = String::with_capacity(1 << 10);
@@ -58,7 +58,7 @@ mod tests {
     const ANSWER: &str = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n42";
 
     #[tokio::test]
-    async fn answers_may_arrive_in_pieces_of_any_size() {
+    async fn responses_are_parsed_regardless_of_read_size() {
         let two = ANSWER.repeat(2);
         for size in 1..=two.len() {
             let mut stream = BufReader::with_capacity(size, two.as_bytes());

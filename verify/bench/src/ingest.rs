@@ -1,4 +1,4 @@
-//! (e) The metadata of a tree of files, as `althing ingest` puts it: to `sys`, and to tagger.
+//! (e) Benchmarks `althing ingest` sending a file tree's metadata to `sys` and to `tagger`.
 
 use crate::{
     Bench,
@@ -54,7 +54,7 @@ fn ingest(node: &Node, tree: &str) -> Result<Duration> {
     Ok(begun.elapsed())
 }
 
-/// Empty files: only their metadata is taken.
+/// Creates a tree of files, left empty because only metadata is ingested.
 fn grow(tree: &Path, files: u64) -> Result<()> {
     for directory in 0..files.div_ceil(FILES_PER_DIRECTORY) {
         let path = tree.join(format!("album-{directory:04}"));

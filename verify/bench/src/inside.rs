@@ -1,4 +1,4 @@
-//! (d) One instruction inside the process: no log, no network, no signature to check.
+//! (d) Benchmarks one instruction in-process, without log, network or signature checks.
 //!
 //! The bare row is the engine's unavoidable cost for the same component and configuration: creating a store and an
 //! instance, making the call, and dropping both. Its imports return constants.
@@ -66,7 +66,7 @@ fn row(what: &str, times: &Histogram<u64>) -> Row {
     Row::new('d', what, time(at(0.5))).times(at(0.5), at(0.99))
 }
 
-/// The call as the sandbox does it, over a host that holds one counter.
+/// Times a sandboxed call against a stub host that stores one counter.
 pub(crate) fn sandboxed(image: &Image, rounds: u64) -> Result<Histogram<u64>> {
     let mut host = Some(OneCounter { value: Arc::from([0; 8]), context: context() });
     let call = Call {
@@ -142,15 +142,15 @@ impl Host for OneCounter {
     fn log(&mut self, _: Level, _: &str) {}
 }
 
-/// A counter that calls this is not the one that we meant to measure.
+/// Fails a host function that the benchmark's counter should never call.
 fn unused<T>(function: &str) -> Result<T, HostError> {
     Err(Halt::new(format!("{function}: the counter of the bench does not use it")).into())
 }
 
-/// The engine alone.
+/// Runs the component directly in Wasmtime, as a baseline.
 pub(crate) struct Bare(InstancePre<()>);
 
-/// `error` of the world's interface `types`, which the imports name and never return.
+/// The WIT type `types.error`, needed for the import signatures but never returned.
 #[derive(ComponentType, Lower)]
 #[component(record)]
 struct WitError {
@@ -219,7 +219,7 @@ impl Bare {
         let mut store = wasmtime::Store::new(self.0.engine(), ());
         // The code checks the epoch deadline for queries, and a new store's deadline has already expired.
         store.set_epoch_deadline(u64::MAX / 2);
-        // The engine counts fuel, and a store begins with none.
+        // Fuel metering is enabled, and a new store has no fuel.
         store.set_fuel(FUEL)?;
         let instance = self.0.instantiate(&mut store)?;
         let apply = instance.get_typed_func::<(&str, &[u8]), Returned>(&mut store, apply)?;

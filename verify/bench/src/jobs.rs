@@ -1,7 +1,7 @@
-//! (q) Jobs: three nodes on loopback, and processes of `althing worker` that run an empty task.
+//! (q) Benchmarks jobs with three nodes on loopback and `althing worker` processes running an empty task.
 //!
-//! They are compared with rq on one Redis, which also flushes before it acknowledges. Both queues get the same loads,
-//! and both keep their finished jobs.
+//! The baseline is rq on one Redis server, which also flushes before acknowledging. Both queues get the same workloads
+//! and retain finished jobs.
 
 mod crew;
 mod inside;
@@ -21,17 +21,17 @@ use hdrhistogram::Histogram;
 use std::{path::PathBuf, time::Duration};
 
 const JOB_TYPE: &str = "empty";
-/// Single requests come at half this rate, or at half the rate of a queue that is slower.
+/// The paced workload runs at half this rate, or half the queue's peak rate if that is lower.
 const PACED_FROM_PER_SECOND: f64 = 1_000.0;
 
-/// The sizes of the loads, for both queues.
+/// Workload sizes, shared by both queues.
 struct Plan {
     workers: [usize; 2],
-    /// Requests that the full load sends at once.
+    /// Requests per batch at full load.
     batch: u64,
-    /// Jobs that the full load keeps open.
+    /// Number of outstanding jobs at full load.
     open: u64,
-    /// The length of the paced load.
+    /// Duration of the paced workload.
     paced: Duration,
 }
 
@@ -48,14 +48,14 @@ impl Plan {
     }
 }
 
-/// Single requests at even intervals.
+/// A workload that sends individual requests at a fixed rate.
 #[derive(Clone, Copy)]
 struct Pace {
     per_second: f64,
     jobs: u64,
 }
 
-/// The figures of one queue with one number of workers.
+/// Results for one queue and worker count.
 struct Figures {
     workers: usize,
     per_second: f64,
@@ -64,7 +64,7 @@ struct Figures {
 }
 
 impl Figures {
-    /// The lines for the full load and for the paced load.
+    /// Builds the results rows for the full and paced workloads.
     fn rows(&self, queue: &str) -> [Row; 2] {
         let workers =
             format!("{} worker{}", self.workers, if self.workers == 1 { "" } else { "s" });
@@ -94,7 +94,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
-/// Both loads for each number of workers, and the times of jobs that run alone.
+/// Runs both workloads at each worker count, and measures job latency on an idle queue.
 async fn measure(bench: &Bench, plan: &Plan) -> Result<(Vec<(Figures, Sample)>, Histogram<u64>)> {
     let cluster = Cluster::start(bench, "jobs", &[]).await?;
     let mut crew = Crew::new(bench, &cluster).await?;
@@ -157,7 +157,7 @@ fn median(times: &Histogram<u64>) -> Duration {
     Duration::from_nanos(times.value_at_quantile(0.5))
 }
 
-/// Without arguments, this task does nothing.
+/// Returns the path of the probe task, which is a no-op without arguments.
 fn package(bench: &Bench) -> PathBuf {
     bench.guests.with_file_name("tasks").join("task-probe.wasm")
 }

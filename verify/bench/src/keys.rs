@@ -11,13 +11,13 @@ use crate::{
 };
 use anyhow::{Result, ensure};
 
-/// What differs between the two sections.
+/// Parameters for the one-node or three-node benchmark.
 struct Section {
     letter: char,
     nodes: &'static str,
-    /// Later sections find our figures and etcd's under these names.
+    /// Keys under which our results and etcd's are saved for later sections.
     loads: [Load; 2],
-    /// For each client count, as a multiple of etcd's rate.
+    /// Target for each client count, as a multiple of etcd's rate.
     targets: [Target; 3],
 }
 
@@ -39,7 +39,7 @@ const ONE: Section = Section {
     ],
 };
 
-/// (u)
+/// (u) Benchmarks signed puts to three nodes.
 pub(crate) fn three(bench: &mut Bench) -> Result<()> {
     say("u: signed puts to three nodes");
     let cluster = bench.runtime.block_on(Cluster::start(bench, "keys-3", &[]))?;
@@ -52,7 +52,7 @@ pub(crate) fn three(bench: &mut Bench) -> Result<()> {
     cluster.stop()
 }
 
-/// (h)
+/// (h) Benchmarks signed puts to one node.
 pub(crate) fn one(bench: &mut Bench) -> Result<()> {
     say("h: signed puts to one node");
     let node = start(bench, "keys-1", &[])?;

@@ -15,11 +15,11 @@ const DELAYED_ACK: Duration = Duration::from_millis(40);
 
 /// A client that sends requests repeatedly.
 pub(crate) trait Client: Send + 'static {
-    /// The next request.
+    /// Sends the next request and waits for its response.
     fn next(&mut self) -> impl Future<Output = Result<Done>> + Send;
 }
 
-/// A request that was answered.
+/// A completed request.
 pub(crate) struct Done {
     /// The number of writes in the request.
     pub(crate) count: u64,
@@ -34,20 +34,20 @@ pub(crate) struct Window {
     pub(crate) measured: Duration,
 }
 
-/// The results of a load.
+/// The results of one workload run.
 #[derive(Clone, Debug)]
 pub(crate) struct Sample {
-    /// Writes answered.
+    /// Number of acknowledged writes.
     pub(crate) count: u64,
     pub(crate) wall: Duration,
     /// Request latencies, in nanoseconds.
     latency: Histogram<u64>,
     /// The number of server processes.
     pub(crate) servers: usize,
-    /// Summed over all servers.
+    /// CPU time, summed over all servers.
     pub(crate) cpu_server: Duration,
     pub(crate) cpu_clients: Duration,
-    /// Summed over all servers.
+    /// Context switches, summed over all servers.
     pub(crate) switches: Switches,
 }
 
@@ -114,7 +114,7 @@ pub(crate) async fn connect<C: Client>(
     Ok(clients)
 }
 
-/// Runs all `clients` at once against the processes `servers`. The first error ends it.
+/// Runs `clients` concurrently, measuring the processes in `servers`. Stops at the first error.
 pub(crate) async fn run<C: Client>(
     clients: Vec<C>,
     window: Window,
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_that_is_slower_than_the_window_has_one_answer() {
+    async fn first_response_counts_even_after_the_window() {
         let slow = vec![Fake(WINDOW.warm_up + WINDOW.measured + Duration::from_millis(30))];
         assert_eq!(run(slow, WINDOW, &[std::process::id()]).await.unwrap().count, 2);
     }
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_error_ends_the_load() {
+    async fn client_error_aborts_the_run() {
         assert!(run(vec![Broken], WINDOW, &[std::process::id()]).await.is_err());
     }
 }

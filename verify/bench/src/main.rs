@@ -1,10 +1,11 @@
-//! Benchmarks the project against its aims. Prints the aims, the regression guards, and then all other figures.
+//! The benchmark suite. Prints results for the performance goals (aims), then the regression guards, then everything
+//! else.
 //!
-//! All of it comes from one run on one machine: node, clients and peers share its cores and its
-//! disk. Nothing is left behind. `cargo xtask bench` builds what is needed and starts this.
+//! Nodes, clients and baseline systems all run on one machine, sharing its cores and disk. Temporary files are removed
+//! afterwards. Build and run with `cargo xtask bench`.
 //!
-//! The section `aims` measures ratios to peers. Some have an aim, and the others a regression guard. Each of its parts
-//! can also run alone:
+//! The `aims` section measures ratios to other systems, each with a goal or a regression guard. Its parts can also run
+//! individually:
 //!
 //! ```text
 //!   programs   z  a durable counter in each language, vs. workerd and Restate
@@ -18,7 +19,7 @@
 //!   restart    f  a restart on a long history
 //! ```
 //!
-//! The other sections give figures. A few of their lines are guards too.
+//! The other sections report absolute measurements, a few of which also have regression guards.
 //!
 //! ```text
 //!   raw        a  the primitives: disk, log, signatures
@@ -39,8 +40,8 @@
 //!   house      t  a million files and five years of readings, vs. a tenth of that
 //! ```
 //!
-//! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
-//! `charts` measures nothing: it draws the charts of the manual from `docs/internals/bench.md`.
+//! There are two subcommands. `receipts DIR` measures receipt parsing accuracy. `charts` generates the manual's charts
+//! from `docs/internals/bench.md`.
 
 mod actors;
 mod aims;
@@ -92,7 +93,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 /// Below this scale, a run is only a smoke test (a "glimpse").
 const GLIMPSE: f64 = 0.05;
 
-/// The letters of the parts of the section `aims`.
+/// Section letters that `aims` expands to.
 const AIMS: &str = "zuhpvwxyf";
 
 /// Letters and names of the sections.
@@ -125,7 +126,7 @@ const SECTIONS: &[(char, &str)] = &[
     ('z', "programs"),
 ];
 
-/// Measures Althing. Prints the aims, the guards, and then the other figures.
+/// Benchmarks Althing against its performance goals and regression guards
 #[derive(Parser)]
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
@@ -175,13 +176,13 @@ struct Args {
 
 #[derive(clap::Subcommand)]
 enum Task {
-    /// Measures how well the extension `receipts` reads a folder whose values are known
+    /// Measure the accuracy of the `receipts` extension on a labelled folder
     Receipts(receipts::Args),
-    /// Draws the charts of the manual from the tables in docs/internals/bench.md
+    /// Generate the manual's charts from the tables in docs/internals/bench.md
     Charts,
 }
 
-/// What the sections share.
+/// State shared by all benchmark sections.
 pub(crate) struct Bench {
     pub(crate) althing: PathBuf,
     pub(crate) earlier: Option<PathBuf>,
@@ -200,7 +201,7 @@ pub(crate) struct Bench {
     pub(crate) clients: [usize; 3],
     pub(crate) runtime: Runtime,
     pub(crate) crypto: raw::Crypto,
-    /// Loads that later lines are compared with.
+    /// Saved results that later sections use as baselines.
     pub(crate) loads: BTreeMap<(writes::Load, usize), load::Sample>,
     pub(crate) table: Table,
 }
@@ -243,7 +244,7 @@ impl Bench {
         full.mul_f64(self.scale).max(Duration::from_millis(300))
     }
 
-    /// The setting for a node whose flush a section waits for. At full size, this is the default of a minute.
+    /// Returns the idle flush setting, scaled down from its one-minute default, for sections that wait for a flush.
     pub(crate) fn flush_idle(&self) -> String {
         format!("data.flush_idle_ms={}", self.time(Duration::from_secs(60)).as_millis())
     }
@@ -321,7 +322,7 @@ fn run(args: &Args) -> Result<()> {
         ("x", capsules::loads::beside_put),
         ("y", backup::restore::run),
         ("f", restart::run),
-        // Both use the same six nodes.
+        // Sections w and r share one six-node cluster.
         ("wr", capsules::placement::run),
         ("a", raw::run),
         ("b", writes::puts),
@@ -349,7 +350,7 @@ fn run(args: &Args) -> Result<()> {
     Ok(())
 }
 
-/// The letters of the sections that are asked for.
+/// Resolves the requested sections to their letters.
 fn sections(asked: &[String]) -> Result<String> {
     if asked.is_empty() {
         return Ok(SECTIONS.iter().map(|(letter, _)| letter).collect());

@@ -14,10 +14,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long a node may take to answer after it was started.
+/// Timeout for a node's first response after startup.
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Any free port of this machine.
+/// A loopback address with an OS-assigned port.
 pub(crate) const ANY_LOOPBACK_PORT: &str = "127.0.0.1:0";
 
 /// Raises the admission limits, which are not under test.
@@ -28,13 +28,13 @@ const SETTINGS: &[&str] = &[
     "limits.queue_max=16384",
 ];
 
-/// A node that can be started.
+/// Configuration for starting a node.
 #[derive(Clone)]
 pub(crate) struct Launch {
     pub(crate) althing: PathBuf,
     pub(crate) data: PathBuf,
     pub(crate) settings: Vec<String>,
-    /// Where it listens for clients.
+    /// The client listen address.
     pub(crate) listen: &'static str,
 }
 
@@ -93,7 +93,7 @@ pub(crate) struct Node {
     pub(crate) process: Process,
     pub(crate) launch: Launch,
     endpoint: Endpoint,
-    /// From starting the process to its first answer.
+    /// Time from process start to the first response.
     pub(crate) started_in: Duration,
 }
 
@@ -151,7 +151,7 @@ impl Node {
         text(&output(self.command().args(["invite", "--json"]))?, "token")
     }
 
-    /// Makes a token that may read everything, and names this node if other machines reach it.
+    /// Creates a read-only token, which includes this node's address if it is remotely reachable.
     pub(crate) fn token(&self, name: &str) -> Result<String> {
         self.token_of_role(name, "reader")
     }
@@ -161,7 +161,7 @@ impl Node {
         text(&output(self.command().args(made))?, "token")
     }
 
-    /// Starts an observer in `data`. It responds on return, but may still be catching up.
+    /// Starts an observer in `data` and waits until it responds. It may still be catching up.
     pub(crate) async fn observe(&self, data: &Path) -> Result<Self> {
         let invite = ["invite", "--role", "observer", "--json"];
         let token = text(&output(self.command().args(invite))?, "token")?;
@@ -171,12 +171,12 @@ impl Node {
         launch.begin_as(&["observe", &token]).await
     }
 
-    /// Runs the command line against this node.
+    /// Runs a CLI command against this node.
     pub(crate) fn althing(&self, args: &[&str]) -> Result<()> {
         output(self.command().args(args)).map(drop)
     }
 
-    /// The command line for this node.
+    /// Builds a CLI command that targets this node.
     pub(crate) fn command(&self) -> Command {
         command(&self.launch.althing, &self.launch.data)
     }

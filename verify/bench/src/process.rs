@@ -14,11 +14,11 @@ use std::{
 
 /// The kernel's tick rate (`USER_HZ`), the same for every program on Linux.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Below Linux's ephemeral range, where a port could be taken before its server listens.
+/// Port range for servers. Avoids Linux's ephemeral range, where a port could be taken before the server binds it.
 const PORTS: Range<u16> = 20_000..32_000;
 /// How many ports to try when looking for free ones.
 const PORT_TRIES_MAX: usize = 1_000;
-/// How long a peer may take to be ready.
+/// Startup timeout for third-party servers.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a process may take to stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -57,7 +57,7 @@ impl Process {
         bail!("{} ended: {status}\n{}", self.name, last.join("\n"))
     }
 
-    /// Asks it to stop, and waits.
+    /// Sends SIGTERM and waits for the process to exit.
     pub(crate) fn stop(mut self) -> Result<()> {
         let pid = i32::try_from(self.id()).ok().and_then(Pid::from_raw).context("process id")?;
         kill_process(pid, Signal::TERM).context("sending SIGTERM")?;
@@ -82,7 +82,7 @@ impl Process {
         Ok(peak)
     }
 
-    /// Kills it on the spot.
+    /// Kills the process immediately.
     pub(crate) fn kill(mut self) -> Result<()> {
         self.child.kill()?;
         self.child.wait()?;
@@ -131,7 +131,7 @@ pub(crate) fn retry_until_ready<T>(
 
 /// Loopback addresses with currently free ports, for servers that need an explicit port.
 pub(crate) fn free_addresses<const N: usize>() -> Result<[SocketAddr; N]> {
-    // All are held until all are found, so that no two are the same.
+    // Keep the listeners open until the end, so that the ports are distinct.
     let mut listeners = Vec::with_capacity(N);
     for _ in 0..PORT_TRIES_MAX {
         if listeners.len() == N {
@@ -161,7 +161,7 @@ pub(crate) fn cpu_of(ids: &[u32]) -> Result<Duration> {
 fn one_cpu_of(id: u32) -> Result<Duration> {
     let path = format!("/proc/{id}/stat");
     let stat = fs::read_to_string(&path).with_context(|| format!("reading {path}"))?;
-    // The second field is a name in parentheses, which may hold anything.
+    // Skip the parenthesised command name, which may contain any character.
     let (_, fields) = stat.rsplit_once(')').context("fields of a process")?;
     let ticks = fields.split_whitespace().skip(11).take(2).map(str::parse::<u64>);
     let ticks: u64 = ticks.sum::<Result<_, _>>().context("ticks of a process")?;
@@ -175,7 +175,7 @@ pub(crate) struct Switches {
     pub(crate) preempted: u64,
 }
 
-/// The context switches of each thread so far. The kernel shows no sum for a running process.
+/// Per-thread context switch counts. The kernel does not report a total for a running process.
 pub(crate) struct Threads(BTreeMap<PathBuf, Switches>);
 
 impl Threads {
@@ -199,7 +199,7 @@ impl Threads {
         Ok(Self(threads))
     }
 
-    /// The switches since `earlier`. A thread that has ended in between does not count.
+    /// Returns the context switches since `earlier`, excluding threads that have exited.
     pub(crate) fn since(&self, earlier: &Self) -> Switches {
         let mut sum = Switches::default();
         for (thread, now) in &self.0 {
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn each_sleep_of_a_thread_is_a_switch() {
+    fn each_sleep_counts_as_a_context_switch() {
         let own = || Threads::of(&[std::process::id()]).unwrap();
         let before = own();
         (0..20).for_each(|_| std::thread::sleep(Duration::from_millis(1)));

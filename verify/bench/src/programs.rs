@@ -21,7 +21,7 @@ use ours::Program;
 use peers::Peers;
 use std::{ops::Range, time::Duration};
 
-/// The aims for one of our programs, as multiples of the faster peer's rate.
+/// Throughput goals for one program, as multiples of the faster baseline's rate.
 struct Aims {
     program: Program,
     one_client: f64,
@@ -35,12 +35,12 @@ const AIMS: [Aims; 4] = [
     Aims { program: Program::Python, one_client: 0.6, many_clients: Some(1.0) },
 ];
 const ROUNDS: usize = 9;
-/// The fraction of its rate that a lone writer should keep while the callers run.
+/// Fraction of its throughput that a single key writer should keep during concurrent program calls.
 const LONE_WRITER: Target = Target::Aim(Bound::AtLeast(0.3));
-/// The peers compile their JavaScript while it runs, so their first calls are slow.
+/// Warm-up period for the JavaScript JIT in workerd and Restate.
 const WARM_UP: Window = Window { warm_up: Duration::ZERO, measured: Duration::from_secs(5) };
 
-/// One of our programs on the node.
+/// A benchmark program deployed on the node.
 struct Deployed {
     aims: Aims,
     side: Side,
@@ -75,7 +75,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     stop(node)
 }
 
-/// A round has seven sides, and a shared machine may change its speed within it. So there are more rounds than usual.
+/// Returns more rounds than usual, because each covers seven systems and a shared machine's speed may drift meanwhile.
 fn all_rounds(bench: &Bench) -> Range<usize> {
     0..if bench.is_glimpse() { 1 } else { ROUNDS }
 }
@@ -86,7 +86,7 @@ fn measure(bench: &Bench, side: &Side, clients: usize, window: Window) -> Result
     bench.runtime.block_on(load::run(callers, window, &side.processes))
 }
 
-/// The lines for one number of clients.
+/// Compares our programs with the baselines at one client count.
 fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: usize) -> Result<()> {
     let sides: Vec<_> = ours.iter().map(|it| &it.side).chain(&peers.sides).collect();
     let mut rounds: Vec<_> = sides.iter().map(|side| Rounds::new(side.name)).collect();
@@ -112,7 +112,7 @@ fn beside_peers(bench: &mut Bench, ours: &[Deployed], peers: &Peers, clients: us
     Ok(())
 }
 
-/// One client puts keys with a token of its own: alone, and while `clients` call `busy`.
+/// Measures a single key writer with its own token, first alone and then while `clients` call `busy`.
 fn lone_writer(bench: &mut Bench, node: &Node, busy: &Side, clients: usize) -> Result<()> {
     let token = node.token_of_role("lone-writer", "writer")?;
     let writer = || {
@@ -127,8 +127,8 @@ fn lone_writer(bench: &mut Bench, node: &Node, busy: &Side, clients: usize) -> R
         bench.flush_disk()?;
         bench.runtime.block_on(async {
             alone.push(load::run(writer().await?, window, &busy.processes).await?);
-            // Both are connected before either begins, so that their windows are the same. The
-            // node's processor time belongs to both, and is shown for neither.
+            // Connect the writer and callers first, so that their measurement windows align. Node CPU time is shared
+            // between them, so it is not reported.
             let writer = writer().await?;
             let callers = busy.callers(clients).await?;
             let (written, called) =
@@ -138,7 +138,7 @@ fn lone_writer(bench: &mut Bench, node: &Node, busy: &Side, clients: usize) -> R
             anyhow::Ok(())
         })?;
     }
-    // A writer that gains by starving the callers would show in their line.
+    // Report the callers too, to reveal whether the writer starves them.
     let rows = [&alone, &beside, &calls].map(|side| side.row('z', "a lone writer of keys"));
     bench.table.extend(rows.into_iter().flatten());
     let work = format!("a lone writer of keys beside {clients} callers of {}", busy.name);

@@ -30,7 +30,7 @@ const SIGNATURES: usize = 64;
 pub(crate) struct Crypto {
     sign: Duration,
     verify: Duration,
-    /// Per signature, in a batch of 64 from different authors.
+    /// Verification time per signature, in a batch of 64 from different authors.
     verify_batched: Duration,
 }
 
@@ -69,7 +69,7 @@ impl Crypto {
     }
 }
 
-/// Median of the rounds, for one signature.
+/// Returns the median time per signature over `rounds`.
 fn median(rounds: usize, mut round: impl FnMut()) -> Duration {
     let mut times: Vec<Duration> = (0..rounds)
         .map(|_| {
@@ -82,7 +82,7 @@ fn median(rounds: usize, mut round: impl FnMut()) -> Duration {
     times[times.len() / 2] / SIGNATURES as u32
 }
 
-/// The key of a client; the same in every run.
+/// Derives a deterministic client key.
 pub(crate) fn key(number: u64) -> SecretKey {
     let mut seed = *b"althing bench: a key of no worth";
     seed[..8].copy_from_slice(&number.to_le_bytes());
@@ -164,7 +164,7 @@ fn appends(path: &Path, bytes: usize, rounds: u64) -> Result<Histogram<u64>> {
     Ok(times)
 }
 
-/// The same records through consensus and the log of a realm, with a state that does nothing.
+/// Times appends through consensus and the realm's log, with a no-op state machine.
 async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
     let replica = Arc::new(NoopReplica::default());
     let log: Log<NoopReplica> =
@@ -185,7 +185,7 @@ async fn log(dir: &Path, rounds: u64) -> Result<Vec<Histogram<u64>>> {
     Ok(all)
 }
 
-/// A state that only tracks its log position.
+/// A state machine that only tracks its log position.
 #[derive(Default)]
 struct NoopReplica(Mutex<Position>);
 

@@ -24,20 +24,20 @@ use tokio::task::JoinSet;
 const HISTORY: u64 = 1_000_000;
 const TO_APPLY: u64 = 100_000;
 const STATE: &str = "realm/state.redb";
-/// As a multiple of an earlier binary's restart time, or else of the figure in the manual.
+/// Restart time limit, relative to an earlier binary or else to the documented time.
 const TIMES_EARLIER: Target = Target::Guard(Bound::AtMost(1.4));
 const DOCUMENTED: Duration = Duration::from_millis(2_400);
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
-/// Longer than the state waits before it flushes an idle realm.
+/// Idle time before measuring. Longer than the state's idle flush delay.
 const IDLE: Duration = Duration::from_secs(8);
 
-/// (f) An earlier binary writes the history, so that both binaries run the same bytes.
+/// (f) Benchmarks restarts. If an earlier binary is given, it writes the history, so that both replay the same log.
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let writer = bench.earlier.as_ref().unwrap_or(&bench.althing);
     let (history, node) = bench.runtime.block_on(History::write(bench, writer, "restart"))?;
     let launch = history.crash(node)?;
-    // A start changes the directory, so each start gets a copy.
+    // Starting a node modifies its directory, so use a fresh copy each time.
     let restart = |althing: &Path| -> Result<f64> {
         let althing = althing.to_owned();
         let data = bench.place("restart-copy");
@@ -68,7 +68,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     fs::remove_dir_all(&launch.data).context("removing a directory")
 }
 
-/// (g)
+/// (g) Measures an idle node's footprint.
 pub(crate) fn memory(bench: &mut Bench) -> Result<()> {
     let idle = bench.time(IDLE);
     let fresh = bench.runtime.block_on(fresh(bench, idle))?;
@@ -102,7 +102,7 @@ pub(crate) fn memory(bench: &mut Bench) -> Result<()> {
 /// The resident memory of a node, in bytes.
 struct Memory {
     resident: u64,
-    /// The kernel maps the binary in large pieces, and can take them back at any time.
+    /// File-backed memory. The kernel maps the binary in large blocks, and can reclaim them at any time.
     of_files: u64,
 }
 
@@ -141,13 +141,13 @@ async fn fresh(bench: &Bench, idle: Duration) -> Result<Fresh> {
 /// A long log, and a copy of the state from before its last entries.
 struct History {
     entries: u64,
-    /// The entries that the copy holds.
+    /// Number of entries applied to the state copy.
     durable: u64,
     copy: PathBuf,
 }
 
 impl History {
-    /// Also returns the node, which is still running.
+    /// Writes the history, and returns it with the running node.
     async fn write(bench: &Bench, althing: &Path, name: &str) -> Result<(Self, Node)> {
         // With fewer entries to replay, process startup would dominate the restart time.
         let last = if bench.is_glimpse() { 100 } else { TO_APPLY };
@@ -168,7 +168,7 @@ impl History {
         Ok((Self { entries: node.number("index").await?, durable, copy }, node))
     }
 
-    /// Kills the node, and puts the old state back.
+    /// Simulates a crash by killing the node and restoring the older state file.
     fn crash(&self, Node { process, launch, .. }: Node) -> Result<Launch> {
         process.kill()?;
         fs::rename(&self.copy, launch.data.join(STATE)).context("putting the state back")?;

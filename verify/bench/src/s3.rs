@@ -22,12 +22,12 @@ use servers::Peers;
 const CLIENTS: usize = 16;
 const SMALL_BYTES: usize = 4 << 10;
 const LARGE_BYTES: usize = 256 << 10;
-/// Objects that each client reads in turn.
+/// Number of objects that each client cycles through.
 const OBJECTS: u64 = 16;
-/// As a multiple of the faster peer's rate.
+/// Target for small gets, as a multiple of the faster baseline's rate.
 const SMALL_GETS: Target = Target::Aim(Bound::AtLeast(2.0));
 const LARGE_GETS: Target = Target::Guard(Bound::AtLeast(1.0));
-/// As a fraction of our key put rate.
+/// Target for small puts, as a fraction of our key put rate.
 const SMALL_PUTS: Target = Target::Guard(Bound::AtLeast(0.1));
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
@@ -35,7 +35,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let (node, ours) = servers::althing(bench)?;
     let peers = Peers::start(bench)?;
     let servers: Vec<_> = [&ours].into_iter().chain(&peers.servers).collect();
-    // Gets come first: the servers go on working for a while after a load of puts.
+    // Measure gets first, because puts leave the servers with background work.
     gets(bench, &servers, SMALL_BYTES, SMALL_GETS)?;
     gets(bench, &servers, LARGE_BYTES, LARGE_GETS)?;
     small_puts(bench, &servers, &node)?;
@@ -51,12 +51,12 @@ fn clients(bench: &Bench) -> usize {
     if bench.is_glimpse() { 2 } else { CLIENTS }
 }
 
-/// A side for each server. Ours is the first.
+/// Creates an empty result set per server, with ours first.
 fn sides(servers: &[&Server]) -> Vec<Rounds> {
     servers.iter().map(|server| Rounds::new(server.name)).collect()
 }
 
-/// Adds a row for each side, and returns the workload's name.
+/// Adds a results row per server, and returns the workload's name.
 fn add_rows(bench: &mut Bench, verb: &str, bytes: usize, sides: &[Rounds]) -> String {
     let work = format!("S3 {verb} of {} KiB, {}", bytes >> 10, people(clients(bench)));
     bench.table.extend(sides.iter().filter_map(|side| side.row('v', &work)));
@@ -103,7 +103,7 @@ fn gets(bench: &mut Bench, servers: &[&Server], bytes: usize, target: Target) ->
     Ok(())
 }
 
-/// The keys come over HTTP with one token, as the objects come with one access key.
+/// Compares small S3 puts with key puts. Key puts use HTTP and one shared token, to match S3's single access key.
 fn small_puts(bench: &mut Bench, servers: &[&Server], node: &Node) -> Result<()> {
     let mut sides = sides(servers);
     let mut keys = Rounds::new("our puts of keys");

@@ -1,4 +1,4 @@
-//! The processes of a SeaweedFS on loopback.
+//! Runs SeaweedFS servers on loopback.
 
 use crate::{Bench, process::Process};
 use anyhow::Result;
@@ -24,7 +24,7 @@ impl Seaweed {
     pub(crate) fn start(&mut self, weed: &mut Command) -> Result<u32> {
         let own = self.dir.path().join(self.processes.len().to_string());
         fs::create_dir(&own)?;
-        // It would read the user's settings from the home directory.
+        // Override `HOME`, so that `weed` does not read the user's settings.
         weed.current_dir(&own).env("HOME", &own).args(["-ip=127.0.0.1", "-ip.bind=127.0.0.1"]);
         let process = Process::start(weed, &own.with_extension("output"))?;
         let id = process.id();
@@ -32,7 +32,7 @@ impl Seaweed {
         Ok(id)
     }
 
-    /// Call this between the start of the servers and the first put.
+    /// Waits until the master can create volumes. Call this before the first put.
     pub(crate) fn warm_up() {
         thread::sleep(WARM_UP);
     }

@@ -1,46 +1,46 @@
-//! The result tables: aims, guards relative to peers, and all other figures.
+//! Result tables for performance goals, regression guards and other measurements.
 
 use crate::{aims::Comparison, load::Sample};
 use std::time::Duration;
 
-/// A line of the table.
+/// A row in the results table.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Row {
-    /// Its section.
+    /// The benchmark section's letter.
     letter: char,
     what: String,
     measured: String,
     p50: Option<Duration>,
     p99: Option<Duration>,
-    /// Where the time goes.
+    /// A breakdown of where the time is spent.
     goes: String,
     limit: Option<Limit>,
 }
 
-/// What a line is compared with.
+/// A row's regression limit or reference value.
 #[derive(Clone, Debug)]
 pub(crate) struct Limit {
     text: String,
     /// The measured value divided by the limit.
     ratio: f64,
-    /// Whether the guard is met, if the line is one.
+    /// Whether the limit is met, or `None` for a reference value.
     is_met: Option<bool>,
 }
 
 impl Limit {
-    /// A guard: the figure is at least `limit`.
+    /// Creates a regression guard that requires `measured >= limit`.
     pub(crate) fn at_least(text: impl Into<String>, measured: f64, limit: f64) -> Self {
         let ratio = measured / limit;
         Self { text: text.into(), ratio, is_met: Some(ratio >= 1.0) }
     }
 
-    /// A guard: the figure is at most `limit`.
+    /// Creates a regression guard that requires `measured <= limit`.
     pub(crate) fn at_most(text: impl Into<String>, measured: f64, limit: f64) -> Self {
         let ratio = measured / limit;
         Self { text: text.into(), ratio, is_met: Some(ratio <= 1.0) }
     }
 
-    /// There is no guard, only something to compare with.
+    /// Creates an informational comparison with no verdict.
     pub(crate) fn beside(text: impl Into<String>, measured: f64, other: f64) -> Self {
         Self { text: text.into(), ratio: measured / other, is_met: None }
     }
@@ -51,7 +51,7 @@ impl Row {
         Self { letter, what: what.into(), measured: measured.into(), ..Self::default() }
     }
 
-    /// A line of a load: its rate and its latencies.
+    /// Creates a row with a workload's throughput and latencies.
     pub(crate) fn load(letter: char, what: impl Into<String>, sample: &Sample) -> Self {
         Self::new(letter, what, rate(sample.per_second()))
             .times(sample.quantile(0.5), sample.quantile(0.99))
@@ -69,7 +69,7 @@ impl Row {
         Self { limit: limit.into(), ..self }
     }
 
-    /// The cells of the line, the last one with the verdict on its guard.
+    /// Formats the row's cells, ending with the verdict.
     fn cells(&self) -> [String; 9] {
         let time = |t: Option<Duration>| t.map(time).unwrap_or_default();
         let limit = self.limit.as_ref();
@@ -87,16 +87,16 @@ impl Row {
     }
 }
 
-/// All lines.
+/// All benchmark results.
 #[derive(Default)]
 pub(crate) struct Table {
     aims: Vec<Comparison>,
-    /// The guards that are ratios to a peer. The other guards are in `rows`.
+    /// Regression guards relative to another system. Other guards are in `rows`.
     guards: Vec<Comparison>,
-    /// The settings of the peers, and the peers that are missing.
+    /// Notes on how the baseline systems are configured, and which are missing.
     notes: Vec<String>,
     rows: Vec<Row>,
-    /// Whether the figures are too small to judge: then no line has a verdict.
+    /// Whether this is a smoke run, which is too short for verdicts.
     is_glimpse: bool,
 }
 
@@ -134,7 +134,7 @@ impl Table {
         }
     }
 
-    /// Adds a note under the aims and the guards, unless it is there.
+    /// Adds a footnote, skipping duplicates.
     pub(crate) fn note(&mut self, note: impl Into<String>) {
         let note = note.into();
         if !self.notes.contains(&note) {
@@ -142,7 +142,7 @@ impl Table {
         }
     }
 
-    /// Markdown: the aims, the guards, the notes, the figures, and the count of misses.
+    /// Renders all tables, the notes and the number of missed targets as Markdown.
     pub(crate) fn render(&self, scale: f64) -> String {
         let cells = |line: &Comparison| line.cells(!self.is_glimpse);
         let aims = markdown(AIMS_HEAD, &self.aims.iter().map(cells).collect::<Vec<_>>());
@@ -172,12 +172,12 @@ pub(crate) fn verdict(is_met: Option<bool>) -> &'static str {
     }
 }
 
-/// `1 of 2`.
+/// Formats the number of missed targets, like `1 of 2`.
 fn missed(verdicts: impl Iterator<Item = bool> + Clone) -> String {
     format!("{} of {}", verdicts.clone().filter(|is_met| !is_met).count(), verdicts.count())
 }
 
-/// A table whose columns are aligned for those who read it as text. Empty if it has no rows.
+/// Renders a Markdown table with aligned columns, or nothing if there are no rows.
 fn markdown<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> String {
     if rows.is_empty() {
         return String::new();
@@ -216,7 +216,7 @@ pub(crate) fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// `17,234 /s`.
+/// Formats a rate, like `17,234 /s`.
 pub(crate) fn rate(per_second: f64) -> String {
     format!("{} /s", thousands(per_second.round() as u64))
 }
@@ -233,7 +233,7 @@ pub(crate) fn thousands(number: u64) -> String {
     text
 }
 
-/// Three digits and a unit.
+/// Formats a duration with three significant digits and a unit.
 pub(crate) fn time(time: Duration) -> String {
     let us = time.as_secs_f64() * 1e6;
     let (value, unit) = match us {
@@ -245,7 +245,7 @@ pub(crate) fn time(time: Duration) -> String {
     format!("{value:.digits$} {unit}")
 }
 
-/// `38.2 MiB`.
+/// Formats a size, like `38.2 MiB`.
 pub(crate) fn mebibytes(bytes: u64) -> String {
     format!("{:.1} MiB", bytes as f64 / f64::from(1 << 20))
 }

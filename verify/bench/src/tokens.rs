@@ -49,13 +49,13 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
 
 struct Servers {
     node: Node,
-    /// A token for each client of the largest load.
+    /// One token per client, enough for the largest workload.
     tokens: Vec<String>,
     etcd: Option<Etcd>,
 }
 
 impl Servers {
-    /// The lines for one protocol and one number of clients.
+    /// Compares Althing with etcd for one protocol and client count.
     fn compare(
         &self,
         bench: &mut Bench,
@@ -65,7 +65,7 @@ impl Servers {
     ) -> Result<()> {
         let mut ways = vec![(1, one, Rounds::new("one token"))];
         ways.extend((clients > 1).then(|| (clients, each, Rounds::new("a token each"))));
-        // The lines without a guard are measured only along with the other figures of puts.
+        // Measure variants without a regression guard only if the `puts` section runs too.
         ways.retain(|(_, guard, _)| guard.is_some() || bench.runs('b'));
         if ways.is_empty() {
             return Ok(());
@@ -116,7 +116,7 @@ async fn load_etcd(
     }
 }
 
-/// Puts of keys by `clients`, who share `tokens`.
+/// Runs a key put workload with `clients` clients sharing `tokens`.
 pub(crate) async fn load_node(
     node: &Node,
     protocol: Protocol,
@@ -159,7 +159,7 @@ impl Revision {
     }
 }
 
-/// A connection over gRPC, with a token and without a key.
+/// A gRPC client that uses a token rather than a signing key.
 struct Caller {
     at: usize,
     client: Client,

@@ -22,7 +22,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let place = bench.place("watch");
     let node = Node::start_for_all(&bench.althing, &place, &SETTINGS);
     let node = bench.runtime.block_on(node)?;
-    // Each adds its own lines.
+    // Each benchmark adds its own rows to the table.
     many::run(bench, &node)?;
     secure::run(bench, &node)?;
     observer::run(bench, &node)?;

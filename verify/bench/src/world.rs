@@ -1,4 +1,4 @@
-//! A machine with on-disk state, for timing single instructions.
+//! A state machine with on-disk state, for timing single instructions.
 
 use crate::{load::histogram, raw::key};
 use althing_machine::{EntryAt, Halt, Images, Machine, genesis_writes};
@@ -20,7 +20,7 @@ use std::{
 /// The number of instructions between flushes, which are not timed.
 const FLUSH_INTERVAL: u64 = 10_000;
 
-/// One author in a session; every instruction is an entry, and what it writes is kept.
+/// A state machine with one author and session. Each instruction is applied as its own entry, and its writes persist.
 pub(crate) struct World {
     machine: Machine,
     images: Arc<Loaded>,
@@ -140,7 +140,7 @@ impl World {
     }
 }
 
-/// Images that are compiled already.
+/// Cache of compiled images.
 #[derive(Default)]
 struct Loaded(Mutex<BTreeMap<Hash, Arc<Image>>>);
 

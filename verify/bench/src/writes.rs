@@ -1,7 +1,7 @@
-//! (b) Streams of puts and (c) calls of a contract over gRPC, against a node in a process of its own.
+//! Benchmarks (b) streamed puts and (c) contract calls over gRPC, against a node in a separate process.
 //!
-//! A client is a connection with a session of its own, in a closed loop. Sixteen keys sign for
-//! them all. Two ways: one signature a request, or a stream of batches of 64 under one signature.
+//! Each client runs a closed loop with its own connection and session. Clients share sixteen signing keys, and either
+//! sign each request or stream batches of 64 per signature.
 
 use crate::{
     Bench, etcd,
@@ -20,19 +20,19 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Authors that the clients share.
+/// Number of signing keys shared by the clients.
 pub(crate) const KEYS: u64 = 16;
-/// Instructions under one signature, in streams.
+/// Instructions per signature when streaming.
 pub(crate) const BATCH: u64 = 64;
-/// Batches that a lone stream keeps in flight: as many as a session's window holds.
+/// Batches in flight when there is only one stream, chosen to fill the session window.
 const DEPTH_ALONE: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 256;
-/// Keys that each client writes, over and over.
+/// Number of keys that each client cycles through.
 const KEYS_PER_CLIENT: u64 = 400;
-/// The guard for the middle stream count, as a multiple of etcd's rate with as many clients.
+/// Minimum streaming throughput at the middle client count, as a multiple of etcd's with the same number of clients.
 const STREAMED_TIMES_ETCD: f64 = 6.0;
 
-/// A load that later lines are compared with.
+/// Identifies a workload whose results later sections use as a baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Load {
     Puts,
@@ -42,7 +42,7 @@ pub(crate) enum Load {
     ClusterEtcd,
 }
 
-/// An instruction of a client.
+/// Generates a client's instruction with the given sequence number.
 pub(crate) type Work = fn(client: usize, number: u64) -> v1::Instruction;
 
 /// The key of a put.
@@ -74,7 +74,7 @@ pub(crate) fn window(bench: &Bench) -> Window {
     }
 }
 
-/// (b)
+/// (b) Benchmarks streamed puts.
 pub(crate) fn puts(bench: &mut Bench) -> Result<()> {
     say("b: streams of puts over gRPC");
     let streamed =
@@ -90,7 +90,7 @@ pub(crate) fn puts(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
-/// (c)
+/// (c) Benchmarks contract calls.
 pub(crate) fn calls(bench: &mut Bench) -> Result<()> {
     say("c: calls of a contract over gRPC");
     let (single, streamed) =
@@ -171,7 +171,7 @@ impl Pool {
         let mut clients = Vec::new();
         for at in 0..bench.clients.into_iter().max().unwrap_or(1) {
             let client = Arc::new(node.client(Some(key(at as u64 % KEYS))).await?);
-            // Sequentially, because they would contend for session numbers.
+            // Open sessions sequentially, because clients would contend for session numbers.
             Single::new(at, &client, work).next().await?;
             clients.push(client);
         }
@@ -187,7 +187,7 @@ impl Pool {
         Ok((single, self.streams(clients).await?))
     }
 
-    /// Streams of batches, for each number of clients.
+    /// Runs the streamed workload at each client count.
     pub(crate) async fn streams(&self, clients: &[usize]) -> Result<Vec<Sample>> {
         let mut samples = Vec::new();
         for clients in clients {
@@ -196,14 +196,14 @@ impl Pool {
         Ok(samples)
     }
 
-    /// One signature a request.
+    /// Runs the workload with one signature per request.
     pub(crate) async fn single(&self, clients: usize, window: Window) -> Result<Sample> {
         let chosen = self.clients.iter().take(clients).enumerate();
         let loops = chosen.map(|(at, client)| Single::new(at, client, self.work)).collect();
         load::run(loops, window, &self.servers).await
     }
 
-    /// Streams of batches.
+    /// Runs the workload as streams of signed batches.
     async fn streamed(&self, clients: usize) -> Result<Sample> {
         say(format_args!("   signed by {BATCH}, {}", streams(clients)));
         let depth = if clients == 1 { DEPTH_ALONE } else { 1 };
@@ -215,7 +215,7 @@ impl Pool {
     }
 }
 
-/// One signature a request.
+/// A client that signs each request individually.
 struct Single {
     at: usize,
     client: Arc<Client>,
@@ -241,7 +241,7 @@ impl load::Client for Single {
     }
 }
 
-/// A stream of signed batches, some in flight.
+/// A client that pipelines signed batches over a stream.
 struct Streamed {
     at: usize,
     stream: SubmitStream,

@@ -1,4 +1,4 @@
-//! The same file with restic and rclone crypt, if they are installed. Both write to a folder on the same disk.
+//! Benchmarks restic and rclone crypt, if installed, with the same file and disk as Althing.
 
 use super::{data::Data, speed};
 use crate::{
@@ -68,7 +68,7 @@ fn rclone(dir: &Path, data: &Data) -> Result<(f64, f64)> {
     };
     let put = data.speed_of(|| {
         rclone(&["copyto", &data.file.to_string_lossy(), ":crypt:file"])?;
-        // The others flush before they end, and rclone does not.
+        // Flush explicitly, because unlike the other tools, rclone does not.
         Ok(rustix::fs::syncfs(File::open(dir)?)?)
     })?;
     Ok((put, data.speed_of(|| rclone(&["cat", ":crypt:file"]))?))

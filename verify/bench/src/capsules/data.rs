@@ -1,4 +1,4 @@
-//! Files to put. They are the same in every run, and no chunk of them repeats.
+//! Generates deterministic test files with no duplicate chunks.
 
 use super::MIB;
 use crate::Bench;
@@ -52,7 +52,7 @@ impl Data {
         for _ in 0..mebibytes {
             file.write_all(&kind.block(&mut chance)?).context("writing a file to put")?;
         }
-        // Otherwise the disk would still write this file during the measurement.
+        // Flush now, so that writeback does not disturb the measurement.
         file.as_file().sync_all()?;
         Ok(Self { file: file.into_temp_path(), bytes: mebibytes * MIB, kind })
     }

@@ -24,7 +24,7 @@ use std::{
     time::Instant,
 };
 
-/// The fraction of their rate that writes should keep during a put.
+/// Fraction of key write throughput that should remain during a capsule put.
 const RATE: Target = Target::Aim(Bound::AtLeast(0.7));
 /// The factor by which a put may increase the p99 of writes.
 const P99: Target = Target::Guard(Bound::AtMost(4.0));
@@ -59,7 +59,7 @@ pub(crate) fn beside_put(bench: &mut Bench) -> Result<()> {
     }
     let work = "three nodes, writes of keys, 1 client";
     bench.table.extend([&busy, &alone].into_iter().filter_map(|rounds| rounds.row('x', work)));
-    // Writes that gain by starving the put would show here.
+    // Report the put's speed too, to reveal whether key writes starve it.
     let put =
         aims::median(puts).map(|put| Row::new('x', "that put, with three copies", speed(put)));
     bench.table.extend(put);
@@ -92,14 +92,14 @@ fn while_putting(
     })
 }
 
-/// One client writes a key, again and again.
+/// Measures one client writing a key in a loop.
 pub(super) fn write_keys(bench: &Bench, node: &Node, window: Window) -> Result<Sample> {
     bench
         .runtime
         .block_on(async { load::run(vec![Writer(node.client(None).await?)], window, &[]).await })
 }
 
-/// The guard for writes that run alongside other work.
+/// Builds the regression guard for p99 write latency under background load.
 pub(super) fn stretch(quiet: &Sample, busy: &Sample) -> Limit {
     let aim = quiet.quantile(0.99).mul_f64(STRETCH_MAX);
     Limit::at_most(

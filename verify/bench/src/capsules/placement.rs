@@ -1,4 +1,5 @@
-//! (w) A get from three copies, and (r) placement: copies and shards on six nodes, a repair, and the programs that deal with capsules.
+//! Benchmarks (w) a get with three replicas, and (r) replication and erasure coding on six nodes, repair, and the
+//! bundled capsule programs.
 
 mod programs;
 mod repair;
@@ -20,7 +21,7 @@ use anyhow::Result;
 use seaweed::Filer;
 use six::Six;
 
-/// The argument `scheme` of the shipped placement program, and the nodes that it may lose.
+/// Erasure schemes to test, each with the number of node failures that it tolerates.
 const SHARDS: [(&str, usize); 2] = [("2+1", 1), ("4+2", 2)];
 const COPIES: &str = "3 copies";
 const TIMES_SEAWEED: Target = Target::Guard(Bound::AtLeast(0.5));
@@ -49,7 +50,7 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     programs::run(bench, &data)
 }
 
-/// The guard for a get. Returns our speed.
+/// Compares get throughput with SeaweedFS as a regression guard. Returns our throughput.
 fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Result<f64> {
     let filer = Filer::with(bench, data)?;
     bench.flush_disk()?;
@@ -57,7 +58,7 @@ fn beside_seaweed(bench: &mut Bench, six: &Six, data: &Data, path: &str) -> Resu
     let mut theirs = Vec::new();
     for _ in aims::rounds(bench) {
         let (own, goes) = fetch(bench, six, data, path)?;
-        // A round that found its chunks nearer than the others did would show here.
+        // Report each round, to reveal any that benefited from better chunk locality.
         bench.table.add(Row::new('r', format!("{COPIES}: get"), speed(own)).goes(goes));
         ours.push(own);
         if let Some(filer) = &filer {
@@ -96,7 +97,7 @@ fn store(
     Ok(put)
 }
 
-/// The speed of a get, and a note on the bytes that travelled for it.
+/// Measures get throughput, and describes the network traffic that it caused.
 fn fetch(bench: &Bench, six: &Six, data: &Data, path: &str) -> Result<(f64, String)> {
     let sent = six.sent_bytes(bench)?;
     let got = get(bench, six.reader(bench, path)?, path, data.bytes)?.speed;
@@ -104,7 +105,7 @@ fn fetch(bench: &Bench, six: &Six, data: &Data, path: &str) -> Result<(f64, Stri
     Ok((got, format!("between nodes {sent:.2} x")))
 }
 
-/// Reads while `spare` holders are down. Kills the first holders, because they have the data shards.
+/// Measures reads with `spare` nodes down. Kills the first nodes in the layout, which store the data shards.
 fn degraded(
     bench: &mut Bench,
     six: &mut Six,

@@ -1,4 +1,4 @@
-//! The stages of a put and a get, each alone on one core, with the libraries and settings of a node.
+//! Benchmarks each stage of a put and get in isolation on one core, using the node's libraries and settings.
 
 use super::{
     MIB,
@@ -18,7 +18,7 @@ use std::{
 
 const CHUNK_BYTES: usize = MIB as usize;
 
-/// The speed of each stage, in bytes of the original per second.
+/// Throughput of each stage, in uncompressed bytes per second.
 pub(super) struct Stages(Vec<(&'static str, f64)>);
 
 impl Stages {
@@ -35,7 +35,7 @@ impl Stages {
     }
 }
 
-/// The stages of a put, and those of a get.
+/// Measures and returns the put stages and the get stages.
 pub(super) fn measure(bench: &Bench, data: &Data) -> Result<(Stages, Stages)> {
     let plain = fs::read(&data.file)?;
     let stage =

@@ -51,7 +51,7 @@ fn set_policy(bench: &Bench, node: &Node, module: &str) -> Result<()> {
     node.althing(&["policy", "set", "/", &policy.to_string_lossy()])
 }
 
-/// After a change of policy, the node runs the transform once by itself. That run must not share the cores with ours.
+/// Waits for the background transform run that follows a policy change, so that it does not compete for CPU.
 async fn until_measured(node: &Node) -> Result<()> {
     let client = node.client(None).await?;
     let begun = Instant::now();

@@ -1,4 +1,4 @@
-//! A node that has missed many writes catches up under load.
+//! Benchmarks how fast a lagging node catches up under load.
 
 use super::members::{Cluster, number};
 use crate::{
@@ -19,9 +19,9 @@ use std::{
 use tokio::{sync::watch, task::JoinSet};
 
 const BEHIND: u64 = 1_000_000;
-/// Entries a second while it catches up.
+/// Write load during catch-up, in entries per second.
 const LOAD: u64 = 5_000;
-/// Enough log retention to keep all those entries.
+/// Log retention, large enough for the entire backlog.
 const KEEP_BYTES: u64 = 4 << 30;
 const WRITERS: u64 = 4;
 /// Entries that a writer keeps in flight.
@@ -36,7 +36,7 @@ pub(super) async fn run(bench: &Bench) -> Result<Row> {
     let behind = bench.count(BEHIND, 1_000);
     let load = bench.count(LOAD, 100);
     say(format_args!("j: a node that was away for {} entries", thousands(behind)));
-    // Otherwise the log would be truncated, and the node would get a snapshot.
+    // Raise log retention, so that the node catches up from the log rather than a snapshot.
     let keep =
         [format!("log.keep_entries={}", 2 * BEHIND), format!("log.keep_bytes={}", KEEP_BYTES)];
     let mut cluster = Cluster::start(bench, "catch-up", &keep).await?;
@@ -78,7 +78,7 @@ pub(super) async fn run(bench: &Bench) -> Result<Row> {
     Ok(Row::new('j', what, shown).goes(goes).limit(limit))
 }
 
-/// Whether the node reaches a recent index of the leader before `until`.
+/// Waits for `node` to catch up with the leader. Returns false if `until` passes first.
 async fn close(node: &Node, leader: &Node, until: Instant) -> Result<bool> {
     let node = node.client(None).await?;
     let leader = leader.client(None).await?;

@@ -32,7 +32,7 @@ impl Cluster {
         Self::start_of::<MEMBERS>(bench, name, settings).await
     }
 
-    /// The same with `N` nodes.
+    /// Like [`Self::start`], but with `N` nodes.
     pub(crate) async fn start_of<const N: usize>(
         bench: &Bench,
         name: &str,
@@ -75,7 +75,8 @@ impl Cluster {
         self.nodes.iter().map(|node| node.process.id()).collect()
     }
 
-    /// The node that created the realm, provided that no node has been taken out. Its caller is an owner.
+    /// Returns the node that created the realm, whose token has owner permissions. Valid only if no node has been
+    /// removed.
     pub(crate) fn founder(&self) -> &Node {
         &self.nodes[0]
     }
@@ -128,7 +129,7 @@ impl Cluster {
         Ok((is("leader"), is("voter")) == (1, self.nodes.len() - 1))
     }
 
-    /// Stops the nodes, and makes room on the disk.
+    /// Stops the nodes and deletes their data.
     pub(crate) fn stop(self) -> Result<()> {
         self.nodes.into_iter().map(|node| node.process).try_for_each(Process::stop)?;
         fs::remove_dir_all(&self.dir).context("removing a directory")

@@ -1,7 +1,7 @@
-//! The same values through NATS JetStream, three servers, a stream with three replicas on disk.
+//! Runs the put workload against NATS JetStream, with three servers and a file-backed stream with three replicas.
 //!
-//! Its guarantee is weaker: it acknowledges a message once a quorum has written it to files, and flushes only every two
-//! minutes. A power cut loses acknowledged messages.
+//! JetStream's guarantee is weaker: it acknowledges once a quorum has written a message to files, but flushes only
+//! every two minutes. A power cut loses acknowledged messages.
 //!
 //! The protocol is lines of text over TCP, and we use too little of it to need a library.
 
@@ -28,7 +28,7 @@ use tokio::{
 
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// Requests go unanswered until there is a leader.
+/// Short timeout for stream creation, because requests get no response until a leader is elected.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The server's display name. Prints a note and returns `None` if it is not installed.
@@ -44,7 +44,7 @@ pub(super) fn name(bench: &Bench) -> Option<String> {
     Some(format!("NATS JetStream {version} R3"))
 }
 
-/// Puts to the server that leads the stream, for each number of clients.
+/// Measures puts to the stream leader at each client count.
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Sample>> {
     bench.runtime.block_on(async {
         let (servers, addresses) = start(bench)?;
@@ -167,7 +167,7 @@ impl Connection {
     }
 }
 
-/// A client of the stream.
+/// A client that publishes to the stream.
 struct Publisher {
     at: usize,
     connection: Connection,
@@ -178,7 +178,7 @@ impl load::Client for Publisher {
     async fn next(&mut self) -> Result<Done> {
         let (key, value) = pair(self.at, self.number);
         self.number += 1;
-        // The key as a subject: `bench.000.001`.
+        // Convert the key to a subject, like `bench.000.001`.
         let subject = std::str::from_utf8(&key[1..])?.replace('/', ".");
         let begun = Instant::now();
         let answer = timeout(ANSWER_TIMEOUT, self.connection.request(&subject, &value)).await;

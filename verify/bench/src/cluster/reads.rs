@@ -17,7 +17,7 @@ use anyhow::Result;
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// Leader CPU time per read. This is not zero, because its background work varies from second to second.
+/// Maximum leader CPU time per read. Non-zero to allow for noise from background work.
 const PER_READ_MAX: Duration = Duration::from_micros(1);
 
 pub(super) async fn run(bench: &Bench, cluster: &Cluster) -> Result<Row> {

@@ -1,4 +1,4 @@
-//! A day of 30 series: into three nodes, and from a spoke to its hub.
+//! Benchmarks sending a day of readings for 30 series to a three-node cluster, and from a spoke to its hub.
 
 use super::TIMEOUT;
 use crate::{
@@ -16,10 +16,10 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 const SERIES: u64 = 30;
 const CYCLES: u64 = 17_280;
 const INTERVAL_US: u64 = 5_000_000;
-/// Series that are sent at once.
+/// Number of series sent concurrently.
 const AT_ONCE: usize = 4;
 
-/// The readings of the machine `shed`, which end now.
+/// A day of readings for the machine `shed`, ending at the current time.
 struct Day {
     times_us: Vec<u64>,
 }
@@ -64,7 +64,7 @@ pub(super) async fn into_three_nodes(bench: &Bench) -> Result<Row> {
     Ok(Row::new('l', "readings imported into three nodes", rate(per_second)))
 }
 
-/// The time runs from the start of the spoke's process.
+/// Times a spoke's upload to its hub, including process startup.
 pub(super) async fn from_a_spoke(bench: &Bench) -> Result<Row> {
     let start = async |name: &str, setting: &str| {
         Node::start(&bench.althing, &bench.place(name), &[setting.to_owned()]).await

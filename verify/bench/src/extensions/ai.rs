@@ -1,4 +1,4 @@
-//! AI for texts: a label, an embedding, and a search over many entries. All times include the request.
+//! Benchmarks text classification, embedding and similarity search. All times include request overhead.
 
 use super::{median, within};
 use crate::{
@@ -26,7 +26,7 @@ pub(super) async fn rows(bench: &Bench) -> Result<Vec<Row>> {
     node.althing(&["models", "install", "embeddings", "--from", &model.to_string_lossy()])?;
     let client = node.client(None).await?;
     let runs = bench.count(51, 3);
-    // Each text is new, so no answer comes from the cache.
+    // Use a different text each time to avoid cache hits.
     let text =
         |kind, run| format!("Bakery Sun, {kind} {run}: rye bread 3.40, butter 2.45, total 5.85");
     let input = |run| json!({"text": text("receipt", run), "labels": LABELS});
@@ -72,7 +72,7 @@ fn path(number: u64) -> String {
     format!("/notes/{number:06}")
 }
 
-/// A made-up embedding. The time of an exact scan does not depend on the numbers.
+/// Generates a synthetic embedding. The values do not affect the speed of an exact scan.
 fn vector(number: u64) -> Vec<i8> {
     let mut bytes = [0; DIMENSIONS];
     blake3::Hasher::new().update(&number.to_le_bytes()).finalize_xof().fill(&mut bytes);

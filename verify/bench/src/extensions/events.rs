@@ -1,6 +1,6 @@
-//! Events to 1 and 100 extensions: the rate, and the node's CPU time.
+//! Measures throughput and CPU time of event delivery to 1 and 100 extensions.
 //!
-//! The guests return at once, so the rows show the cost of the host. A run ends when all queues are empty.
+//! The guests return immediately, so the results show only host overhead. A run ends when all queues are empty.
 
 use super::House;
 use crate::{
@@ -21,7 +21,7 @@ use tokio::time::sleep;
 
 /// The number of events in flight.
 const PUBLISHERS: usize = 32;
-/// The guard: 100 extensions cost at most this many times the cost of one.
+/// Maximum cost of 100 extensions relative to one.
 const FACTOR_MAX: u32 = 2;
 const DRAIN_MAX: Duration = Duration::from_secs(120);
 

@@ -1,4 +1,4 @@
-//! Mails from Debian's dovecot on loopback into capsules.
+//! Benchmarks importing email into capsules from a local Dovecot server (Debian's package).
 
 use crate::{
     Bench,

@@ -1,4 +1,4 @@
-//! Fills a house with files, trash and histories through client operations.
+//! Populates a realm with files, trash and sensor history through client operations.
 
 use crate::{http::Connection, node::Node};
 use althing_client::Client;
@@ -12,7 +12,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-/// The trash gets one version per this many files.
+/// One deleted file is added to the trash per this many files.
 const FILES_PER_DELETION: u64 = 10;
 const FOLDER_FILES: u64 = 200;
 /// The number of concurrent puts that a node accepts.
@@ -41,7 +41,7 @@ pub(super) fn series(number: u64) -> String {
     format!("house/room-{}/value-{}", number / 5, number % 5)
 }
 
-/// Grows a house from size `from` to size `to`.
+/// Grows the realm from size `from` to size `to`.
 pub(super) async fn grow(node: &Node, from: Size, to: Size) -> Result<()> {
     let client = node.client(None).await?;
     let files = RefCell::new(from.files..to.files);

@@ -1,4 +1,4 @@
-//! Restarts a house's node and times typical user actions.
+//! Restarts a populated node and times typical user actions.
 
 use super::contents::{folder, name, series};
 use crate::node::Node;
@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(900);
 /// The interval for polling background work. Each poll for the name index makes the node read 10,000 paths.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The first four times run from the start of the process.
+/// Measurements after a restart. The first four durations are relative to process start.
 pub(super) struct Figures {
     pub(super) first_answer: Duration,
     pub(super) first_list: Duration,
@@ -35,13 +35,13 @@ pub(super) struct Figures {
     /// Peak memory of the process that received the files.
     pub(super) upload_peak_bytes: u64,
     pub(super) trash_versions: u64,
-    /// Whether the node has the program that reads the dates of pictures.
+    /// Whether the program that extracts photo dates is installed.
     pub(super) has_dates: bool,
 }
 
 impl Figures {
     pub(super) async fn after_a_restart(node: Node, backups: &Path) -> Result<Self> {
-        // A list of the trash waits until all deleted files are in it.
+        // Listing the trash blocks until all deletions have been recorded.
         let client = node.client(None).await?;
         call(&client, "query:trash.list.v1", json!({})).await?;
         let has_dates = node.launch.althing.with_file_name("althing-models").exists();
@@ -105,7 +105,7 @@ async fn settle(client: &Client) -> Result<u64> {
     }
 }
 
-/// Waits until the leader has read the date of each photo. So the house is at rest, and its state has the dates.
+/// Waits until the leader has extracted every photo's date, so that the realm is idle and its state is complete.
 async fn wait_for_dates(client: &Client) -> Result<()> {
     let mut input = json!({"path": "/photos", "recursive": true});
     let mut begun = Instant::now();
@@ -123,8 +123,8 @@ async fn wait_for_dates(client: &Client) -> Result<()> {
     }
 }
 
-/// Without the index of names, a page of a search ends after 10,000 paths. So in a larger house, a search that takes
-/// one page has used the index.
+/// Waits for the name index. An unindexed search stops after 10,000 paths per page, so in a larger realm a single-page
+/// result means that the index is ready.
 async fn wait_for_index(client: &Client) -> Result<()> {
     let begun = Instant::now();
     while !first_page_of_search(client).await?["next"].is_null() {
@@ -141,7 +141,7 @@ async fn list(client: &Client) -> Result<()> {
     Ok(())
 }
 
-/// The page makes these calls at once.
+/// Makes the concurrent calls that the web UI makes on load.
 async fn first_screen(client: &Client) -> Result<()> {
     let plain = [
         "query:access.key.v1",

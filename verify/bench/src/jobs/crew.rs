@@ -1,4 +1,4 @@
-//! Processes of `althing worker`. Each worker has its own key, and asks the leader.
+//! Manages `althing worker` processes. Each has its own key and connects to the leader.
 
 use super::{JOB_TYPE, loads::TIMEOUT, package};
 use crate::{Bench, cluster::members::Cluster, node::Node, process::Process, raw::key};
@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// Jobs that a worker holds at once, so one signature covers many claims and results.
+/// Concurrent jobs per worker, so that one signature covers many claims and results.
 const SLOTS: &str = "64";
 const POLL: Duration = Duration::from_millis(20);
 
@@ -20,7 +20,7 @@ pub(super) struct Crew<'a> {
 }
 
 impl<'a> Crew<'a> {
-    /// Installs the task, and admits the key of the loads.
+    /// Installs the task and authorises the load generator's key.
     pub(super) async fn new(bench: &'a Bench, cluster: &'a Cluster) -> Result<Self> {
         let package = package(bench);
         let install = ["job", "install", &package.to_string_lossy(), "--name", JOB_TYPE];
@@ -30,7 +30,7 @@ impl<'a> Crew<'a> {
         Ok(Self { bench, node, client: node.client(None).await?, workers: Vec::new() })
     }
 
-    /// Starts workers until there are `count`. Each runs one job, so no load waits for the compiler.
+    /// Starts workers until there are `count`. Each runs a warm-up job, to keep compilation out of the measurements.
     pub(super) async fn grow(&mut self, count: usize) -> Result<()> {
         for number in self.workers.len()..count {
             let name = format!("worker-{number}");

@@ -1,4 +1,4 @@
-//! Parts of a job inside this process: the task without a queue, and a claim in the machine.
+//! In-process job benchmarks: running a task without a queue, and claiming a job in the state machine.
 
 use super::{JOB_TYPE, loads::request, median, package, times_row};
 use crate::{
@@ -15,7 +15,7 @@ use prost::Message as _;
 use std::{fs, io, sync::Arc};
 
 const QUEUED_FEW: u64 = 100;
-/// A claim counts as flat if a thousand times the jobs cost at most this many times as much.
+/// Maximum slowdown of a claim when the queue is a thousand times longer.
 const GROWTH_MAX: u32 = 2;
 const WORKER: &str = "bench";
 
@@ -64,7 +64,7 @@ pub(super) fn claims(bench: &Bench) -> Result<[Row; 2]> {
     Ok([times_row(what(QUEUED_FEW), &few), times_row(what(queued_many), &many).limit(flat)])
 }
 
-/// Times claims of one job. A request replaces each claimed job, so the queue keeps its length.
+/// Times single-job claims, replacing each claimed job to keep the queue length constant.
 fn claims_among(bench: &Bench, queued: u64) -> Result<Histogram<u64>> {
     let mut world = filled(bench, queued)?;
     let claim = jobs::claim(&v1::JobClaim {
@@ -85,7 +85,7 @@ fn claims_among(bench: &Bench, queued: u64) -> Result<Histogram<u64>> {
     Ok(times)
 }
 
-/// A machine with one worker and `queued` jobs.
+/// Creates a state machine with one worker and `queued` jobs.
 fn filled(bench: &Bench, queued: u64) -> Result<World> {
     let mut world = World::new(&bench.place(&format!("claims-{queued}")))?;
     let rules = v1::JobRulesChange { queue_jobs: Some(queued), ..Default::default() };

@@ -1,4 +1,4 @@
-//! The loads on the queue. A claim or a result counts when its entry reaches the client.
+//! Job queue workloads. Claims and results are timed when the client receives their log entry.
 
 use super::{JOB_TYPE, Pace, Plan, crew::overview};
 use crate::{
@@ -21,7 +21,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The longest wait for a job.
+/// Timeout for one job.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
 
 pub(super) fn request() -> v1::Instruction {
@@ -85,12 +85,12 @@ pub(super) async fn full(bench: &Bench, plan: &Plan, node: &Node, ids: &[u32]) -
     let stream = Arc::clone(&shared);
     let open = VecDeque::new();
     let mut filler = Filler { stream, results, batch: plan.batch, jobs_max: plan.open, open };
-    // The first requests all come at once. Until their jobs are done, the rate is not steady.
+    // Skip the initial burst of requests, so that only the steady state is measured.
     for _ in 0..plan.open / plan.batch {
         load::Client::next(&mut filler).await?;
     }
     let sample = load::run(vec![filler], window(bench), ids).await?;
-    // A late request must not spill into the next load.
+    // Drain in-flight requests so that they do not affect the next workload.
     Arc::into_inner(shared).context("the load still runs")?.finish().await;
     Ok(sample)
 }
@@ -119,14 +119,14 @@ impl load::Client for Filler {
     }
 }
 
-/// A client that signs, and all later events of `topic`.
+/// Connects a signing client and subscribes to future `topic` events.
 async fn connect(node: &Node, topic: &'static str) -> Result<(Client, Events)> {
     let listener = node.client(None).await?;
     let log = listener.log(overview(&listener).await?.index + 1, true).await?;
     Ok((node.client(Some(key(0))).await?, Events { log, topic, unread: VecDeque::new() }))
 }
 
-/// Reads the log, because the event stream batches for 10 ms. Workers do not wait for that stream.
+/// Reads job events from the log, avoiding the event stream's 10 ms batching delay, which workers do not incur.
 struct Events {
     log: BoxStream<'static, althing_protocol::Result<LogEntry>>,
     topic: &'static str,
@@ -134,7 +134,7 @@ struct Events {
 }
 
 impl Events {
-    /// The job of the next event.
+    /// Waits for the next event and returns its job id.
     async fn next(&mut self) -> Result<u64> {
         let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
@@ -144,7 +144,7 @@ impl Events {
             }
             let next = tokio::time::timeout_at(deadline, self.log.next()).await;
             let entry = next.context("awaiting a job")?.context("the log has ended")??;
-            // A repeated instruction has the outcome of an earlier entry.
+            // Skip duplicate instructions, which repeat an earlier entry's outcome.
             let outcomes = v1::Result::decode(entry.result())?.outcomes.into_iter();
             let events = outcomes.filter(|one| one.index == entry.index).flat_map(|one| one.events);
             self.unread.extend(events.filter(|event| event.topic == self.topic));

@@ -1,4 +1,4 @@
-//! The same loads through rq on one Redis, which flushes each write before it answers.
+//! Runs the job workloads against rq on one Redis server, which flushes each write before responding.
 
 use super::{Figures, Plan};
 use crate::{
@@ -14,7 +14,7 @@ use std::{fs, process::Command};
 
 const SCRIPT: &str = include_str!("rq_peer.py");
 
-/// The peer with its versions. If a part is not installed, a line says so.
+/// Returns a display name with the rq and Redis versions. Prints a note and returns `None` if either is missing.
 pub(super) fn name(bench: &Bench) -> Option<String> {
     let printed = |command: &mut Command| String::from_utf8(output(command).ok()?).ok();
     let rq = printed(Command::new(&bench.python).args(["-c", "import rq; print(rq.VERSION)"]));
@@ -37,9 +37,9 @@ pub(super) fn measure(bench: &Bench, plan: &Plan) -> Result<Vec<Figures>> {
     let mut server = Command::new(&bench.redis);
     server.args(["--bind", "127.0.0.1", "--port", &port, "--dir"]).arg(&dir);
     server.args(["--save", "", "--appendonly", "yes", "--appendfsync", "always"]);
-    // A rewrite of the file would slow the peer down in the middle of a load.
+    // Disable AOF rewrites, which would slow Redis down mid-measurement.
     server.args(["--auto-aof-rewrite-percentage", "0"]);
-    // A worker runs any function that a job names, so other users of this machine must stay out.
+    // Require a password, because any local user who can enqueue a job could run arbitrary code.
     let password = format!("{:032x}", rand::random::<u128>());
     althing_client::write_secret(&dir.join("secret.conf"), &format!("requirepass {password}\n"))?;
     server.arg("--include").arg(dir.join("secret.conf"));

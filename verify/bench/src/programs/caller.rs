@@ -1,4 +1,4 @@
-//! The client of a counter. All sides get the same client, and differ only in their requests.
+//! The counter client, shared by all systems under test. Only the requests differ.
 
 use crate::{
     http::Connection,
@@ -8,20 +8,20 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use std::time::Instant;
 
-/// A server with counters.
+/// A counter service under test.
 pub(super) struct Side {
     pub(super) name: &'static str,
     pub(super) host: String,
-    /// Its processes, for their processor time.
+    /// Process ids, for measuring CPU time.
     pub(super) processes: Vec<u32>,
-    /// Makes the request that adds one to the counter with this name.
+    /// Builds the request that increments the named counter.
     pub(super) increment: Box<dyn Fn(&str) -> Request>,
-    /// Where an answer has the new value, as a JSON pointer.
+    /// JSON pointer to the new value in a response.
     pub(super) value_at: &'static str,
 }
 
 impl Side {
-    /// Clients with a connection and a counter each, which have had their first answer.
+    /// Connects and warms up `clients` clients, each with its own counter.
     pub(super) async fn callers(&self, clients: usize) -> Result<Vec<Caller>> {
         let callers = load::connect((0..clients).map(|at| Caller::connect(self, at))).await;
         callers.with_context(|| format!("calling {}", self.name))
@@ -33,7 +33,7 @@ pub(super) fn counter_name(client: usize) -> String {
     format!("counter-{client}")
 }
 
-/// A POST, ready to be sent again and again.
+/// A reusable POST request.
 pub(super) struct Request {
     head: String,
     body: String,
@@ -93,7 +93,7 @@ impl load::Client for Caller {
 struct Count(Option<u64>);
 
 impl Count {
-    /// Any other step than one shows a lost write, a repeated answer or a shared counter.
+    /// Checks that the counter rose by exactly one, to catch lost writes, duplicate responses and shared counters.
     fn advance(&mut self, value: u64) -> Result<()> {
         if let Some(last) = self.0.replace(value) {
             ensure!(value == last + 1, "a counter went from {last} to {value}");

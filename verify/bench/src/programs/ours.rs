@@ -6,7 +6,7 @@ use althing_operations::Freshness;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-/// More money than any run moves.
+/// Ledger supply, large enough never to run out.
 const ISSUED: u64 = 1 << 40;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -14,7 +14,7 @@ pub(super) enum Program {
     Rust,
     JavaScript,
     Python,
-    /// A ledger for each counter. Its value is the balance of an account that gets transfers of 1.
+    /// One ledger actor per counter, incremented by transferring 1 to an account.
     Actor,
 }
 

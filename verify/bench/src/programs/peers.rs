@@ -1,5 +1,5 @@
-//! workerd and Restate as peers: on loopback, on the bench's disk, and with their default flushes.
-//! Their programs and versions are in `verify/bench/peers`.
+//! Runs workerd and Restate as baselines, on loopback and the benchmark disk, with default flush settings. Their
+//! programs and versions are in `verify/bench/peers`.
 
 use super::caller::{Request, Side};
 use crate::{
@@ -23,7 +23,7 @@ const INSTALL: &str = "cargo xtask bench programs";
 const WORKERD: &str = "workerd";
 const WORKERD_THREADED: &str = "workerd with threads";
 const RESTATE: &str = "Restate";
-/// The aims were set against the peers' default settings.
+/// The baselines that count for the goals: those with default settings.
 const JUDGED: [&str; 2] = [WORKERD, RESTATE];
 
 const PROGRAMS: [(&str, &str); 3] = [
@@ -32,7 +32,7 @@ const PROGRAMS: [(&str, &str); 3] = [
     ("restate.mjs", include_str!("../../peers/restate.mjs")),
 ];
 
-/// The binaries below `node_modules`. npm's launchers would hide the processes that do the work.
+/// Binary paths under `node_modules`. Run directly, because npm's launchers would hide the real server processes.
 struct Binaries {
     workerd: &'static str,
     restate: &'static str,
@@ -53,13 +53,13 @@ const BINARIES: Binaries = if cfg!(target_arch = "aarch64") {
     }
 };
 
-/// The installed peers, killed on drop.
+/// The running baseline servers, killed on drop.
 pub(super) struct Peers {
     pub(super) sides: Vec<Side>,
     processes: Vec<Process>,
-    /// The `node_modules` that npm has made.
+    /// Path of `node_modules`.
     modules: PathBuf,
-    /// Their programs and their data.
+    /// Directory for the servers' programs and data.
     dir: TempDir,
 }
 
@@ -114,8 +114,8 @@ impl Peers {
         self.add(bench, side(name, address.to_string(), processes, |counter| format!("/{counter}")))
     }
 
-    /// Even without telemetry, Restate asks GitHub for its newest release when it starts. No setting
-    /// turns that off, and it runs without an answer.
+    /// Starts Restate. It checks GitHub for updates even with telemetry off. That cannot be disabled, but failure is
+    /// harmless.
     fn start_restate(&mut self, bench: &Bench) -> Result<()> {
         let [fabric, admin, ingress, handler] = free_addresses()?;
         let settings = format!(
@@ -134,7 +134,7 @@ impl Peers {
         fs::write(self.dir.path().join("restate.toml"), settings).context("restate.toml")?;
         let mut server = self.command(BINARIES.restate);
         server.args(["--no-logo", "--config-file", "restate.toml"]);
-        // Its client for AWS Lambda must not look for credentials.
+        // Stop Restate's AWS Lambda client from looking for credentials.
         server.env("AWS_EC2_METADATA_DISABLED", "true");
         let mut node = self.command(BINARIES.node);
         node.args(["restate.mjs", &handler.port().to_string()]);
@@ -161,7 +161,7 @@ impl Peers {
         command
     }
 
-    /// Returns the process id.
+    /// Spawns a server and returns its process id.
     fn spawn(&mut self, name: &str, command: &mut Command) -> Result<u32> {
         let process = Process::start(command, &self.dir.path().join(format!("{name}.output")))?;
         let id = process.id();
@@ -169,7 +169,7 @@ impl Peers {
         Ok(id)
     }
 
-    /// Adds a side when it has answered a first call.
+    /// Waits until a server responds to a call, then registers it.
     fn add(&mut self, bench: &Bench, side: Side) -> Result<()> {
         self.wait(side.name, || bench.runtime.block_on(side.callers(1)))?;
         self.sides.push(side);
@@ -192,13 +192,13 @@ impl Peers {
     }
 }
 
-/// The rounds of the faster peer. `None` if a peer is missing, since that one might be faster.
+/// Returns the faster baseline's results, or `None` if one is missing, since it might have been faster.
 pub(super) fn faster(rounds: &[Rounds]) -> Option<&Rounds> {
     let judged = JUDGED.iter().map(|name| rounds.iter().find(|side| side.name == *name));
     Rounds::fastest(judged.collect::<Option<Vec<_>>>()?)
 }
 
-/// Both peers take an empty POST at the `path` of a counter, and answer with its bare value.
+/// Describes a baseline server that accepts an empty POST to a counter's `path` and returns the bare value.
 fn side(name: &'static str, host: String, processes: Vec<u32>, path: fn(&str) -> String) -> Side {
     Side {
         name,

@@ -1,4 +1,4 @@
-//! How well the extension `receipts` reads a folder whose values are known.
+//! Measures the accuracy of the `receipts` extension on a labelled data set.
 //!
 //! The files go through a real node, with OCR and the extension's default settings.
 
@@ -32,7 +32,7 @@ pub(crate) struct Args {
     model: String,
 }
 
-/// Measures with a node in `data`, and returns the table.
+/// Runs the evaluation on a node in `data`, and returns the results table.
 pub(crate) async fn run(args: &Args, althing: &Path, guests: &Path, data: &Path) -> Result<String> {
     let files = files(&args.dir)?;
     let node = Node::start(althing, data, &[]).await?;
@@ -61,7 +61,7 @@ pub(crate) async fn run(args: &Args, althing: &Path, guests: &Path, data: &Path)
             None => "has no known values; left out".into(),
         };
         say(format_args!("{}: {verdict}", name.display()));
-        // Public data sets have the same purchase in several files, and a duplicate loses its review flags.
+        // Remove each file after scoring. Public data sets contain duplicates, which would lose their review flags.
         node.althing(&["capsule", "rm", &path])?;
     }
     node.process.stop()?;
@@ -89,7 +89,7 @@ fn ends_with(file: &Path, ending: &str) -> bool {
     file.extension().is_some_and(|own| own.eq_ignore_ascii_case(ending))
 }
 
-/// The row of the table.
+/// Returns the category under which `file` is reported.
 fn kind(file: &Path, truth: &truth::Truth) -> &'static str {
     match (truth.is_embedded, ends_with(file, "pdf")) {
         (true, _) => "PDFs with XML",

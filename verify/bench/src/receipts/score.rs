@@ -1,18 +1,18 @@
-//! Compares readings with the truth, and makes the table.
+//! Scores extracted values against the ground truth, and renders the results table.
 
 use super::truth::Truth;
 use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
 
 const FIELDS: [&str; 5] = ["total", "date", "currency", "tax", "merchant"];
-/// Labels spell names in their own way.
+/// Fuzzy match threshold for merchant names, whose spelling varies in the ground truth.
 const SIMILARITY_MIN: f64 = 0.7;
 
 struct Score {
-    /// For each of `FIELDS` whose truth is known: whether the likelier reading is right.
+    /// Whether the best guess for each of `FIELDS` is correct, or `None` without ground truth.
     right: [Option<bool>; 5],
     is_marked: bool,
-    /// A field is wrong, and neither that field nor the whole file is marked.
+    /// Whether a field is wrong without it or the file being flagged for review.
     is_silently_wrong: bool,
     took: Duration,
 }
@@ -22,7 +22,7 @@ struct Score {
 pub(super) struct Scores(BTreeMap<&'static str, Vec<Score>>);
 
 impl Scores {
-    /// Scores the summary of one file, and returns the result in words.
+    /// Scores one file's summary, and returns a description of the result.
     pub(super) fn add(
         &mut self,
         kind: &'static str,
@@ -51,7 +51,7 @@ impl Scores {
         if notes.is_empty() { "right".into() } else { notes.join(", ") }
     }
 
-    /// A table in Markdown.
+    /// Renders the scores as a Markdown table.
     pub(super) fn table(&self) -> String {
         let titles =
             [&["files"], &FIELDS[..], &["marked", "wrong and not marked", "median time"]].concat();

@@ -9,7 +9,7 @@ use std::{fs, path::Path};
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/// A value that the source lacks is not scored.
+/// A receipt's expected values. Missing values are not scored.
 pub(super) struct Truth {
     pub(super) merchant: Option<String>,
     pub(super) date: Option<String>,
@@ -19,7 +19,7 @@ pub(super) struct Truth {
     pub(super) is_embedded: bool,
 }
 
-/// The truth in a file beside `receipt`.
+/// Loads the ground truth from a file next to `receipt`.
 pub(super) fn beside(receipt: &Path) -> Result<Option<Truth>> {
     let files = [receipt.with_extension("json"), receipt.with_file_name(TRUTH_FILE)];
     let Some(file) = files.iter().find(|file| file.exists()) else { return Ok(None) };
@@ -62,7 +62,7 @@ fn of_record(record: &Value) -> Result<Truth> {
 pub(super) fn embedded(scan: &Value) -> Option<Truth> {
     let mut texts = scan["attachments"].as_array()?.iter().filter_map(|file| file["text"].as_str());
     let xml = texts.find(|text| text.contains("GrandTotalAmount"))?;
-    // Goes from tag to tag of `names`, and takes the text of the last tag.
+    // Finds each tag in `names` in turn, and returns the last one's text.
     let element = |names: &[&str]| {
         let rest = names
             .iter()
@@ -81,13 +81,13 @@ pub(super) fn embedded(scan: &Value) -> Option<Truth> {
     })
 }
 
-/// An amount with a decimal point. A currency and commas before the point are dropped.
+/// Parses an amount with a decimal point, ignoring the currency and thousands separators.
 fn amount(text: &str) -> Option<f64> {
     let digits: String = text.matches(|c: char| c.is_ascii_digit() || ".-".contains(c)).collect();
     digits.parse().ok().filter(|_| text.rfind(',') <= text.rfind('.'))
 }
 
-/// SROIE has dates as they are printed, with the day first where the print allows it.
+/// Normalises a date. SROIE stores dates as printed, so ambiguous ones are read as day first.
 fn date(text: &str) -> Option<String> {
     let text = text.to_ascii_lowercase();
     let parts = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|part| !part.is_empty());

@@ -36,7 +36,7 @@ impl Server {
 struct Session {
     connection: Connection,
     host: String,
-    /// Like `20260102T030405Z`.
+    /// The SigV4 timestamp, like `20260102T030405Z`.
     time: String,
     scope: String,
     access_key: String,
@@ -59,7 +59,7 @@ impl Session {
         Ok(Self { connection: Connection::open(&host).await?, host, time, scope, access_key, key })
     }
 
-    /// The paths of the bench need no escapes.
+    /// Signs and sends a request. `path` must not need escaping.
     async fn ask(&mut self, method: &str, path: &str, body: &[u8]) -> Result<&[u8]> {
         let Self { connection, host, time, scope, access_key, key } = self;
         let canonical = format!(
@@ -113,7 +113,7 @@ impl load::Client for Putter {
     }
 }
 
-/// Gets the first `objects` of a [`Putter`]'s folder in turn.
+/// Repeatedly fetches the first `objects` objects written by a [`Putter`].
 pub(super) struct Getter {
     session: Session,
     folder: u64,

@@ -14,7 +14,7 @@ use data_encoding::HEXLOWER;
 use std::{fs, net::SocketAddr, process::Command};
 use tempfile::{TempDir, TempPath};
 
-/// Garage wants this form.
+/// An access key in the format that Garage requires.
 const ACCESS_KEY: &str = "GK000000000000000000000001";
 
 pub(super) fn althing(bench: &Bench) -> Result<(Node, Server)> {
@@ -27,12 +27,12 @@ pub(super) fn althing(bench: &Bench) -> Result<(Node, Server)> {
     Ok((node, server))
 }
 
-/// The installed peers, killed on drop.
+/// The running baseline servers, killed on drop.
 #[derive(Default)]
 pub(super) struct Peers {
     pub(super) servers: Vec<Server>,
     seaweed: Option<Seaweed>,
-    /// SeaweedFS makes these in `/tmp`, and no option moves them.
+    /// Sockets to clean up. SeaweedFS always creates them in `/tmp`.
     sockets: Vec<TempPath>,
     garage: Option<(Process, TempDir)>,
 }
@@ -74,7 +74,7 @@ impl Peers {
         ])
         .env("AWS_ACCESS_KEY_ID", ACCESS_KEY)
         .env("AWS_SECRET_ACCESS_KEY", &secret)
-        // A volume takes one write at a time.
+        // Create several volumes, because each one serialises its writes.
         .env("WEED_MASTER_VOLUME_GROWTH_COPY_1", cores().min(16).to_string());
         for (role, ports) in ["s3", "filer", "master", "volume"].iter().zip(addresses.chunks(2)) {
             weed.arg(format!("-{role}.port={}", ports[0].port()));
@@ -157,7 +157,7 @@ fn secret() -> String {
     HEXLOWER.encode(&rand::random::<[u8; 32]>())
 }
 
-/// Waits until the server has made the bucket, and has taken a first object.
+/// Waits until the server has created the bucket and accepted a first object.
 fn ready(
     bench: &Bench,
     name: &'static str,

@@ -17,7 +17,7 @@ pub(crate) enum Api {
 }
 
 impl Api {
-    /// The head of each request, up to the length of the body.
+    /// Builds the request headers, up to the content length.
     fn head(&self, host: &str) -> String {
         let (path, token) = match self {
             Self::Althing { token } => ("/v1/call", format!("authorization: Bearer {token}\r\n")),
@@ -29,7 +29,7 @@ impl Api {
         )
     }
 
-    /// The keys and values of the bench need no escapes.
+    /// Builds the JSON body. `key` and `value` must not need escaping.
     fn body(&self, key: &str, value: &str) -> String {
         match self {
             Self::Althing { .. } => {
@@ -50,7 +50,7 @@ impl Api {
     }
 }
 
-/// One connection.
+/// A client that sends puts over one connection.
 pub(crate) struct Putter {
     at: usize,
     api: Api,

@@ -1,4 +1,4 @@
-//! Many watchers of one prefix. First every write matches it, then none does.
+//! Benchmarks many watchers on one prefix, with matching and non-matching writes.
 
 use super::{
     watchers::{PREFIX, QUIET, Watchers},
@@ -14,7 +14,7 @@ use anyhow::Result;
 
 const WATCHERS: u64 = 1_000;
 const PUTS_PER_SECOND: u64 = 5_000;
-/// More than any node can do: each writer writes again when it has its answer.
+/// An effectively unlimited rate, so each writer sends again as soon as it gets a response.
 const FULL_SPEED: u64 = 1_000_000_000;
 /// The minimum fraction of their rate that writers keep with watchers connected.
 const RATIO_MIN: f64 = 0.9;

@@ -22,11 +22,11 @@ const READ_BYTES: usize = 64 << 10;
 /// How long to wait for all watchers to receive the last write.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Watchers that are connected.
+/// A set of connected watchers.
 pub(super) struct Watchers {
     runtime: Runtime,
     tasks: JoinSet<Result<Histogram<u64>>>,
-    /// How many writes there were, once that is known.
+    /// The total number of writes, set once the writers finish.
     written: watch::Sender<Option<u64>>,
 }
 
@@ -101,7 +101,7 @@ async fn listen(
             _ = written.wait_for(|written| written.is_some_and(|all| heard >= all)) => break,
         };
         let text = &buffer[..read];
-        // The data of each event is one object.
+        // Count events by their opening braces, since each is one JSON object.
         heard += text.iter().filter(|byte| **byte == b'{').count() as u64;
         match first_value(text) {
             Some(sent) => lags.saturating_record(age(sent).as_nanos() as u64),
@@ -113,7 +113,7 @@ async fn listen(
     Ok(lags)
 }
 
-/// The first value in a part of a stream.
+/// Extracts the first complete value from a chunk of the event stream.
 fn first_value(text: &[u8]) -> Option<u64> {
     const BEFORE: &[u8] = b"\"value\":\"";
     let begin = text.windows(BEFORE.len()).position(|part| part == BEFORE)? + BEFORE.len();

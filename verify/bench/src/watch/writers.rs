@@ -1,4 +1,4 @@
-//! Writers that keep to a rate. Each value is the time at which it was sent.
+//! Rate-limited writers that use the send time as each value.
 
 use super::watchers::PREFIX;
 use crate::{
@@ -20,7 +20,7 @@ use std::{
 };
 use tokio::time::{Interval, interval_at};
 
-/// Puts under one signature.
+/// Number of puts per signature.
 pub(super) const PUTS: u64 = 10;
 /// The origin of the timestamps in the values.
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);
@@ -32,7 +32,7 @@ pub(super) fn age(nanos: u64) -> Duration {
 
 pub(super) struct Written {
     pub(super) sample: Sample,
-    /// All puts, also those before and after the window of the sample.
+    /// Total puts, including those outside the measurement window.
     pub(super) written: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Three shipped programs: a decision of `placement`, the reads of `wc`, and a snapshot of `zfs`.
+//! Benchmarks three bundled programs: `placement` decisions, `wc` reads and `zfs` snapshots.
 
 use crate::{
     Bench,
@@ -20,10 +20,10 @@ use std::{
 };
 
 const READ_BYTES: u64 = 4 << 10;
-/// Names in one `put` of `zfs`.
+/// Number of file names per `zfs` `put` call.
 const NAMES_EACH: u64 = 2_500;
 const SNAPSHOTS: u64 = 21;
-/// Two snapshots cost the same if the fuel differs by no more than this factor: larger numbers have more digits.
+/// Tolerance for treating two snapshots' fuel as equal. Fuel varies slightly because larger numbers have more digits.
 const FUEL_RATIO_MAX: f64 = 1.05;
 
 pub(super) fn run(bench: &mut Bench, data: &Data) -> Result<()> {
@@ -69,7 +69,7 @@ fn reads(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
         is_done = answer["output"]["done"] == true;
     }
     let seconds = steps.iter().sum::<Duration>().as_secs_f64();
-    // The first step also waits until the voters have the capsule.
+    // Exclude the first step, which includes waiting for the voters to fetch the capsule.
     let longest = steps[1..].iter().max().unwrap_or(&steps[0]);
     let goes = format!(
         "{} reads/s, {} instructions, the longest {}, the node's peak {}",

@@ -1,4 +1,4 @@
-//! A node loses its chunk disk, and rebuilds the chunks while a client writes keys.
+//! Benchmarks rebuilding a node's lost chunks while a client writes keys.
 
 use super::six::Six;
 use crate::{
@@ -32,7 +32,7 @@ pub(super) fn run(bench: &mut Bench, six: &mut Six) -> Result<()> {
     let bytes = six.counted(bench, "repaired_bytes")? - before;
 
     bench.table.add(Row::load('r', "six nodes: writes of keys, 1 client", &quiet));
-    // Otherwise both figures would measure something other than a repair.
+    // Discard the results if the repair finished early, since they would not reflect repair load.
     if health["is_settled"] == true {
         say("r: the repair ended before the writes did, so its lines are left out");
         return Ok(());

@@ -1,4 +1,4 @@
-//! The same file in SeaweedFS with three copies on six volume servers, if `weed` and `curl` are installed.
+//! Benchmarks SeaweedFS with three replicas on six volume servers, if `weed` and `curl` are installed.
 //!
 //! SeaweedFS erasure-codes only whole, read-only volumes, so it has no put that creates shards.
 
@@ -17,18 +17,18 @@ use std::process::Command;
 
 pub(super) const FILE: &str = "/file";
 const VOLUME_SERVERS: usize = 6;
-/// Two further copies on other servers of the same rack.
+/// SeaweedFS replication code for two extra copies on other servers in the same rack.
 const THREE_COPIES: &str = "002";
 
 /// A master, the volume servers and a filer.
 pub(super) struct Filer {
-    /// The same client reads from the filer and from a node.
+    /// The filer's address as an `Endpoint`, so that both systems are read with the same client.
     pub(super) endpoint: Endpoint,
     _servers: Seaweed,
 }
 
 impl Filer {
-    /// Starts the servers, puts `data` at [`FILE`], and adds the line of that put.
+    /// Starts the servers, uploads `data` to [`FILE`], and adds a results row for the upload.
     pub(super) fn with(bench: &mut Bench, data: &Data) -> Result<Option<Self>> {
         if !bench.has_peer("weed", seaweed::INSTALL) || !bench.has_peer("curl", "apt install curl")
         {
@@ -38,7 +38,7 @@ impl Filer {
         let filer = Self::start(bench)?;
         // Like Althing, the servers flush before they acknowledge.
         let address = format!("{}{FILE}?fsync=true", filer.endpoint.url);
-        // The first put also makes the volumes, so it does not count.
+        // Warm up, because the first put also creates the volumes.
         retry_until_ready("SeaweedFS", || {
             curl(&["--request", "PUT", "--data-raw", "first", &address])
         })?;

@@ -13,7 +13,7 @@ use walkdir::WalkDir;
 
 const METRICS_BYTES_MAX: usize = 1 << 20;
 
-/// The founder takes all puts, and never dies.
+/// A six-node cluster. The founding node receives all puts and is never killed.
 pub(super) struct Six(Cluster);
 
 impl Six {
@@ -44,7 +44,7 @@ impl Six {
         })
     }
 
-    /// Waits until all capsules are whole, and no node has work left.
+    /// Waits until all capsules are fully replicated and no background work is pending.
     pub(super) fn settle(&self, bench: &Bench) -> Result<()> {
         capsules::settle(bench, self.founder())
     }
@@ -55,7 +55,7 @@ impl Six {
         files.map(|file| Ok(file?.metadata()?.len())).sum()
     }
 
-    /// The bytes of chunks that the running nodes have sent to each other.
+    /// Returns the total chunk bytes transferred between the running nodes.
     pub(super) fn sent_bytes(&self, bench: &Bench) -> Result<u64> {
         self.counted(bench, "peer_sent_bytes")
     }
@@ -78,7 +78,7 @@ impl Six {
             .with_context(|| format!("the holders in {explained}"))
     }
 
-    /// A node without a part of the capsule at `path`, if there is one. A holder would read its own disk.
+    /// Picks a node that stores no part of the capsule at `path`, if possible, to avoid local disk reads.
     pub(super) fn reader(&self, bench: &Bench, path: &str) -> Result<&Node> {
         let holders = self.holders(bench, path)?;
         for node in self.0.nodes() {

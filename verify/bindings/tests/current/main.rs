@@ -1,6 +1,6 @@
-//! The generated Rust code in the repository matches `wit/` and the `.proto` files. So no build needs a generator.
+//! Checks that the committed generated code matches `wit/` and the `.proto` files, so that builds need no generator.
 //!
-//! After a change to these or to a generator, `ALTHING_BLESS=1 cargo test -p althing-bindings` regenerates the code.
+//! Run `ALTHING_BLESS=1 cargo test -p althing-bindings` to regenerate after changing the definitions or a generator.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod protobuf;
@@ -66,9 +66,9 @@ fn the_shipped_bindings_are_current() {
     }
 }
 
-/// One dependency on the macro would bring back a minute of compiling for each new project.
+/// Depending on the wit-bindgen macro would add a minute to every new project's first build.
 #[test]
-fn no_shipped_guest_compiles_the_generator() {
+fn shipped_guests_do_not_depend_on_the_bindings_generator() {
     let lock = fs::read_to_string(checkout().join("packages/Cargo.lock")).unwrap();
     assert!(lock.contains(r#"name = "wit-bindgen""#));
     assert!(!lock.contains("wit-bindgen-rust") && !lock.contains("wasmparser"));

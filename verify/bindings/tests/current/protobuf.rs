@@ -1,19 +1,19 @@
-//! The Rust code of the `.proto` files.
+//! Checks the Rust code generated from the `.proto` files.
 
 use crate::{assert_current, checkout};
 use std::fs;
 
-/// Operations, the log's JSON and the command line use the message `Manifest` as it is. Its comments
-/// become the descriptions in the schemas.
+/// Attributes for `Manifest`, which operations, the log's JSON and the CLI use directly. Its comments become schema
+/// descriptions.
 const AS_JSON: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
                        #[serde(deny_unknown_fields, default)]";
-/// The log's JSON shows these args and outputs field by field, under the names that they have here.
+/// Argument and output messages that are serialised directly in the log's JSON, with their protobuf field names.
 const SHOWN_AS_THEY_ARE: &str = "ActorName ActorRemoved ActorRetry ActorSent ActorSpawn ActorTimerName
     Deleted GrantId JobId JobScheduleName LeaseAcquire LeaseHeld MemberId ProgramName Removed Revision
     Semantics SessionClose SessionOpen SessionOpened";
 
 #[test]
-fn the_messages_are_current() {
+fn generated_messages_are_up_to_date() {
     let protos = checkout().join("crates/protocol/proto");
     let files = fs::read_dir(protos.join("althing/v1")).unwrap();
     let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
@@ -38,7 +38,7 @@ fn the_grpc_service_is_current() {
     let out = tempfile::tempdir().unwrap();
     tonic_prost_build::configure()
         .extern_path(".althing.v1", "::althing_protocol::v1")
-        // Whole log entries pass through uncopied.
+        // Use `Bytes` to avoid copying log entries.
         .bytes(".althing.rpc.v1.LogEntry")
         .out_dir(out.path())
         .compile_fds(protox::compile(["althing/rpc/v1/node.proto"], folders).unwrap())

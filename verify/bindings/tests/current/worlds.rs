@@ -2,24 +2,24 @@
 
 /// One generated file.
 pub(crate) struct Bindings {
-    /// Its path in the checkout.
+    /// Output path, relative to the repository root.
     pub(crate) file: &'static str,
-    /// The folder of `wit/` that it reads.
+    /// Source directory under `wit/`.
     pub(crate) folder: Option<&'static str>,
     /// An inline package, for a world that is not in `wit/`.
     pub(crate) inline: Option<&'static str>,
     pub(crate) world: &'static str,
     pub(crate) exporter: Exporter,
-    /// Interfaces and types that the SDK has already, each with its path in Rust. All others are generated.
+    /// Maps interfaces and types to existing Rust paths in the SDK. All others are generated.
     pub(crate) with: &'static [(&'static str, &'static str)],
 }
 
-/// The crate that calls the macro `export!` of the bindings.
+/// Which crate invokes the bindings' `export!` macro.
 #[derive(Clone, Copy)]
 pub(crate) enum Exporter {
     /// The crate that contains the bindings, or none at all.
     Own,
-    /// A guest, which finds the bindings in this module of the SDK.
+    /// A guest crate, which accesses the bindings through the given SDK module.
     Guest(&'static str),
 }
 

@@ -1,4 +1,4 @@
-//! Capsules in scenarios. Also plays the leader, which vouches for the capsules that a call names.
+//! Capsule support for scenarios, including the leader's attestation of the capsules that a call declares.
 
 use crate::{contents::Chunks, scenario::Bytes};
 use althing_protocol::{Hash, capsules, sys, v1};
@@ -6,15 +6,15 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// An instruction about capsules.
+/// A capsule instruction.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Capsules {
     /// Writes a record with `sys/put`.
     Put(Content),
-    /// Writes a record with `sys/capsules.write`, which reaches mounts.
+    /// Writes a record with `sys/capsules.write`, which also works under mounts.
     Write(Content),
-    /// Calls `run` of a contract. The name `#PATH` is the id of the capsule that was last put at PATH.
+    /// Calls a contract's `run` method. `#PATH` expands to the id of the capsule last put at PATH.
     Call {
         program: String,
         args: String,
@@ -28,17 +28,17 @@ pub(crate) enum Capsules {
 pub(crate) struct Content {
     path: String,
     chunks: Vec<Bytes>,
-    /// Another path makes the record a forgery.
+    /// The path to seal the record for. A different path simulates a forgery.
     sealed_for: Option<String>,
 }
 
-/// The capsules of a log while its scenario is read.
+/// Tracks capsules while a scenario is parsed.
 #[derive(Default)]
 pub(crate) struct Known {
     pub(crate) chunks: Chunks,
     /// The id of the last capsule with a valid seal at each path.
     ids: BTreeMap<String, Hash>,
-    /// The same before this entry: the leader sees no instruction of the entry that it prepares.
+    /// `ids` as of the previous entry, because the leader prepares an entry before any of its instructions run.
     ids_before: BTreeMap<String, Hash>,
     prepared: Option<v1::Prepared>,
 }
@@ -76,7 +76,7 @@ impl Known {
         Ok(record)
     }
 
-    /// Vouches for the capsules in `names`, and returns the names to use in the instruction.
+    /// Attests to the capsules in `names`, and returns the names to use in the instruction.
     fn prepare(&mut self, names: &[String]) -> Result<Vec<String>> {
         let nothing = || v1::Prepared { capsules: Vec::new(), key: b"corpus".to_vec() };
         let prepared = self.prepared.get_or_insert_with(nothing);

@@ -5,13 +5,13 @@ use std::fmt;
 /// The first line in which two runs differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Which step it is.
+    /// The step at which the runs differ.
     pub at: String,
     /// The differing text in the first and in the second run.
     pub parts: (String, String),
 }
 
-/// Finds the first difference between two runs, whose lines are as [`Line`](crate::Line) shows them.
+/// Finds the first difference between two runs, given as formatted [`Line`](crate::Line)s.
 pub fn first_difference<A: AsRef<str>, B: AsRef<str>>(
     ours: impl IntoIterator<Item = A>,
     theirs: impl IntoIterator<Item = B>,

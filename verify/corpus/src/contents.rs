@@ -1,5 +1,5 @@
-//! The bytes of capsules, in memory. The corpus checks the machine, so no chunk is encrypted, and the seal of a
-//! record is only its path.
+//! In-memory capsule storage. The corpus only tests the state machine, so chunks are unencrypted and a record's seal is
+//! just its path.
 
 use althing_machine::capsules::{Capsule, Contents, NewCapsule, Occasion, Piece, Reader, Writer};
 use althing_protocol::{
@@ -34,7 +34,7 @@ impl Chunks {
     }
 }
 
-/// The chunks of one run: those of its log, and those that contracts write.
+/// The chunk store for one run, with the log's chunks and those written by contracts.
 #[derive(Clone)]
 pub(crate) struct InMemory(Arc<Mutex<Chunks>>);
 

@@ -4,7 +4,7 @@ use crate::{Corpus, Log, LogBuilder, Step, guests::Guest, key};
 use althing_protocol::{sys, v1};
 use anyhow::Result;
 
-/// Guests that the log calls: programs of one image that call each other.
+/// Programs that the generated log calls. They share one image and call each other.
 const PROGRAMS: [&str; 3] = ["alpha", "beta", "gamma"];
 const AUTHORS: [&str; 4] = ["founder", "founder", "alice", "bob"];
 

@@ -1,4 +1,4 @@
-//! The guests of scenarios: WAT files in the corpus, and built components.
+//! Loads scenario guests from corpus WAT files or built components.
 
 use crate::{Corpus, read};
 use althing_protocol::Hash;
@@ -7,10 +7,10 @@ use serde::{Deserialize, de};
 use std::path::Path;
 use wit_parser::Resolve;
 
-/// A guest as a scenario names it: `NAME.wat` or `built:NAME`.
+/// A guest reference in a scenario: `NAME.wat` or `built:NAME`.
 #[derive(Clone, Debug)]
 pub(crate) enum Guest {
-    /// A file of `verify/corpus/guests`.
+    /// A WAT file in `verify/corpus/guests`.
     Text(String),
     /// `target/guests/NAME.wasm`.
     Built(String),
@@ -55,7 +55,7 @@ type Imports = &'static [(&'static str, &'static str, &'static str, &'static str
 
 /// The template that turns one kind of WAT guest into a component.
 struct Shape {
-    /// The package of its worlds, in `wit`. The name of each world ends with it.
+    /// The package in `wit` that defines the worlds, and the suffix of each world's name.
     package: &'static str,
     imports: Imports,
     prelude: &'static str,
@@ -110,13 +110,12 @@ const PLACEMENT: Shape = Shape { package: "placement", imports: &[], prelude: ""
 /// memory from 128 KiB up holds inputs.
 const PRELUDE: &str = include_str!("../guests/prelude.wat");
 
-/// The files of `verify/corpus/guests` that are parts of other guests.
+/// Files in `verify/corpus/guests` that are included in other guests.
 pub(crate) const PRELUDE_FILES: [&str; 3] =
     ["prelude.wat", "prelude-contract.wat", "prelude-actor.wat"];
 
-/// The component of a guest in text form: the fields of a core module that has a function
-/// `$run (param $method i32 i32) (param $args i32 i32) (result i32)`, or `$decide`, or else the functions
-/// of an actor.
+/// Builds a component from the WAT fields of a core module. These must define `$run (param $method i32 i32) (param
+/// $args i32 i32) (result i32)`, or `$decide`, or the actor functions.
 fn component(text: &str, corpus: &Corpus) -> Result<Vec<u8>> {
     let named = |name: &str| {
         text.split(|c: char| c.is_whitespace() || "()".contains(c)).any(|word| word == name)

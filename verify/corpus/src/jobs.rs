@@ -1,4 +1,4 @@
-//! The instructions `sys/jobs.*` and `sys/leases.*`, as scenarios write them.
+//! Scenario syntax for the `sys/jobs.*` and `sys/leases.*` instructions.
 
 use crate::making::with_names;
 use althing_protocol::{jobs, leases, v1};
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use v1::job_schedule::{Missed, Overlap};
 
 const SECOND_US: u64 = 1_000_000;
-/// Each author has one worker.
+/// The name of each author's only worker.
 const WORKER: &str = "worker";
 
 /// The entry index of each named step. A scenario refers to a fence by the name of the step that granted it.

@@ -40,10 +40,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The semantics numbers that this binary runs.
+/// The semantics versions that this binary supports.
 pub const NUMBERS: RangeInclusive<u32> = SEMANTICS_FIRST..=SEMANTICS;
 
-/// Where the parts of the corpus are: a checkout, or a copy of `corpus`, `wit` and `target/guests`.
+/// The corpus root: a checkout, or a copy of `corpus`, `wit` and `target/guests`.
 #[derive(Clone, Debug)]
 pub struct Corpus {
     root: PathBuf,
@@ -85,7 +85,7 @@ impl Corpus {
         self.logs(number).join(name).with_extension("expected")
     }
 
-    /// A hash over the directory of `number`, the guests of its scenarios, and their preludes.
+    /// Hashes the log directory for semantics `number`, together with its scenarios' guests and preludes.
     ///
     /// # Errors
     /// When a file cannot be read.

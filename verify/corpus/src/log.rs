@@ -8,7 +8,7 @@ use althing_sandbox::placement::Facts;
 use prost::Message;
 use std::collections::BTreeMap;
 
-/// When the first entry of a log is proposed: microseconds since the epoch, in 2023.
+/// Timestamp of a log's first entry, in microseconds since the Unix epoch (in 2023).
 const START_US: u64 = 1_700_000_000_000_000;
 /// The time between entries, in microseconds.
 const STEP_US: u64 = 1_000;
@@ -16,11 +16,11 @@ const STEP_US: u64 = 1_000;
 /// A log, and the components that its programs run.
 #[derive(Clone, Debug)]
 pub struct Log {
-    /// The encoded genesis of its realm.
+    /// The realm's encoded genesis.
     pub genesis: Vec<u8>,
-    /// Components, by the hash that entries name them with.
+    /// Components, keyed by the hash used in log entries.
     pub images: BTreeMap<Hash, Vec<u8>>,
-    /// The chunks of the capsules that entries put.
+    /// Chunk data for the capsules that the log writes.
     pub chunks: Chunks,
     /// The entries, starting at index 1, and the queries between them.
     pub steps: Vec<Step>,
@@ -34,14 +34,13 @@ pub enum Step {
     Entry(v1::Entry),
     /// A query on the state after the last entry. It is not logged, and every node gives the same answer.
     Query { caller: PublicKey, program: String, method: String, args: Vec<u8> },
-    /// The state of an actor after the last entry, which is not in the log either.
+    /// Reads an actor's current state. Not a log entry.
     Actor(String),
-    /// A decision of the placement program that is active after the last entry. A node decides alone, but
-    /// any other node must be able to repeat the decision.
+    /// Runs the active placement program. Only one node makes each decision, but all must be able to reproduce it.
     Decide { program: String, facts: Facts },
 }
 
-/// The key of `name`: the same in every log.
+/// Derives a deterministic key from `name`.
 pub fn key(name: &str) -> SecretKey {
     SecretKey::from_seed(&blake3::derive_key("althing corpus key", name.as_bytes()))
 }
@@ -63,8 +62,8 @@ pub struct LogBuilder {
 }
 
 impl LogBuilder {
-    /// A log that begins with the genesis of a realm named `name`, founded by the key `founder` on
-    /// the node with the key `node`, at the number `semantics`.
+    /// Starts a log for the realm `name` at version `semantics`. The founder's and first node's keys are derived from
+    /// the names `founder` and `node`.
     pub fn new(name: &str, semantics: u32) -> Self {
         let genesis = v1::Genesis {
             format: FORMAT,
@@ -82,7 +81,7 @@ impl LogBuilder {
         Self { name, realm, genesis, now_us: START_US, ..Self::default() }
     }
 
-    /// The realm.
+    /// Returns the realm id.
     pub(crate) fn realm(&self) -> RealmId {
         self.realm
     }
@@ -92,12 +91,12 @@ impl LogBuilder {
         self.index
     }
 
-    /// Adds a component, named by `hash` in instructions.
+    /// Adds a component that instructions can refer to by `hash`.
     pub fn image(&mut self, hash: Hash, component: Vec<u8>) {
         self.images.insert(hash, component);
     }
 
-    /// The next entry is proposed at `at_us`.
+    /// Sets the next entry's timestamp.
     pub fn set_time(&mut self, at_us: u64) {
         self.now_us = at_us;
     }
@@ -119,8 +118,8 @@ impl LogBuilder {
         session
     }
 
-    /// Signs instructions in the author's session `label`, with its next numbers, or from
-    /// `sequence` on.
+    /// Signs instructions in the author's session `label`. Numbering starts at `sequence`, or else continues from the
+    /// last batch.
     pub fn envelope(
         &mut self,
         author: &str,
@@ -152,27 +151,27 @@ impl LogBuilder {
         sign(&key, Batch { realm, author, session, sequence, instructions })
     }
 
-    /// The next entry holds `envelope`.
+    /// Appends an entry containing `envelope`.
     pub fn submit(&mut self, envelope: v1::Envelope) {
         self.submit_signed(v1::Signed { envelope: Some(envelope), ..v1::Signed::default() });
     }
 
-    /// The next entry holds an envelope, and the fields that the intake sets.
+    /// Appends an entry containing an envelope and the fields normally set by the intake.
     pub fn submit_signed(&mut self, signed: v1::Signed) {
         self.entry(v1::entry::Kind::Signed(signed));
     }
 
-    /// The next entry is a tick.
+    /// Appends a tick entry.
     pub fn tick(&mut self) {
         self.entry(v1::entry::Kind::Tick(v1::Tick {}));
     }
 
-    /// Adds a step as it is.
+    /// Appends `step` unchanged.
     pub fn push(&mut self, step: Step) {
         self.steps.push(step);
     }
 
-    /// The log.
+    /// Returns the finished log.
     pub fn finish(self) -> Log {
         let Self { genesis, images, steps, .. } = self;
         Log { genesis, images, chunks: Chunks::default(), steps }

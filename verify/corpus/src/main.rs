@@ -34,9 +34,9 @@ struct Args {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Lists the scenarios, and what each is for
+    /// List the scenarios and their purposes
     List,
-    /// Runs scenarios, or all of them and the generated log
+    /// Run scenarios [default: all, and the generated log]
     Run(Run),
 }
 
@@ -47,20 +47,20 @@ struct Run {
     /// The guest backend
     #[arg(long, default_value = "native")]
     backend: Engine,
-    /// Take instances from a pool, as a node does; needs address space
+    /// Use a node's pooling allocator; needs address space
     #[arg(long)]
     pool: bool,
-    /// Leave out the scenarios that run this guest of target/guests
+    /// Skip scenarios that use this guest from target/guests
     #[arg(long, value_name = "GUEST")]
     without: Vec<String>,
-    /// Compare with the lines that another machine printed, and print none
+    /// Compare with another machine's output instead of printing
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Engine {
-    /// This processor
+    /// Native code
     Native,
     /// The portable interpreter
     Portable,
@@ -125,7 +125,7 @@ impl Run {
         Runner::new(&EngineOptions { backend, pooling: self.pool, ..EngineOptions::default() })
     }
 
-    /// The chosen logs of the semantics `number`, with their names.
+    /// Returns the selected logs for semantics `number`, with their names.
     fn logs(&self, corpus: &Corpus, number: u32) -> Result<Vec<(String, Log)>> {
         let mut logs = Vec::new();
         for (name, scenario) in corpus.scenarios(number)? {

@@ -203,7 +203,7 @@ impl ScenarioCompiler {
 }
 
 impl Instruction {
-    /// The instructions of the program `actor`.
+    /// Builds an instruction for the `actor` program.
     fn of_actor(&self) -> Result<v1::Instruction> {
         Ok(match self.clone() {
             Self::Spawn { actor, program } => actor::spawn(actor, program),

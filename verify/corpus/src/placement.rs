@@ -12,7 +12,7 @@ pub(crate) struct Decide {
     path: String,
     #[serde(default)]
     size: u64,
-    /// The nodes have the ids from 1 to this number.
+    /// Number of nodes. Ids start at 1.
     #[serde(default)]
     nodes: u64,
     #[serde(default)]
@@ -39,7 +39,7 @@ impl Decide {
     }
 }
 
-/// All fields of `decision`, short enough for a line.
+/// Formats all fields of `decision` on one line.
 pub(crate) fn shown(decision: &Decision) -> String {
     let Decision { scheme, require, avoid, spread_by, compression, encryption } = decision;
     let mut words = vec![match scheme {

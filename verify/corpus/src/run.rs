@@ -16,7 +16,7 @@ use std::{
     thread,
 };
 
-/// How much of an output or error a line shows. The result chain covers all of it.
+/// Outputs and errors are truncated to this length for display. The result chain still hashes them in full.
 const SHOWN_BYTES_MAX: usize = 72;
 
 /// The result of one step. It displays as one line that is the same on every machine.
@@ -26,27 +26,27 @@ pub struct Line {
     pub at: String,
     /// One per instruction or query.
     pub outcomes: Vec<Outcome>,
-    /// Names and values: digest of the writes, chains, state hash.
+    /// Named hashes: the write digest, chains and state hash.
     pub digests: Vec<(&'static str, Hash)>,
 }
 
-/// How an instruction or a query ended.
+/// The outcome of an instruction or query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// `ok`, or the kind of the error.
     pub kind: &'static str,
-    /// Fuel it used.
+    /// Fuel consumed.
     pub fuel: u64,
-    /// Its output, or the text of the error.
+    /// The output or error message.
     pub bytes: Vec<u8>,
-    /// Topics of its events.
+    /// Topics of the emitted events.
     pub topics: Vec<String>,
 }
 
-/// A log that was run.
+/// The result of running a log.
 #[derive(Debug)]
 pub struct Ran {
-    /// One for each step, and one for the end.
+    /// One line per step, plus a final summary line.
     pub lines: Vec<Line>,
     /// The state after the last entry.
     pub state: View,
@@ -68,10 +68,10 @@ pub struct Runner {
 }
 
 impl Runner {
-    /// A runner with an engine of its own.
+    /// Creates a runner with its own engine.
     ///
     /// # Errors
-    /// When this machine cannot run such an engine.
+    /// If this machine does not support `options`.
     pub fn new(options: &EngineOptions) -> Result<Self> {
         Ok(Self { engine: Arc::new(Engine::new(options)?), images: Arc::default() })
     }
@@ -90,7 +90,7 @@ impl Runner {
     /// # Errors
     /// As [`Self::run`].
     pub fn run_flushing(&self, log: &Log, entries: u64) -> Result<Ran> {
-        // Programs nest: the thread needs the stack that a realm's apply thread has.
+        // Nested program calls need the same stack size as a realm's apply thread.
         thread::scope(|scope| {
             let thread = thread::Builder::new().stack_size(THREAD_STACK_BYTES);
             let running = thread.spawn_scoped(scope, || Node::new(log, self)?.run(log, entries))?;
@@ -219,7 +219,7 @@ impl Node {
     }
 }
 
-/// Compiles an image when it is first asked for.
+/// Compiles images lazily.
 struct Compiled {
     runner: Runner,
     components: BTreeMap<Hash, Vec<u8>>,

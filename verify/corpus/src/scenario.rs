@@ -36,34 +36,34 @@ pub struct Scenario {
 pub(crate) struct Text {
     /// Names the step, for a replay or as a fence.
     pub(crate) name: Option<String>,
-    /// The author; keys are made from names.
+    /// The author's name, from which the key is derived.
     #[serde(rename = "as", default = "founder")]
     pub(crate) author: String,
-    /// One of the author's sessions, opened when it is first named.
+    /// The session label. Sessions are opened on first use.
     #[serde(default)]
     pub(crate) session: String,
-    /// Instructions under one signature.
+    /// Instructions to sign as one batch.
     #[serde(default)]
     pub(crate) run: Vec<Instruction>,
-    /// The number of the first instruction, when it is not the next one.
+    /// Overrides the first instruction's sequence number.
     pub(crate) sequence: Option<u64>,
-    /// What is wrong with the envelope.
+    /// A defect to inject into the envelope.
     pub(crate) flaw: Option<Flaw>,
-    /// The field `semantics` of the entry, which the intake sets for a switch.
+    /// The entry's `semantics` field, which the intake sets when switching semantics.
     #[serde(default)]
     pub(crate) field: u32,
-    /// Sends the envelope of that step again.
+    /// Resends the named step's envelope.
     pub(crate) replay: Option<String>,
     /// Queries a program.
     pub(crate) query: Option<Query>,
     /// Reads the state of an actor.
     pub(crate) read: Option<String>,
-    /// Asks a placement program.
+    /// Runs a placement program.
     pub(crate) decide: Option<Decide>,
-    /// An entry in which only time passes.
+    /// Appends a tick entry.
     #[serde(default)]
     pub(crate) tick: bool,
-    /// The entry's time, when it is not a millisecond after the last one.
+    /// The entry's timestamp. Defaults to one millisecond after the previous entry.
     pub(crate) at_us: Option<u64>,
     /// Repeats the entry this many times, with consecutive sequence numbers.
     #[serde(default = "once")]
@@ -78,15 +78,15 @@ fn once() -> u32 {
     1
 }
 
-/// What is wrong with an envelope.
+/// A deliberate defect in an envelope.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Flaw {
-    /// Another key signed it.
+    /// Signed by the wrong key.
     Signature,
-    /// It is for another realm.
+    /// Addressed to another realm.
     Realm,
-    /// Its body is cut short.
+    /// The body is truncated.
     Body,
 }
 
@@ -115,7 +115,7 @@ impl Default for Bytes {
     }
 }
 
-/// An instruction: those of `sys` and `actor` by their methods, and `call` for the others.
+/// An instruction. `sys` and `actor` methods have their own variants, and other programs use `call`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Instruction {
@@ -165,7 +165,7 @@ pub(crate) enum Instruction {
         program: String,
         guest: String,
     },
-    /// Both of the above.
+    /// Stages and activates a package.
     Deploy(Package),
     Rollback {
         program: String,
@@ -280,7 +280,7 @@ pub(crate) struct Swap {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Grant {
-    /// A name, or a subject with a colon, or `any`.
+    /// The grantee: a key name, a full subject containing a colon, or `any`.
     pub(crate) to: String,
     pub(crate) program: String,
     pub(crate) method: String,
@@ -382,7 +382,7 @@ impl Scenario {
         self.guests.values().all(|guest| matches!(guest, Guest::Text(_)))
     }
 
-    /// The built guests that it runs.
+    /// Returns the built guests that this scenario uses.
     pub fn built_guests(&self) -> impl Iterator<Item = &str> {
         self.guests.values().filter_map(|guest| match guest {
             Guest::Text(_) => None,
@@ -390,7 +390,7 @@ impl Scenario {
         })
     }
 
-    /// The files of `verify/corpus/guests` that it runs.
+    /// Returns the WAT files in `verify/corpus/guests` that this scenario uses.
     pub(crate) fn text_guests(&self) -> impl Iterator<Item = &str> {
         self.guests.values().filter_map(|guest| match guest {
             Guest::Text(name) => Some(name.as_str()),

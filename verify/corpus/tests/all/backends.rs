@@ -24,7 +24,8 @@ fn others() -> Vec<(&'static str, EngineOptions, u64)> {
     ]
 }
 
-/// Only the most different configuration, for guests that are slow to compile.
+/// Returns only the interpreter configuration, which differs most from the default. Used for guests that are slow to
+/// compile.
 fn interpreter() -> Vec<(&'static str, EngineOptions, u64)> {
     let others = others().into_iter().take(1);
     others.map(|(how, options, flush_entries)| (how, cached(options), flush_entries)).collect()
@@ -81,7 +82,7 @@ fn backends_agree_on_a_generated_log() {
     check(&logs, &EngineOptions::default(), others());
 }
 
-/// Different seeds must produce different logs, or the test above would prove nothing.
+/// Different seeds must produce different logs, or comparing backends on generated logs would prove nothing.
 #[test]
 fn logs_are_generated_from_their_seeds() {
     let runner = Runner::new(&EngineOptions::default()).unwrap();

@@ -6,8 +6,8 @@ use althing_protocol::SEMANTICS;
 use althing_sandbox::EngineOptions;
 use std::{env, fs};
 
-/// The numbers that are in a release, each with the hash of its files. Never change a line: the
-/// hash shows if a scenario and its outcomes were changed together.
+/// Released semantics versions and the hashes of their files. Never edit an entry: the hash detects a scenario being
+/// changed along with its expected output.
 const FROZEN: &[(u32, &str)] =
     &[(1, "a82886a695af93885efa33bc3d1241b0b876b11107eebc4ebf0d3164199c6914")];
 
@@ -16,7 +16,7 @@ fn is_frozen(number: u32) -> bool {
 }
 
 #[test]
-fn the_files_of_released_numbers_are_unchanged() {
+fn corpus_files_for_released_semantics_are_unchanged() {
     for number in NUMBERS {
         let found = corpus().hash(number).unwrap().to_string();
         match FROZEN.iter().find(|(frozen, _)| *frozen == number) {
@@ -30,7 +30,7 @@ fn the_files_of_released_numbers_are_unchanged() {
     }
 }
 
-/// `ALTHING_BLESS=1` records the output of the newest number, unless it is frozen.
+/// `ALTHING_BLESS=1` re-records the latest semantics version's output, unless it is frozen.
 #[test]
 fn output_matches_the_golden_files() {
     let bless = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
@@ -58,7 +58,7 @@ fn output_matches_the_golden_files() {
     );
 }
 
-/// The newest number's output can be re-recorded, but these messages must match the released binary.
+/// The latest semantics version's output can be re-recorded, but these messages must match the released binary.
 #[test]
 fn semantics_1_rejects_new_worlds_with_its_released_messages() {
     const NO_IMPORT: &str = "component: imports `althing:contract/capsules@0.1.0`, which is not offered \

@@ -1,4 +1,4 @@
-//! The counter is the same program in every language.
+//! Tests that the counter contract behaves identically in every language.
 
 use crate::common::{cached, corpus};
 use althing_corpus::{NUMBERS, Ran, Runner};
@@ -13,7 +13,7 @@ struct Seen {
 }
 
 fn seen(ran: &Ran) -> Seen {
-    // The first two entries open the session and deploy, and name the image.
+    // Skip session setup and deployment, which refer to the language-specific image.
     let outcomes = ran.lines.iter().skip(2).flat_map(|line| &line.outcomes);
     // Error messages may differ between languages.
     let bytes = |kind, bytes: &Vec<u8>| if kind == "ok" { bytes.clone() } else { Vec::new() };

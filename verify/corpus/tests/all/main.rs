@@ -1,4 +1,4 @@
-//! The logs of the corpus, on each backend and in each language.
+//! Runs the corpus logs on each backend and in each language.
 #![allow(clippy::expect_used, clippy::unwrap_used)]
 
 mod backends;

@@ -1,16 +1,16 @@
-//! The binary on a simulated machine. An old binary runs only the first semantics number.
+//! Models the software version on a simulated machine. An old binary supports only the first semantics version.
 
 use althing_protocol::{SEMANTICS, SEMANTICS_FIRST};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The places where an old binary meets the switch.
+/// Where an old binary encountered newer semantics and halted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stop {
-    /// The entry of the switch.
+    /// The log entry that switches semantics.
     Entry,
-    /// A snapshot from after the switch.
+    /// A snapshot taken after the semantics switch.
     Snapshot,
-    /// The node's own state file, from after the switch.
+    /// The node's own state file, written after the semantics switch.
     State,
 }
 
@@ -20,7 +20,7 @@ struct State {
     stop: Option<Stop>,
 }
 
-/// Shared by the node and the driver. The driver installs a binary only while the node is down.
+/// A machine's installed version, shared with the simulation driver. Only changed while the node is down.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Binary(Arc<Mutex<State>>);
 
@@ -33,13 +33,13 @@ impl Binary {
         self.lock().is_old
     }
 
-    /// The highest semantics number that the binary runs.
+    /// Returns the highest semantics version that this binary supports.
     pub(crate) fn semantics(&self) -> u32 {
         if self.is_old() { SEMANTICS_FIRST } else { SEMANTICS }
     }
 
-    /// Whether the binary must stop at a `place` with the number `semantics`. Records the stop, so that the node's exit
-    /// is not reported as a violation.
+    /// Returns whether `semantics` is too new for this binary. If so, records `place`, so that the node's exit is not
+    /// reported as a violation.
     pub(crate) fn stops_at(&self, place: Stop, semantics: u32) -> bool {
         let stops = semantics > self.semantics();
         if stops {
@@ -48,7 +48,7 @@ impl Binary {
         stops
     }
 
-    /// The place where the binary has stopped since it was installed.
+    /// Returns where this binary first halted since installation, if it did.
     pub(crate) fn stop(&self) -> Option<Stop> {
         self.lock().stop
     }

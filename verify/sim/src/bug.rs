@@ -4,25 +4,25 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// A bug that can be switched on.
+/// An injectable bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
-    /// A flush is reported as done before it is.
+    /// A flush is acknowledged before it completes.
     AckBeforeFlush,
-    /// A read is answered without asking a quorum who leads.
+    /// A read is served without confirming leadership with a quorum.
     StaleRead,
     /// A vote is kept in memory only.
     LostVote,
-    /// A node that lost its disk comes back with the Raft id that it had.
+    /// A node that lost its disk rejoins with its old Raft id.
     ReusedId,
-    /// A snapshot carries no decided instructions.
+    /// Snapshots omit the session records that deduplicate instructions.
     LostSessions,
-    /// An old binary ignores the switch field and keeps running.
+    /// An old binary ignores a semantics switch and keeps running.
     IgnoredSwitch,
 }
 
 impl Bug {
-    /// All of them.
+    /// All injectable bugs.
     pub const ALL: [Self; 6] = [
         Self::AckBeforeFlush,
         Self::StaleRead,

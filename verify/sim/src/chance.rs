@@ -1,6 +1,6 @@
 //! Seeded random numbers, identical on every machine and in every version.
 
-/// A repeatable sequence (splitmix64).
+/// A deterministic random number generator (splitmix64).
 #[derive(Clone, Debug)]
 pub(crate) struct Chance(u64);
 
@@ -30,7 +30,7 @@ impl Chance {
         low + self.below(high - low + 1)
     }
 
-    /// True `percent` times in a hundred.
+    /// Returns true with a probability of `percent` %.
     pub(crate) fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

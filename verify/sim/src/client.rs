@@ -1,4 +1,4 @@
-//! Clients that write, increment and read. They resend the same bytes until they know the outcome.
+//! Simulated clients that write, increment and read. Each retries the identical request until it gets an outcome.
 
 use crate::chance::Chance;
 use crate::net::{Connection, Purpose};
@@ -17,7 +17,7 @@ use std::time::Duration;
 
 /// A request is resent after this long without a response.
 const REQUEST_TIMEOUT_MS: u64 = 600;
-/// Keys that the clients share.
+/// Number of keys shared by the clients.
 const KEYS: u64 = 3;
 /// The key that all clients increment.
 pub(crate) const COUNTER: &str = "/count";
@@ -27,7 +27,7 @@ pub(crate) struct Client {
     world: Arc<World>,
     key: SecretKey,
     chance: Chance,
-    /// The node that answered last, or the leader that it named.
+    /// The last node to respond, or the leader that it redirected to.
     target: Option<u64>,
     session: u64,
     next: u64,
@@ -76,7 +76,7 @@ impl Client {
         }
     }
 
-    /// Increments the counter, unless another client gets there first.
+    /// Increments the counter with compare-and-swap, which may lose to another client.
     async fn count(&mut self) {
         use v1::compare_and_swap::Expected;
         let stored = self.read(COUNTER).await;
@@ -174,7 +174,7 @@ pub(crate) fn written(outcome: &v1::Outcome) -> bool {
     matches!(outcome.result, Some(v1::outcome::Result::Output(_)))
 }
 
-/// The counter as it is stored: the entry that changed it last, and its value.
+/// Decodes the stored counter into its last modification index and value.
 pub(crate) fn count(stored: &[u8]) -> Option<(u64, u64)> {
     let pair = decode_pair(stored).ok()?;
     Some((pair.modify, u64::from_le_bytes(pair.value.try_into().ok()?)))

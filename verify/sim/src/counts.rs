@@ -1,14 +1,14 @@
-//! The summary of runs, which shows that the faults happen.
+//! Run statistics, used to confirm that faults are actually injected.
 
 use std::fmt::{self, Display};
 use std::ops::AddAssign;
 
-/// What a run did.
+/// Event counts for a simulation run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Instructions that clients know the outcome of.
+    /// Instructions acknowledged to clients.
     pub acknowledged: u64,
-    /// Linearizable reads that were answered.
+    /// Completed linearizable reads.
     pub reads: u64,
     /// Machines that crashed.
     pub crashes: u64,
@@ -18,17 +18,17 @@ pub struct Counts {
     pub leaders: u64,
     /// Entries that were applied.
     pub entries: u64,
-    /// Switches of the semantics.
+    /// Semantics switches.
     pub switches: u64,
-    /// Jobs that are done.
+    /// Completed jobs.
     pub jobs: u64,
-    /// Results that the realm refused, because their lease was over.
+    /// Job results rejected because their lease had expired.
     pub late_results: u64,
-    /// Old binaries that stopped at the entry of a switch.
+    /// Old binaries that halted at a semantics switch entry.
     pub stops_at_entry: u64,
-    /// Old binaries that refused a snapshot from after a switch.
+    /// Old binaries that rejected a snapshot with newer semantics.
     pub stops_at_snapshot: u64,
-    /// Old binaries that refused their state file from after a switch.
+    /// Old binaries that rejected a state file with newer semantics.
     pub stops_at_state: u64,
 }
 

@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     Outage,
     /// The machines are split in two groups.
     Partition,
-    /// Messages from one machine to others are lost; the other way they arrive.
+    /// A one-way partition drops a machine's outgoing messages.
     OneWay,
     /// The leader's incoming or outgoing messages are dropped.
     IsolateLeader,
@@ -38,9 +38,9 @@ pub(crate) enum Kind {
     Members,
     /// A machine loses its disk, and comes back as a new member.
     LoseDisk,
-    /// The leader hands over.
+    /// The leader transfers leadership.
     Transfer,
-    /// The realm switches to the newest semantics, or a machine gets the other binary.
+    /// The realm switches to the latest semantics, or a machine is upgraded or downgraded.
     Switch,
 }
 
@@ -85,16 +85,16 @@ pub(crate) enum Act {
     Wipe {
         machine: usize,
     },
-    /// A machine that is down gets the old binary, or the new one.
+    /// Installs the old or new binary on a stopped machine.
     Install {
         machine: usize,
         is_old: bool,
     },
     /// Drops messages for these `(from, to)` pairs. All other links work.
     Block(BTreeSet<(usize, usize)>),
-    /// The longest that a message takes.
+    /// Sets the maximum message latency.
     Latency(Duration),
-    /// How often a message breaks its link, in percent.
+    /// Sets the chance of link failure per message, in percent.
     Loss(u64),
 }
 
@@ -105,7 +105,7 @@ pub(crate) struct Faults {
     next: Duration,
     /// When the network heals.
     whole: Option<Duration>,
-    /// A machine that lost its disk, until it is a member again.
+    /// The machine that is recovering from disk loss, if any.
     lost: Option<usize>,
     pub(crate) switch: Switch,
 }
@@ -263,7 +263,8 @@ impl Faults {
         Some(Vec::new())
     }
 
-    /// Only after recovery from any earlier loss. Otherwise a quorum could be lost, along with acknowledged writes.
+    /// Destroys a disk, but only after recovery from any earlier loss. Otherwise a quorum and acknowledged writes could
+    /// be lost.
     fn lose_disk(&mut self, world: &World) -> Option<Vec<Act>> {
         if !world.jobs.is_idle() || self.lost.is_some_and(|lost| !is_voter(world, lost)) {
             return None;

@@ -1,4 +1,4 @@
-//! Many seeds, on several threads.
+//! Runs many seeds in parallel.
 
 use crate::simulation::{Options, Report, run};
 use std::ops::Range;
@@ -43,7 +43,7 @@ pub fn hunt(
     first.into_inner().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Threads that this machine runs at once.
+/// Returns the available parallelism.
 pub fn threads() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }

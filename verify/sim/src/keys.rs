@@ -13,12 +13,12 @@ pub(crate) fn founder() -> SecretKey {
     key(1, 0)
 }
 
-/// The key of a node: each membership has its own.
+/// Returns a node key. A machine gets a new one each time it joins.
 pub(crate) fn node(number: u64) -> SecretKey {
     key(2, number)
 }
 
-/// The secret half of an invitation.
+/// Returns an invitation's secret key.
 pub(crate) fn invite(number: u64) -> SecretKey {
     key(3, number)
 }

@@ -20,7 +20,7 @@ struct Found {
     content: Hash,
 }
 
-/// An instruction: author, session, sequence number.
+/// Identifies an instruction by author, session and sequence number.
 type Name = (PublicKey, u64, u64);
 
 #[derive(Debug, Default)]
@@ -30,14 +30,14 @@ struct Inner {
     written: BTreeMap<Id, (Option<Id>, blake3::Hash)>,
     /// Every entry that was ever applied.
     applied: BTreeMap<u64, Found>,
-    /// State hashes, at the entries where nodes flushed.
+    /// State hashes, keyed by the index at which they were flushed.
     states: BTreeMap<u64, Hash>,
-    /// Which run of which node led, by term and Raft id.
+    /// Maps (term, Raft id) to the leader's (machine, boot count).
     leaders: BTreeMap<(u64, u64), (usize, u64)>,
     /// Where each instruction took effect, with its outcome.
     executed: BTreeMap<Name, v1::Outcome>,
     counts: Counts,
-    /// The last entry of which a client knows the outcome.
+    /// Highest index acknowledged to a client.
     acknowledged_to: u64,
     /// For each key, the latest modifying entry that any client has seen.
     known: BTreeMap<Vec<u8>, u64>,
@@ -229,19 +229,19 @@ impl Ledger {
         }
     }
 
-    /// A client knows that `key` was changed by the entry `modify`.
+    /// Records that a client saw `key` modified at index `modify`.
     pub(crate) fn knows(&self, key: &[u8], modify: u64) {
         let mut inner = self.lock();
         let known = inner.known.entry(key.to_vec()).or_default();
         *known = (*known).max(modify);
     }
 
-    /// The entry that changed `key` last, as far as any client knows now.
+    /// Returns the latest modification index of `key` that any client has seen.
     pub(crate) fn known(&self, key: &[u8]) -> u64 {
         self.lock().known.get(key).copied().unwrap_or(0)
     }
 
-    /// Linearizability: a read that began when `floor` was known sees it, or something later.
+    /// Linearizability: a read must not return a version older than `floor`, the latest one seen when it started.
     pub(crate) fn read(&self, key: &[u8], floor: u64, modify: u64, node: u64) {
         let what = format_args!("reads {} of {modify}", key.escape_ascii());
         self.trace.detail(node, what);

@@ -4,11 +4,11 @@
 //! ```text
 //!   simulation    one run: steps, faults, and the checks after every step
 //!     |-- faults      what goes wrong, and when
-//!     |     `-- switch      old binaries, and the switch of the semantics
+//!     |     `-- switch      old binaries and semantics switches
 //!     |-- client, operator    the workload: writes, reads, membership changes
-//!     |-- node        one run of a node: log, replica, and what the realm does around them
+//!     |-- node        a node from start to crash: log, replica and background tasks
 //!     |     |-- net         the log's transport over turmoil's TCP
-//!     |     |-- replica     machine over state
+//!     |     |-- replica     the state machine and its store
 //!     |     `-- log_disk, state_disk    lose what was not synced
 //!     `-- ledger      invariants; the first violation ends the run
 //! ```

@@ -17,7 +17,7 @@ use tokio::sync::Notify;
 /// The maximum duration of a flush, in milliseconds.
 const FLUSH_MS_MAX: u64 = 20;
 
-/// The disk of a machine, until it is lost.
+/// A machine's log disk, which persists across restarts.
 #[derive(Default)]
 pub(crate) struct LogDisk(Mutex<Disk>);
 
@@ -30,14 +30,14 @@ struct Observed {
 }
 
 impl LogDisk {
-    /// A disk that may be defective.
+    /// Creates a disk, optionally with an injected bug.
     pub(crate) fn new(bug: Option<Bug>) -> Self {
         let disk = Self::default();
         disk.wipe(bug);
         disk
     }
 
-    /// Opens it for a node, and starts the task that flushes.
+    /// Opens the disk for a node, and spawns its flush task.
     pub(crate) fn open(
         &self,
         node: u64,
@@ -62,7 +62,7 @@ impl LogDisk {
         self.disk().crash(chance.next());
     }
 
-    /// The disk is gone: an empty one takes its place.
+    /// Replaces the disk with an empty one.
     pub(crate) fn wipe(&self, bug: Option<Bug>) {
         *self.disk() = Disk::new(Bugs {
             acknowledges_before_flush: bug == Some(Bug::AckBeforeFlush),

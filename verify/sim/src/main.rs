@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Lines of the trace that a failing seed prints.
+/// Number of trace lines printed for a failing seed.
 const LINES_SHOWN: usize = 40;
 
 /// Simulates a cluster, and stops at the first seed that violates an invariant
@@ -20,20 +20,19 @@ struct Args {
     /// The first seed
     #[arg(long, default_value_t = 0, value_name = "SEED", conflicts_with = "seed")]
     from: u64,
-    /// Runs this seed alone, twice, and compares
+    /// Run this seed twice and compare traces
     #[arg(long)]
     seed: Option<u64>,
     /// Prints the full trace
     #[arg(long, requires = "seed")]
     trace: bool,
-    /// Prints what the code itself logs, to standard error: a level, or a filter like `openraft=debug`
+    /// Log to stderr at this level, or with a filter like `openraft=debug`
     #[arg(long, requires = "seed", value_name = "FILTER")]
     log: Option<String>,
-    /// Switches a known bug on: ack-before-flush, stale-read, lost-vote, reused-id, lost-sessions
-    /// or ignored-switch
+    /// Inject a known bug: ack-before-flush, stale-read, lost-vote, reused-id, lost-sessions or ignored-switch
     #[arg(long, value_name = "NAME")]
     bug: Option<Bug>,
-    /// Threads to run on; one for each processor unless given
+    /// Number of threads [default: one per CPU]
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
 }

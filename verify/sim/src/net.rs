@@ -1,4 +1,4 @@
-//! The network between simulated nodes: the log's messages in frames over turmoil's TCP.
+//! The simulated network, which carries framed Raft messages over turmoil's TCP.
 
 use crate::power::Power;
 use crate::replica::Replica;
@@ -19,23 +19,23 @@ use turmoil::net::TcpStream;
 
 /// The port that every node listens on.
 pub(crate) const PORT: u16 = 4100;
-/// A machine that does not answer within this time is unreachable.
+/// Timeout after which a machine is considered unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// A snapshot that is not received and installed within this time is stuck.
+/// Timeout for transferring and installing a snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(3);
-/// Snapshots travel in pieces, so that a broken connection breaks them.
+/// Snapshot chunk size, small enough that a connection failure can interrupt a transfer.
 const PIECE_BYTES: usize = 2_048;
 
-/// What a connection is for: its first frame.
+/// The connection type, sent in the first frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// One message to the log, and its answer.
+    /// One Raft request and its response.
     Call,
-    /// Messages to the log, and their answers.
+    /// A stream of Raft requests and responses.
     Exchange,
-    /// An offer, the bytes of a snapshot, and an empty frame.
+    /// A snapshot transfer: the offer, the data, then an empty frame.
     Snapshot,
-    /// One request of a client, and its answer.
+    /// One client request and its response.
     Client,
     /// A request to the leader for the read index.
     Index,
@@ -45,7 +45,7 @@ impl Purpose {
     const ALL: [Self; 5] = [Self::Call, Self::Exchange, Self::Snapshot, Self::Client, Self::Index];
 }
 
-/// Which machine each Raft id lives on.
+/// Maps Raft ids to machines.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AddressBook(Arc<Mutex<BTreeMap<u64, usize>>>);
 
@@ -59,7 +59,7 @@ impl AddressBook {
     }
 }
 
-/// The name of a machine in the network.
+/// Returns a machine's hostname.
 pub(crate) fn host(machine: usize) -> String {
     format!("m{machine}")
 }
@@ -67,7 +67,7 @@ pub(crate) fn host(machine: usize) -> String {
 /// A framed connection.
 pub(crate) struct Connection {
     frames: Framed<TcpStream, LengthDelimitedCodec>,
-    /// The power of the local machine. `None` for clients.
+    /// The local machine's power state, or `None` for clients.
     power: Option<Power>,
 }
 
@@ -104,7 +104,7 @@ impl Connection {
         greeting().ok_or_else(|| io::Error::other("unknown greeting"))
     }
 
-    /// A machine without power sends nothing, and blocks until it is shut down.
+    /// Sends a frame. If the machine has lost power, blocks until it is shut down.
     pub(crate) async fn send(&mut self, frame: Bytes) -> io::Result<()> {
         if self.power.as_ref().is_some_and(|power| !power.is_on()) {
             return std::future::pending().await;
@@ -174,7 +174,7 @@ impl Drop for AbortOnDrop {
     }
 }
 
-/// How a simulated node reaches the others.
+/// A simulated node's Raft transport.
 #[derive(Clone)]
 pub(crate) struct Wire {
     pub(crate) from: u64,

@@ -1,4 +1,4 @@
-//! One run of a node: the real log, and what the realm does around it.
+//! A simulated node: the real Raft log, plus the request handling and background tasks that a realm adds.
 
 use crate::bug::Bug;
 use crate::net::{Connection, PORT, Purpose, Wire, host};
@@ -89,7 +89,7 @@ pub(crate) async fn run(world: Arc<World>, machine: usize) {
         Ok(running) => serve(&world, machine, running).await,
         Err(halt) => Err(io::Error::other(halt.0)),
     };
-    // A node may fail only without power, or if its binary is too old.
+    // A failure is a violation unless the node lost power or its binary is too old.
     if let Err(error) = result
         && power.is_on()
         && world.machines[machine].binary.stop().is_none()
@@ -283,7 +283,7 @@ async fn reconcile(world: Arc<World>, node: Running) {
     }
 }
 
-/// Proposes the ticks that end leases, while this node leads.
+/// Proposes ticks to expire leases while this node is the leader.
 async fn tick(world: Arc<World>, machine: usize, node: Running) {
     loop {
         Runtime::sleep(TICK_INTERVAL).await;
@@ -292,7 +292,7 @@ async fn tick(world: Arc<World>, machine: usize, node: Running) {
             && node.log.standing().leads
             && matches!(node.replica.machine.due(&node.replica.store.view(), now_us), Ok(Due::Now))
         {
-            // If the tick is lost, its work stays due.
+            // Ignore errors: the work is still due, so a lost tick is retried.
             let _ = node.log.propose(entry(now_us, v1::entry::Kind::Tick(v1::Tick {}))).await;
         }
     }
@@ -324,7 +324,7 @@ fn next_members(node: &Running) -> Option<(Ids, Ids)> {
     let everyone: Ids =
         if wanted.is_subset(&all) { wanted } else { all.union(&wanted).copied().collect() };
     let learners: Ids = everyone.difference(&voters).copied().collect();
-    // A leader that went away in the middle of a change has left two sets of voters.
+    // A leader that failed during a membership change may have left a joint configuration.
     let is_there = !now.is_joint && voters == now.voters && learners == now.learners;
     (!is_there && !voters.is_empty()).then_some((voters, learners))
 }
@@ -334,7 +334,7 @@ async fn compact(node: Running) {
     loop {
         Runtime::sleep(COMPACT_INTERVAL).await;
         if node.power.is_on() {
-            // A log that is busy with something else is compacted the next time.
+            // If the log is busy, compaction is retried on the next iteration.
             let last = node.log.last().ok().flatten().unwrap_or(0);
             let spare = last.saturating_sub(ENTRIES_KEEP);
             let _ = node.log.compact(spare.min(node.replica.store.durable().index)).await;

@@ -24,7 +24,7 @@ pub(crate) enum Job {
     Join { machine: usize, role: MemberRole },
     /// A member's role changes.
     Role { node: u64, role: MemberRole },
-    /// A membership ends. The machine may join again, as another member.
+    /// Removes a member. Its machine may rejoin under a new id.
     Remove { node: u64 },
     /// The realm switches to the newest semantics.
     Switch,
@@ -36,7 +36,7 @@ struct Queue {
     is_busy: bool,
 }
 
-/// Jobs, done one after another.
+/// The operator's task queue, processed sequentially.
 #[derive(Debug, Default)]
 pub(crate) struct Jobs(Mutex<Queue>);
 

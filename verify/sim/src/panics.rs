@@ -33,7 +33,7 @@ pub(crate) fn take() -> Option<String> {
     FIRST.take()
 }
 
-/// Panics on this thread are printed again.
+/// Restores normal panic output on this thread.
 pub(crate) fn release() {
     CATCHES.set(false);
 }

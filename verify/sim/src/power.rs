@@ -15,7 +15,7 @@ pub(crate) enum Crash {
 /// A crash that a future sync triggers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fuse {
-    /// Syncs that still succeed.
+    /// Number of syncs that succeed before the crash.
     pub(crate) syncs: u64,
     /// Whether the triggering sync takes effect.
     pub(crate) after: bool,
@@ -24,17 +24,17 @@ pub(crate) struct Fuse {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Counts the machine's starts. Handles from earlier runs are dead.
+    /// Boot count. Handles from earlier boots are invalid.
     run: u64,
     off: Option<Crash>,
     fuse: Option<Fuse>,
 }
 
-/// Shared by disks, network and driver.
+/// A machine's power state, shared by its disks, its network and the simulation driver.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Supply(Arc<Mutex<State>>);
 
-/// The supply as one run of the machine sees it.
+/// A handle to the power supply, valid for one boot.
 #[derive(Clone, Debug)]
 pub(crate) struct Power {
     supply: Supply,
@@ -70,7 +70,7 @@ impl Supply {
 }
 
 impl Power {
-    /// Which start of the machine this is.
+    /// Returns the boot count that this handle belongs to.
     pub(crate) fn run(&self) -> u64 {
         self.run
     }

@@ -1,4 +1,4 @@
-//! The real machine over the real state, driven as the realm does, without its threads.
+//! Drives the production state machine and store as a realm does, but on a single thread.
 
 use crate::binary::{Binary, Stop};
 use crate::bug::Bug;
@@ -31,7 +31,7 @@ const CACHE_BYTES: usize = 64 << 10;
 /// The genesis of the simulated realm. All seeds share it, so the initial state is built only once.
 pub(crate) struct InitialState {
     pub(crate) realm: RealmId,
-    /// The file of a state at entry 0.
+    /// Contents of the state file at index 0.
     image: Vec<u8>,
 }
 
@@ -72,7 +72,7 @@ fn options() -> Options {
     Options { cache_bytes: CACHE_BYTES, ..Options::default() }
 }
 
-/// The state of one run of a node.
+/// A node's state machine and store, reopened on each boot.
 pub(crate) struct Replica {
     pub(crate) machine: Machine,
     pub(crate) store: Store,
@@ -111,7 +111,7 @@ impl Verified {
     }
 }
 
-/// No program of the simulation has an image.
+/// An empty image store, since the simulation runs no WebAssembly programs.
 struct NoImages;
 
 impl Images for NoImages {
@@ -153,7 +153,7 @@ impl Replica {
         Ok(Self { machine, store, node, binary, power, ledger, bug, verified, inner })
     }
 
-    /// The bytes of the state at a position that was durable a moment ago.
+    /// Serialises a snapshot at a recently flushed position.
     pub(crate) fn snapshot_bytes(&self, at: &Position) -> io::Result<Vec<u8>> {
         let gone = || io::Error::other(format!("the state at entry {} is gone", at.index));
         let views = self.lock().views.clone();
@@ -163,7 +163,7 @@ impl Replica {
         Ok(bytes)
     }
 
-    /// Takes the bytes of a snapshot, to be installed.
+    /// Validates a received snapshot and stores it for installation.
     pub(crate) fn receive(&self, bytes: Vec<u8>) -> io::Result<SnapshotFile> {
         let header = snapshot::check(bytes.as_slice(), Some(&self.store.genesis()));
         let header = header.map_err(io::Error::other)?;
@@ -279,7 +279,7 @@ impl althing_log::Replica for Replica {
         Ok(SnapshotFile { position: position(&self.store.durable()), path: None })
     }
 
-    /// Nothing is written yet: the bytes are made when they are sent.
+    /// Returns a placeholder. The snapshot is serialised only when it is sent.
     async fn snapshot_file(&self) -> Result<SnapshotFile, Error> {
         let inner = self.lock();
         let newest = inner.views.last().map(|view| position(view.applied()));
@@ -304,7 +304,7 @@ impl althing_log::Replica for Replica {
     }
 }
 
-/// [`Bug::LostSessions`]: removes the decided instructions from the state.
+/// Injects [`Bug::LostSessions`] by deleting the records that deduplicate instructions.
 fn forget_decided(tip: &mut Tip) -> Result<(), Halt> {
     let view = tip.view();
     let page = view.scan("sys.decided", Bound::Unbounded, b"", usize::MAX, usize::MAX);

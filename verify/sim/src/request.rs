@@ -20,7 +20,7 @@ pub(crate) struct Answer {
     /// Why the request failed.
     #[prost(string, optional, tag = "1")]
     pub(crate) error: Option<String>,
-    /// The node that leads, as far as this one knows.
+    /// The current leader, if known.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) leader: Option<u64>,
     /// The result of the submitted instructions.
@@ -29,7 +29,7 @@ pub(crate) struct Answer {
     /// The value stored at the key.
     #[prost(bytes = "vec", optional, tag = "4")]
     pub(crate) stored: Option<Vec<u8>>,
-    /// The node that answers.
+    /// The responding node's id.
     #[prost(uint64, tag = "5")]
     pub(crate) node: u64,
 }

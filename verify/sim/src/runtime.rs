@@ -14,10 +14,10 @@ use std::io;
 use std::time::Duration;
 use tokio::task::LocalSet;
 
-/// What simulated nodes run on.
+/// The async runtime for simulated nodes.
 pub(crate) type Runtime = DeterministicRng<OneThread>;
 
-/// Tokio's runtime on the thread that turmoil gives it.
+/// A Tokio runtime confined to turmoil's thread.
 #[derive(Debug)]
 pub(crate) struct OneThread(TokioRuntime);
 

@@ -24,9 +24,9 @@ use std::time::Duration;
 
 /// Simulated time that one step takes.
 const STEP: Duration = Duration::from_millis(10);
-/// Machines, used or spare.
+/// Number of machines, including spares.
 const MACHINES: usize = 6;
-/// Clients that work on jobs.
+/// Number of job workers.
 const WORKERS: u64 = 2;
 /// The time limit for the initial members to join.
 const BEGIN_MAX: Duration = Duration::from_secs(20);
@@ -35,10 +35,10 @@ const FAULTS_MS: (u64, u64) = (4_000, 12_000);
 /// The time limit for all work to finish once the faults end.
 const HEAL_MAX: Duration = Duration::from_secs(30);
 
-/// What to run.
+/// Simulation options.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
-    /// A bug to switch on.
+    /// A bug to inject.
     pub bug: Option<Bug>,
     /// Whether to keep the trace.
     pub trace: bool,
@@ -47,7 +47,7 @@ pub struct Options {
 /// The result of a run.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// Its seed.
+    /// The run's seed.
     pub seed: u64,
     /// The violated invariant, if any.
     pub breach: Option<String>,
@@ -57,7 +57,7 @@ pub struct Report {
     pub trace: Vec<Line>,
     /// Statistics of the run.
     pub counts: Counts,
-    /// How long it took, in simulated time.
+    /// Elapsed simulated time.
     pub simulated: Duration,
 }
 
@@ -87,7 +87,7 @@ struct Run {
     faults: Faults,
     faults_for: Duration,
     first_voters: usize,
-    /// When machines that are down start again.
+    /// Scheduled restart time for each stopped machine.
     down: BTreeMap<usize, Duration>,
     blocked: BTreeSet<(usize, usize)>,
 }
@@ -358,7 +358,7 @@ fn has_converged(world: &World) -> bool {
     last >= Some(world.ledger.acknowledged_to()) && all.into_iter().all(|id| applied(id) == last)
 }
 
-/// All clients, and the operator, as one host.
+/// Runs all clients and the operator on one simulated host.
 async fn clients(world: Arc<World>) -> turmoil::Result {
     let mut tasks = Vec::new();
     let founder = Client::open(world.clone(), keys::founder(), world.chance(10)).await;

@@ -1,4 +1,4 @@
-//! The disk under the state: a file in memory that forgets what was not synced.
+//! The simulated state file, kept in memory. Unsynced writes can be lost in a crash.
 
 use crate::chance::Chance;
 use crate::power::{Crash, Power};
@@ -6,7 +6,7 @@ use althing_state::StorageBackend;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The smallest part of a write that a disk completes or loses.
+/// The disk's atomic write size.
 const SECTOR_BYTES: usize = 512;
 
 #[derive(Debug)]
@@ -19,7 +19,7 @@ enum Change {
 struct File {
     /// The synced contents.
     stable: Vec<u8>,
-    /// What reads see.
+    /// The current contents, including unsynced writes.
     current: Vec<u8>,
     /// Changes since the last sync.
     pending: Vec<Change>,
@@ -47,7 +47,7 @@ impl StateDisk {
             File { stable: image.to_vec(), current: image.to_vec(), pending: Vec::new() };
     }
 
-    /// What reads see.
+    /// Returns the current contents, including unsynced writes.
     pub(crate) fn image(&self) -> Vec<u8> {
         self.lock().current.clone()
     }

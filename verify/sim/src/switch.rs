@@ -1,7 +1,7 @@
-//! The switch of the semantics as a fault: old binaries, and crashes around the entry.
+//! Injects faults around a semantics switch: old binaries, and crashes near the switch entry.
 //!
-//! A real leader refuses the switch while a voter is old. The simulation does not ask the voters,
-//! because a voter can go back to the old binary right after its answer.
+//! A real leader refuses to switch while any voter runs an old binary. The simulation skips that check, because a voter
+//! could be downgraded right after passing it.
 
 use crate::chance::Chance;
 use crate::faults::{Act, DOWN_MS};
@@ -12,13 +12,13 @@ use crate::world::World;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
-/// How many machines begin with the old binary, in percent.
+/// Percentage of machines that start with the old binary.
 const OLD_PERCENT: u64 = 40;
-/// How often a node that stopped is started with the old binary again, in percent.
+/// Chance, in percent, that a halted node restarts without being upgraded.
 const AGAIN_PERCENT: u64 = 25;
-/// How many machines crash around the switch, in percent.
+/// Percentage of machines that crash during the semantics switch.
 const CRASH_PERCENT: u64 = 30;
-/// Such a machine crashes within this many syncs, of either the entry or the state after it.
+/// Maximum number of log or state syncs between the semantics switch and an injected crash.
 const CRASH_SYNCS: u64 = 16;
 
 /// Decides which machine has which binary, and when the realm switches.
@@ -33,14 +33,14 @@ impl Switch {
         Self { chance, is_ordered: false, are_fuses_armed: false }
     }
 
-    /// Gives some machines the old binary, before any node runs.
+    /// Installs the old binary on random machines before any node starts.
     pub(crate) fn mix_binaries(&mut self, world: &World) {
         for machine in &world.machines {
             machine.binary.install(self.chance.percent(OLD_PERCENT));
         }
     }
 
-    /// Tells the operator to switch, or gives one machine the other binary.
+    /// Requests the semantics switch, or upgrades or downgrades one machine.
     pub(crate) fn fault(&mut self, world: &World) -> Option<Vec<Act>> {
         if !self.is_ordered && self.chance.percent(75) {
             self.is_ordered = true;
@@ -51,7 +51,7 @@ impl Switch {
         Some(self.exchange(machine, !world.machines[machine].binary.is_old()).into())
     }
 
-    /// The consequences of the switch in the last step. They go on after the other faults end.
+    /// Returns follow-up actions for the semantics switch. These continue after other faults have stopped.
     pub(crate) fn due(&mut self, world: &World) -> Vec<Act> {
         let is_ending = world.is_ending.load(SeqCst);
         let is_switching = world.is_switching.load(SeqCst);
@@ -67,7 +67,7 @@ impl Switch {
                 let is_old = !is_ending && self.chance.percent(AGAIN_PERCENT);
                 acts.extend(self.exchange(machine, is_old));
             } else if leader == Some(machine) && binary.is_old() {
-                // An old leader would never propose the switch.
+                // Upgrade the leader, because an old binary would never propose the switch.
                 acts.extend(self.exchange(machine, false));
             }
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 /// One event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Simulated time, who, and what.
+    /// The event's simulated time, source and description.
     pub text: String,
     /// Whether this is a routine event: a message, entry or response.
     pub is_detail: bool,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use tokio::sync::Notify;
 
-/// The kind of channel.
+/// Marker type that selects this channel implementation.
 pub(crate) struct FifoWatch;
 
 struct Shared<T> {

@@ -1,4 +1,4 @@
-//! Jobs after the switch: clients ask for them and work on them, and each takes effect once.
+//! Job workload, run after the semantics switch. Clients submit and run jobs, and each must take effect exactly once.
 
 use crate::chance::Chance;
 use crate::client::{Client, written};
@@ -17,15 +17,15 @@ use std::time::Duration;
 /// The name of the job type and of each worker.
 const NAME: &str = "simulated";
 const PLACE: &str = "/results";
-/// How often a worker sleeps beyond its lease, in percent.
+/// Chance, in percent, that a worker stalls until its lease expires.
 const LATE_PERCENT: u64 = 20;
 
-/// The jobs that the realm has accepted, each with the entry of its result, as workers were told.
+/// Maps each accepted job to the log index of its acknowledged result, if any.
 #[derive(Debug, Default)]
 pub(crate) struct Results(Mutex<BTreeMap<u64, Option<u64>>>);
 
 impl Results {
-    /// Fails unless the node has each result from that entry and from no other.
+    /// Checks that each job's result was written only by the acknowledged entry.
     pub(crate) fn compare(&self, node: &Running) -> Result<(), String> {
         let view = node.replica.store.view();
         for (id, told) in self.lock().iter() {
@@ -52,7 +52,7 @@ fn key(id: u64) -> Vec<u8> {
     format!("{PLACE}/{id}").into()
 }
 
-/// A client that asks for jobs and does any client's jobs.
+/// A client that submits jobs and runs jobs from any client.
 pub(crate) struct Worker {
     pub(crate) world: Arc<World>,
     pub(crate) client: Client,
@@ -93,7 +93,7 @@ impl Worker {
         self.world.results.lock().entry(status.id).or_default();
     }
 
-    /// Repeats the offer each time, because a clock may have jumped since the last one.
+    /// Claims jobs. Re-registers the worker each time, because the clock may have jumped since the last claim.
     async fn claim(&mut self) -> Vec<v1::Job> {
         let types =
             vec![v1::JobType { name: NAME.into(), schema: "{}".into(), ..Default::default() }];

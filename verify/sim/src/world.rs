@@ -1,4 +1,4 @@
-//! What nodes, clients and the driver of one run share.
+//! State shared by a simulation's nodes, clients and driver.
 
 use crate::binary::Binary;
 use crate::bug::Bug;
@@ -28,9 +28,9 @@ pub(crate) struct Machine {
     pub(crate) supply: Supply,
     pub(crate) log_disk: LogDisk,
     pub(crate) state_disk: StateDisk,
-    /// Its clock offset, in microseconds.
+    /// Clock skew, in microseconds.
     pub(crate) clock_us: AtomicI64,
-    /// The Raft id of the node on it; none while it is spare.
+    /// The Raft id of this machine's node, or `None` for a spare.
     member: Mutex<Option<u64>>,
     running: Mutex<Option<Running>>,
 }
@@ -48,7 +48,7 @@ impl Machine {
         *self.member.lock().unwrap_or_else(PoisonError::into_inner) = member;
     }
 
-    /// The node that runs on it, once it is up.
+    /// Returns this machine's node, if it is running.
     pub(crate) fn running(&self) -> Option<Running> {
         self.running.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -82,15 +82,15 @@ pub(crate) struct World {
     pub(crate) verified: Verified,
     pub(crate) jobs: Jobs,
     pub(crate) results: Results,
-    /// Machines that the driver is to start.
+    /// Machines waiting to be started by the driver.
     pub(crate) to_start: Mutex<BTreeSet<usize>>,
     /// Machines whose node is no longer a member.
     pub(crate) to_retire: Mutex<BTreeSet<usize>>,
-    /// The first node has begun the realm's log.
+    /// Whether the first node has initialised the log.
     pub(crate) is_founded: AtomicBool,
-    /// The operator waits for the outcome of the switch.
+    /// Whether a semantics switch is in flight.
     pub(crate) is_switching: AtomicBool,
-    /// Clients start no new requests.
+    /// Set to stop clients from starting new requests.
     pub(crate) is_ending: AtomicBool,
     transfer_to: Mutex<Option<u64>>,
     /// Increments of the counter that were acknowledged.
@@ -118,7 +118,7 @@ impl World {
         })
     }
 
-    /// A sequence of numbers for one purpose.
+    /// Returns an independent random number generator for `purpose`.
     pub(crate) fn chance(&self, purpose: u64) -> Chance {
         Chance::new(self.settings.seed, purpose)
     }
@@ -127,7 +127,7 @@ impl World {
         self.settings.bug == Some(bug)
     }
 
-    /// What the clock of a machine shows.
+    /// Returns a machine's local time, including skew.
     pub(crate) fn clock_us(&self, machine: usize) -> u64 {
         let now = EPOCH_US + self.trace.now().as_micros() as u64;
         now.saturating_add_signed(self.machines[machine].clock_us.load(SeqCst))
@@ -144,7 +144,7 @@ impl World {
         machines.filter_map(|(n, machine)| Some((n, machine.running()?))).collect()
     }
 
-    /// Asks the leader to hand over to a voter.
+    /// Requests a leadership transfer to the voter `to`.
     pub(crate) fn transfer(&self, to: u64) {
         *self.transfer_to.lock().unwrap_or_else(PoisonError::into_inner) = Some(to);
     }

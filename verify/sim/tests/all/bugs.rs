@@ -1,4 +1,4 @@
-//! The simulation can fail: it finds each bug that is switched on.
+//! Tests that the simulation detects each injected bug.
 
 use althing_sim::{Bug, Options, hunt, threads};
 
@@ -9,31 +9,31 @@ fn check(bug: Bug, seeds_max: u64) {
 }
 
 #[test]
-fn ack_before_flush() {
+fn detects_ack_before_flush() {
     check(Bug::AckBeforeFlush, 100);
 }
 
 #[test]
-fn stale_read() {
+fn detects_stale_read() {
     check(Bug::StaleRead, 100);
 }
 
 #[test]
-fn lost_vote() {
+fn detects_lost_vote() {
     check(Bug::LostVote, 400);
 }
 
 #[test]
-fn reused_id() {
+fn detects_reused_raft_id() {
     check(Bug::ReusedId, 200);
 }
 
 #[test]
-fn lost_sessions() {
+fn detects_lost_sessions() {
     check(Bug::LostSessions, 200);
 }
 
 #[test]
-fn ignored_switch() {
+fn detects_ignored_semantics_switch() {
     check(Bug::IgnoredSwitch, 100);
 }

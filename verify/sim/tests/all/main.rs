@@ -1,4 +1,4 @@
-//! The simulation finds each known bug, and nothing else.
+//! Tests that the simulation detects injected bugs and passes without them.
 #![allow(clippy::expect_used, clippy::unwrap_used)]
 
 mod bugs;

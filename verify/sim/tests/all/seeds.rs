@@ -21,7 +21,7 @@ fn all_invariants_hold() {
 }
 
 #[test]
-fn a_seed_gives_the_same_run() {
+fn same_seed_produces_the_same_trace() {
     for seed in 1_000..1_012 {
         let options = Options { trace: true, ..Options::default() };
         let one = run(seed, options);

@@ -1,7 +1,7 @@
-//! `cargo xtask test-arm`: the corpus on another processor.
+//! `cargo xtask test-arm`: checks that the corpus gives the same results on aarch64.
 //!
-//! The logs run here first, and their lines go to a file. Then the same program, built for aarch64,
-//! runs them under an emulator and compares: entry by entry, outcomes, fuel and digests.
+//! The corpus first runs natively and its output is saved. An aarch64 build then reruns it under an emulator, comparing
+//! each entry's outcomes, fuel and digests.
 
 use crate::{
     Result,
@@ -78,14 +78,14 @@ pub(crate) fn without_slow_guests() -> Vec<&'static str> {
     SLOW_GUESTS.iter().flat_map(|guest| ["--without", guest]).collect()
 }
 
-/// The corpus on this machine, as the tests of the workspace build it.
+/// Returns a command for the native debug build of the corpus runner.
 fn corpus() -> Command {
     let mut command = Command::new(target_dir().join("debug/althing-corpus"));
     command.arg("--root").arg(root());
     command
 }
 
-/// Runs the corpus on this machine, and writes its lines.
+/// Runs the corpus natively, and writes its output to `lines`.
 pub(crate) fn record(lines: &Path, options: &[&str]) -> Result<()> {
     run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing-corpus"]))?;
     let file = File::create(lines).map_err(|error| format!("{}: {error}", lines.display()))?;

@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: builds, then measures.
+//! `cargo xtask bench`: builds and runs the benchmarks.
 
 use crate::{
     Result,
@@ -14,19 +14,19 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Extism has a workspace of its own, so that its engine stays apart from ours.
+/// The Extism benchmark is a separate workspace, to isolate its WebAssembly engine from ours.
 pub(crate) const EXTISM: &str = "verify/bench/extism/Cargo.toml";
-/// The programs of workerd and Restate, and a `package.json` with the versions of both.
+/// Directory with the workerd and Restate test programs, and a `package.json` that pins both versions.
 const PEERS: &str = "verify/bench/peers";
 
-/// Builds the programs, the guests and the bench, and runs the bench, which gets `args`.
+/// Builds the binaries and guests, then runs the benchmarks with `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     if args == ["promises"] {
         return promises::judge();
     }
     eprintln!("building althing and the bench, optimised: minutes, the first time");
-    // The bench adds no feature to a crate of `althing`. So one build gives the binary that users build, and
-    // compiles the engine once.
+    // Build both together to compile the engine only once. The bench enables no extra features, so `althing` matches a
+    // normal build.
     let beside_althing =
         ["build", "--locked", "--release", "--package", "althing-cli", "--package"];
     run(cargo().args(beside_althing).arg("althing-bench"))?;
@@ -40,7 +40,7 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     eprintln!("building the guests");
     let release = target_dir().join("release");
     guests::build(&release.join("althing"))?;
-    // Most sections need no model, and must run without a network.
+    // Only warn, because most sections need no model and must work offline.
     if let Err(reason) = model::provide() {
         eprintln!("no models for the sections extensions and receipts: {reason}");
     }
@@ -53,7 +53,7 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     run(bench.arg("--guests").arg(guests::out()).args(args))
 }
 
-/// Installs workerd and Restate where the bench looks for them, with a Node.js for Restate's SDK.
+/// Installs workerd and Restate for the benchmarks, plus Node.js for Restate's SDK.
 fn install_peers() -> Result<()> {
     eprintln!("installing workerd and Restate with npm, to compare with: 600 MiB, the first time");
     let dir = root().join("target/tools/peers");
@@ -61,12 +61,12 @@ fn install_peers() -> Result<()> {
         .and_then(|()| fs::copy(root().join(PEERS).join("package.json"), dir.join("package.json")))
         .map_err(|error| format!("{}: {error}", dir.display()))?;
     let mut npm = Command::new("npm");
-    // The binaries need no script, and one of Restate's would report the installation.
+    // Skip install scripts. They are not needed, and one of Restate's sends telemetry.
     npm.args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
     run(npm.arg("--prefix").arg(dir).env("PATH", tools::path()).stdout(Stdio::null()))
 }
 
-/// Whether `args` have one of the `names` of a section, or ask for all sections.
+/// Returns whether `args` select one of the sections in `names`, or all sections.
 fn measures(args: &[OsString], names: &[&str]) -> bool {
     args.iter().any(|arg| names.iter().any(|name| arg == name))
         || args.iter().all(|arg| arg == "--" || arg == "--quick")
@@ -78,7 +78,7 @@ mod tests {
     use crate::command::output;
 
     #[test]
-    fn the_bench_adds_no_feature_to_the_binary_that_it_measures() -> Result<()> {
+    fn bench_does_not_enable_extra_features_in_althing() -> Result<()> {
         let crates = |more: &[&str]| {
             let mut tree = cargo();
             tree.args(["tree", "--locked", "--edges", "normal,no-proc-macro", "--prefix", "none"]);

@@ -1,4 +1,4 @@
-//! `cargo xtask test-board`: the Debian package for arm64, on an emulated board with 512 MB.
+//! `cargo xtask test-board`: tests the arm64 Debian package on an emulated board with 512 MB of RAM.
 //!
 //! This file gathers the files for the board. The steps are in `dist/board/run.sh`.
 
@@ -63,7 +63,7 @@ fn gather(package: &Path, trial: &Path) -> Result<()> {
     fs::create_dir_all(trial).map_err(failed)?;
     run(Command::new("cp").arg(package).arg(trial.join("althing.deb")))?;
     arm::record(&trial.join("lines.txt"), &arm::without_slow_guests())?;
-    // With the features of the command line, the corpus reuses the crates that `dist` has compiled.
+    // Match the CLI's features, so that the corpus build reuses the crates compiled by `dist`.
     let dir = target_dir().join("cross");
     let mut build = AARCH64.cargo_build(&dir)?;
     build.args(["--release", "--no-default-features", "--bin", "althing-corpus"]);

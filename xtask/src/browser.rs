@@ -1,4 +1,4 @@
-//! The page: its checks, its tests in a real browser, and the pictures of the manual.
+//! Web UI tasks: checks, browser tests and screenshots for the manual.
 
 use crate::{
     Result,
@@ -14,10 +14,10 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Names the browser, where it is not `chromium` in the path.
+/// Environment variable that overrides the browser. Defaults to `chromium` in `PATH`.
 const BROWSER: &str = "CHROMIUM";
 
-/// Installs the tools that check and test the page.
+/// Installs the tools needed to check and test the web UI.
 pub(crate) fn provide() -> Result<()> {
     node::provide()?;
     if works(Command::new(browser()).arg("--version")) {
@@ -32,13 +32,13 @@ pub(crate) fn provide() -> Result<()> {
     )
 }
 
-/// Installs the packages of the page, as its lock file names them.
+/// Installs the web UI's npm dependencies from its lock file.
 pub(crate) fn install() -> Result<()> {
     let mut npm = npm();
     run(npm.args(["ci", "--no-audit", "--no-fund", "--loglevel=error"]).stdout(Stdio::null()))
 }
 
-/// Runs a script of the page's `package.json`, with the binary `althing`.
+/// Builds a command that runs one of the web UI's npm scripts against the given `althing` binary.
 pub(crate) fn script(name: &str, althing: &Path) -> Command {
     let mut npm = npm();
     npm.args(["run", "--silent", name]).env("ALTHING_BIN", althing);

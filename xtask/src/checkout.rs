@@ -11,7 +11,7 @@ use std::{
     sync::OnceLock,
 };
 
-/// Set for the process of a step, whose cargo would otherwise wait for another step's cargo.
+/// Environment variable that makes a test step skip building `althing`, which would block on another step's cargo.
 pub(crate) const ALTHING_IS_BUILT: &str = "XTASK_ALTHING_IS_BUILT";
 
 /// The checkout that `xtask` was built from.
@@ -20,7 +20,7 @@ pub(crate) fn root() -> PathBuf {
     xtask.parent().unwrap_or(xtask).to_owned()
 }
 
-/// A place among the sources of the packages, such as `guests/counter`.
+/// Resolves a path under `packages/`, such as `guests/counter`.
 pub(crate) fn package_source(path: &str) -> PathBuf {
     root().join("packages").join(path)
 }
@@ -31,18 +31,17 @@ pub(crate) fn target_dir() -> PathBuf {
     root().join(dir)
 }
 
-/// The cargo that runs `xtask`, in the checkout. The build script of the page finds Node.js in its
-/// path.
+/// Returns a cargo command for the checkout, with Node.js in `PATH` for the web UI's build script.
 pub(crate) fn cargo() -> Command {
     cargo_at(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// As [`cargo`], with the cargo of another toolchain.
+/// Like [`cargo`], but with the given cargo executable.
 pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = Command::new(program);
     cargo.current_dir(root()).env("PATH", tools::path());
-    // These describe `xtask`, or a test. The build script of ring watches them, so a change between `cargo xtask` and
-    // plain `cargo` would compile ring anew, and everything above it.
+    // Clear variables inherited from cargo. ring's build script tracks them, so alternating between `cargo xtask` and
+    // plain `cargo` would rebuild ring and its dependents.
     for (name, _) in env::vars_os() {
         if ["CARGO_PKG_", "CARGO_MANIFEST_", "OUT_DIR"]
             .iter()
@@ -60,7 +59,7 @@ pub(crate) fn release_althing() -> Result<PathBuf> {
     Ok(target_dir().join("release/althing"))
 }
 
-/// Builds all programs of the workspace as the tests use them.
+/// Builds all workspace binaries for use by tests.
 pub(crate) fn build_programs() -> Result<()> {
     run(cargo().args(["build", "--locked", "--workspace", "--bins"]))
 }
@@ -76,7 +75,7 @@ pub(crate) fn debug_althing() -> Result<PathBuf> {
     BUILT.get_or_init(build).clone().map(|()| target_dir().join("debug/althing"))
 }
 
-/// Git, in the checkout.
+/// Returns a git command that runs in the checkout.
 pub(crate) fn git() -> Command {
     let mut git = Command::new("git");
     git.current_dir(root());
@@ -91,7 +90,7 @@ pub(crate) fn lock(file: &Path) -> Result<File> {
     Ok(held)
 }
 
-/// Adds `path` to an error of the file system.
+/// Prefixes an I/O error with `path`.
 pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> String {
     move |error| format!("{}: {error}", path.display())
 }

@@ -6,7 +6,7 @@ use std::{
     time::Instant,
 };
 
-/// Announces `what`, does the `work`, and prints the time that it took.
+/// Runs `work`, printing the heading `what` before and the elapsed time after.
 pub(crate) fn step<T>(what: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
     eprintln!("== {what}");
     let begun = Instant::now();
@@ -21,7 +21,7 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
     if status.success() { Ok(()) } else { Err(format!("{}: {status}", line(command))) }
 }
 
-/// Runs `command` without showing its output. If it fails, the error has its last message.
+/// Runs `command` silently. On failure, the error includes its last message.
 pub(crate) fn quietly(command: &mut Command) -> Result<()> {
     let output = command.output().map_err(|error| unstarted(command, &error))?;
     if output.status.success() {
@@ -38,7 +38,7 @@ pub(crate) fn works(command: &mut Command) -> bool {
     command.status().is_ok_and(|status| status.success())
 }
 
-/// The output of `command` on stdout.
+/// Runs `command` and returns its stdout.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
     let output =
         command.stderr(Stdio::inherit()).output().map_err(|error| unstarted(command, &error))?;
@@ -52,7 +52,7 @@ pub(crate) fn unstarted(command: &Command, error: &std::io::Error) -> String {
     format!("{}: cannot be started: {error}", line(command))
 }
 
-/// A command as a person would type it.
+/// Formats `command` as a shell command line.
 pub(crate) fn line(command: &Command) -> String {
     let words = std::iter::once(command.get_program()).chain(command.get_args());
     let quoted = words.map(|word| {

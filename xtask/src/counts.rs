@@ -1,4 +1,4 @@
-//! How many tests passed and failed, read from the output of a test runner.
+//! Parses pass and fail counts from test runner output.
 
 use std::{ops::AddAssign, time::Duration};
 
@@ -65,7 +65,7 @@ impl Runner {
     }
 }
 
-/// The test and its time, in a line of nextest like `PASS [ 1.250s] (3/9) althing-log::all a::b`.
+/// Parses the test name and duration from a nextest line like `PASS [ 1.250s] (3/9) althing-log::all a::b`.
 pub(crate) fn nextest_time(line: &str) -> Option<(&str, Duration)> {
     let (seconds, rest) = line.trim_start().strip_prefix("PASS [")?.split_once("s] ")?;
     let test = rest.split_once(") ").map_or(rest, |(_, test)| test);
@@ -77,7 +77,7 @@ mod tests {
     use super::{Duration, Runner, Tested, nextest_time};
 
     #[test]
-    fn the_time_of_a_test_is_read() {
+    fn parses_test_durations() {
         let time = nextest_time("        PASS [   1.250s] (  3/900) althing-log::all a::b");
         assert_eq!(time, Some(("althing-log::all a::b", Duration::from_millis(1250))));
         assert_eq!(nextest_time("        SLOW [> 60.000s] althing-log::all a::b"), None);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn every_runner_is_understood() {
+    fn parses_the_summary_of_every_runner() {
         let cargo = Runner::Cargo;
         check(cargo, "test result: ok. 12 passed; 0 failed; 3 ignored", Some((12, 0)));
         check(cargo, "test result: FAILED. 1 passed; 2 failed; 0 ignored", Some((1, 2)));

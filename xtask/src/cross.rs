@@ -1,9 +1,9 @@
-//! Building for another processor, and running the result under an emulator.
+//! Cross-compilation, and running the result under an emulator.
 //!
 //! The build needs a standard library for the target. The first of these that works is taken:
 //!
 //! 1. the user's own toolchain, when it has the target;
-//! 2. the same after `rustup target add`, when there is rustup;
+//! 2. that toolchain after `rustup target add`, if rustup is installed;
 //! 3. Debian's packages, which ship the library as source, so it is built too.
 
 use crate::{
@@ -18,15 +18,15 @@ use std::{
     process::Command,
 };
 
-/// The compiler, and the standard library as source.
+/// Debian packages for the Rust toolchain and standard library source.
 const RUST_PACKAGES: [&str; 3] = ["rustc-web", "cargo-web", "rust-web-src"];
 
-/// A processor for which Althing is built.
+/// A supported CPU architecture.
 #[derive(Clone, Copy)]
 pub(crate) struct Processor {
-    /// As `uname -m` prints it.
+    /// The architecture name, as printed by `uname -m`.
     pub(crate) name: &'static str,
-    /// As Debian calls it.
+    /// The Debian architecture name.
     pub(crate) architecture: &'static str,
     /// Debian's packages with the linker, the C library and the emulator.
     packages: [&'static str; 3],
@@ -44,7 +44,7 @@ pub(crate) const AARCH64: Processor = Processor {
 };
 
 impl Processor {
-    /// Whether this machine has this processor.
+    /// Returns whether this is the host architecture.
     pub(crate) fn is_here(self) -> bool {
         self.name == env::consts::ARCH
     }
@@ -61,7 +61,7 @@ impl Processor {
         format!("{}-linux-gnu-gcc", self.name)
     }
 
-    /// The program `name` of binutils, for files of this processor.
+    /// Returns the binutils tool `name` for this architecture.
     pub(crate) fn binutil(self, name: &str) -> Command {
         match self.is_here() {
             true => Command::new(name),
@@ -69,7 +69,7 @@ impl Processor {
         }
     }
 
-    /// Runs `binary`. On a machine with another processor, the emulator runs the binary.
+    /// Builds a command that runs `binary`, under the emulator if necessary.
     pub(crate) fn command(self, binary: &Path) -> Command {
         if self.is_here() {
             return Command::new(binary);
@@ -89,7 +89,7 @@ impl Processor {
         self.cargo("build", dir)
     }
 
-    /// As [`Self::cargo_build`], with another `command` of cargo.
+    /// Like [`Self::cargo_build`], but for any cargo subcommand.
     pub(crate) fn cargo(self, command: &str, dir: &Path) -> Result<Command> {
         self.provide_tools()?;
         let target = self.target();
@@ -116,7 +116,7 @@ impl Processor {
     }
 }
 
-/// The cargo that has, or builds, a standard library for `target`.
+/// Finds a toolchain that has or can build the standard library for `target`.
 fn toolchain(target: &str) -> Result<Command> {
     if has_target(target) {
         return Ok(cargo());

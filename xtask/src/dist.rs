@@ -1,8 +1,8 @@
 //! `cargo xtask dist`: binaries, Debian packages, man pages, completions, SBOMs and checksums, in `target/dist`.
 //!
-//! Each processor gets `althing` twice. The single file is static, so it runs on any Linux. The binary in the Debian
-//! package uses the system's C library, so it gets that library's updates and finds names like `pi.local`.
-//! `althing-models` uses no network, so its static file serves both.
+//! `althing` is built twice per architecture. The standalone binary is static, so it runs on any Linux. The Debian
+//! package links to the system C library, so it gets that library's updates and can resolve names like `pi.local`.
+//! `althing-models` does no networking, so both use its static build.
 
 mod deb;
 mod manual;
@@ -27,7 +27,7 @@ use std::{
 
 const USAGE: &str = "usage: cargo xtask dist [x86_64|aarch64] [--profile NAME | --binary FILE]";
 const MODELS: &str = "althing-models";
-/// Each shell, and the place of its completions below `share/`.
+/// Each shell's completion file path under `share/`.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "bash-completion/completions/althing"),
     ("fish", "fish/vendor_completions.d/althing.fish"),
@@ -37,9 +37,9 @@ const COMPLETIONS: [(&str, &str); 3] = [
 /// The origin of the binaries.
 #[derive(Debug, PartialEq)]
 enum Source {
-    /// Cargo builds the binaries with this profile, and the guests too.
+    /// Build the binaries with this cargo profile, and build the guests.
     Profile(String),
-    /// A binary for this machine's processor. `cargo xtask guests` has built the guests.
+    /// Use a prebuilt native binary, and the guests from an earlier `cargo xtask guests`.
     Binary(PathBuf),
 }
 
@@ -137,12 +137,12 @@ fn parse(args: &[OsString]) -> Result<(Vec<Processor>, Source)> {
 
 /// Returns an `althing` that runs on this machine, after using it to build the guests.
 fn prepare(source: &Source, work: &Path) -> Result<PathBuf> {
-    // The next build replaces cargo's file.
+    // Use a copy, because the next build overwrites cargo's output.
     let tool = work.join("althing");
     match source {
         Source::Binary(file) => copy(file, &tool)?,
         Source::Profile(_) => {
-            // Without Node.js the build succeeds too, and the binary lacks the page.
+            // Without Node.js, the build would succeed but omit the web UI.
             node::provide()?;
             copy(&debug_althing()?, &tool)?;
             guests::build(&tool)?;
@@ -162,7 +162,7 @@ fn compile(
         cargo.args(["rustc", "--locked"]);
         (cargo, target_dir())
     } else {
-        // The compiler may be another one, and must not replace the files of `target/release`.
+        // Use a separate directory, so that a different toolchain cannot overwrite `target/release`.
         let dir = target_dir().join("cross");
         (processor.cargo("rustc", &dir)?, dir.join(processor.target()))
     };
@@ -180,7 +180,7 @@ fn strip(processor: Processor, built: &Path, binary: &Path) -> Result<()> {
     run(processor.binutil("strip").arg("-o").arg(binary).arg(built))
 }
 
-/// Has `binary` compile the interpreter of plugins, for every processor of its kind. A board lacks the memory for that.
+/// Uses `binary` to precompile the plugin interpreter for a baseline CPU. Small boards lack the memory to compile it.
 fn compile_interpreter(processor: Processor, binary: &Path, image: &Path) -> Result<()> {
     let interpreter = root().join("target/plugins/python.wasm");
     let mut compile = processor.command(binary);
@@ -191,7 +191,7 @@ fn compile_interpreter(processor: Processor, binary: &Path, image: &Path) -> Res
     if ended.status.success() {
         return Ok(());
     }
-    // The other lines are progress reports.
+    // Drop numeric lines, which are progress reports.
     let said = String::from_utf8_lossy(&ended.stderr);
     let reason: Vec<_> = said.lines().filter(|line| line.parse::<u32>().is_err()).collect();
     Err(format!("{}: {}: {}", interpreter.display(), ended.status, reason.join("\n")))
@@ -217,7 +217,7 @@ fn document(tool: &Path, share: &Path, out: &Path) -> Result<()> {
     run(tar.arg(out.join("althing-share.tar.gz")).arg("-C").arg(share).arg("."))
 }
 
-/// The crates' version, with the time of the last commit. So dpkg takes a later commit as an upgrade.
+/// Returns the crate version plus the last commit's timestamp, so that dpkg treats later commits as upgrades.
 fn version() -> String {
     let mut git = Command::new("git");
     git.args(["log", "-1", "--date=format-local:%Y%m%d%H%M%S", "--format=+git%cd.%h"]);
@@ -225,7 +225,7 @@ fn version() -> String {
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.trim())
 }
 
-/// Returns the names of all files in `out`.
+/// Writes the checksum file, and returns the names of all files in `out`.
 fn write_checksums(out: &Path) -> Result<Vec<OsString>> {
     let files = fs::read_dir(out).and_then(|files| files.map(|it| Ok(it?.file_name())).collect());
     let mut files: Vec<_> = files.map_err(at(out))?;

@@ -1,4 +1,4 @@
-//! `cargo xtask fuzz`: runs libFuzzer on our own parsers of outside input.
+//! `cargo xtask fuzz`: runs libFuzzer on our parsers for untrusted input.
 //!
 //! Each target is a unit test of its crate: see `crates/tools/fuzz`. Only that crate is compiled again.
 
@@ -36,7 +36,7 @@ const TARGETS: [Target; 5] = [
 
 const TEST_ARGS: [&str; 2] = ["fuzz_target", "--nocapture"];
 
-/// The coverage that cargo-fuzz asks for, without the sanitizer, which needs nightly Rust.
+/// cargo-fuzz's coverage flags, minus the sanitizer, which needs nightly Rust.
 const RUSTC_FLAGS: [&str; 7] = [
     "-Cpasses=sancov-module",
     "-Cllvm-args=-sanitizer-coverage-level=4",
@@ -44,7 +44,7 @@ const RUSTC_FLAGS: [&str; 7] = [
     "-Cllvm-args=-sanitizer-coverage-pc-table",
     "-Cllvm-args=-sanitizer-coverage-trace-compares",
     "-Copt-level=1",
-    // Optimising would switch these off, and the overflow checks with them.
+    // Optimised builds would otherwise disable debug assertions and overflow checks.
     "-Cdebug-assertions=on",
 ];
 
@@ -81,14 +81,15 @@ fn provide_libfuzzer() -> Result<Vec<String>> {
 fn find_libfuzzer() -> Result<Vec<String>> {
     Ok(vec![
         clang_library("fuzzer_no_main")?,
-        // These show libFuzzer the words that `memcmp` expects. Nothing refers to them, so the linker would skip them.
+        // The interceptors expose `memcmp` operands to libFuzzer. They are unreferenced, so force the linker to keep
+        // them.
         format!("-Wl,--whole-archive,{},--no-whole-archive", clang_library("fuzzer_interceptors")?),
-        // libFuzzer comes after Rust's own libraries on the linker's command line.
+        // Repeat the system libraries, because libFuzzer follows Rust's libraries in the link order.
         "-Wl,-lstdc++,-lm,-lgcc,-lc".into(),
     ])
 }
 
-/// Distributions put the processor either into the name of the file, or into that of its folder.
+/// Locates a clang runtime library. Depending on the distribution, the architecture is in the file or directory name.
 fn clang_library(name: &str) -> Result<String> {
     for suffix in [format!("-{}", env::consts::ARCH), String::new()] {
         let question = format!("--print-file-name=libclang_rt.{name}{suffix}.a");
@@ -121,7 +122,7 @@ fn executable(messages: &str) -> Option<PathBuf> {
 fn fuzz(dir: &Path, seconds: u32) -> Result<()> {
     let mut fuzzer = Command::new(dir.join("fuzzer"));
     fuzzer.current_dir(dir).args(TEST_ARGS);
-    // Without a sanitizer, libFuzzer cannot name the functions that it reaches.
+    // Disable function printing, because libFuzzer cannot symbolise without a sanitizer.
     fuzzer.env("ALTHING_FUZZ_ARGS", format!("-max_total_time={seconds} -print_funcs=0 corpus"));
     run(&mut fuzzer).map_err(|error| {
         format!(
@@ -139,7 +140,7 @@ impl Flags {
         let mut args = args.iter().map(|arg| arg.to_string_lossy());
         while let Some(arg) = args.next() {
             if arg == "--seconds" {
-                // To libFuzzer, 0 means for ever.
+                // Reject 0, which libFuzzer treats as unlimited.
                 let seconds = args.next().and_then(|value| value.parse::<NonZeroU32>().ok());
                 flags.seconds = seconds.ok_or("--seconds: expected a number above 0")?.get();
             } else {
@@ -171,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn all_targets_run_for_ten_minutes_unless_the_user_chooses() {
+    fn defaults_to_all_targets_for_ten_minutes() {
         assert_eq!(parse(""), Ok(Flags { targets: TARGETS.into(), seconds: 600 }));
         assert_eq!(parse("--seconds 5 imap"), Ok(Flags { targets: vec![TARGETS[0]], seconds: 5 }));
         for line in ["smtp", "--seconds", "--seconds 0", "--seconds soon"] {

@@ -1,6 +1,6 @@
-//! The guests: `target/FOLDER/NAME.wasm` is built from the project `packages/FOLDER/NAME`.
+//! Builds each guest project `packages/FOLDER/NAME` into `target/FOLDER/NAME.wasm`.
 //!
-//! `althing packages build` does the work, from the sources in the binary. So the tests, `up` and the user's own
+//! This delegates to `althing packages build`, which uses the sources embedded in the binary, so tests, `up` and user
 //! commands share one build.
 
 use crate::{
@@ -48,9 +48,9 @@ pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
         return Err(format!("{project} is not a project; name a folder like guests/counter"));
     }
     let package = root().join("target").join(project).with_extension("wasm");
-    // Steps and tests run side by side, and may want the same guest.
+    // Take a lock, because concurrent steps and tests may build the same guest.
     let _turn = lock(&root().join("target/tmp/locks").join(project))?;
-    // The binary holds the sources and the builder, so a newer package is current.
+    // The binary embeds the sources and the builder, so a package newer than the binary is up to date.
     let modified = |file: &Path| file.metadata().and_then(|it| it.modified()).ok();
     if modified(&package) <= modified(althing) {
         eprintln!("building {project}");
@@ -71,7 +71,7 @@ pub(crate) fn compiler(project: &str) -> &'static Tool {
     found.map_or(&tools::CLANG, |(_, tool)| tool)
 }
 
-/// The unit tests of the guests that are not in Rust. Cargo runs those of the others.
+/// Returns the unit test commands for non-Rust guests. Cargo tests the Rust ones.
 pub(crate) fn other_tests(althing: &Path) -> Result<Vec<(Runner, Command)>> {
     let plugins =
         projects_in("plugins")?.into_iter().filter(|plugin| plugin.join("tests").is_dir());
@@ -90,8 +90,8 @@ pub(crate) fn other_tests(althing: &Path) -> Result<Vec<(Runner, Command)>> {
     Ok(tests)
 }
 
-/// A copy of `project` for npm to write into. The binary embeds `packages/`, so a new `node_modules` there
-/// would make cargo build the binary again.
+/// Copies `project` to a scratch directory for npm. Creating `node_modules` under the embedded `packages/` would
+/// trigger a rebuild of the binary.
 fn scratch_copy(project: &Path) -> Result<PathBuf> {
     let scratch = root().join("target/tmp/unit").join(project.file_name().unwrap_or_default());
     // The project finds `sdk` and `wit` by relative paths, so the copy must be at the same depth.
@@ -122,12 +122,12 @@ pub(crate) fn scenarios() -> Result<Vec<(PathBuf, PathBuf)>> {
     Ok(scenarios)
 }
 
-/// The directory of the packages.
+/// Returns the output directory for built guests.
 pub(crate) fn out() -> PathBuf {
     root().join("target/guests")
 }
 
-/// Cargo in the workspace of the guests, building for this machine.
+/// Returns a cargo command that builds the guest workspace natively.
 pub(crate) fn native_cargo() -> Command {
     let mut cargo = cargo();
     cargo.current_dir(root().join("packages")).env("CARGO_TARGET_DIR", out().join("native"));
@@ -139,7 +139,7 @@ fn component(project: &Path, out: &Path) -> PathBuf {
     out.join(project.file_name().unwrap_or_default()).with_extension("wasm")
 }
 
-/// `althing`, which keeps the tools of the guests and their compiled code in the checkout.
+/// Returns an `althing` command that stores guest toolchains and compiled code inside the checkout.
 pub(crate) fn tool(althing: &Path) -> Command {
     let mut command = Command::new(althing);
     command.env("ALTHING_TOOLS", tools::folder()).env("PATH", tools::path());

@@ -1,8 +1,7 @@
 //! Builds, runs and measures Althing: `cargo xtask`.
 //!
-//! This crate uses the standard library only, so cargo compiles it within seconds. Whatever needs more
-//! is a command of `althing`, which `xtask` builds once and then runs: `althing packages build` makes
-//! the guests, for instance.
+//! This crate uses only the standard library, so it compiles in seconds. Work that needs dependencies is delegated to
+//! `althing`, which `xtask` builds once. For example, `althing packages build` builds the guests.
 
 mod arm;
 mod bench;
@@ -25,7 +24,7 @@ mod upgrade;
 
 use std::{env, ffi::OsString, process::ExitCode};
 
-/// An error is a text that names the thing, the reason and the remedy.
+/// Errors are messages that state what failed, why, and how to fix it.
 type Result<T, E = String> = std::result::Result<T, E>;
 
 const HELP: &str = "\

@@ -6,10 +6,10 @@ mod templates;
 use crate::{Result, checkout::root, command::run, counts::Runner, guests, tools::python};
 use std::{fs, path::PathBuf, process::Command};
 
-/// Checks types and style of sources in Python.
+/// The Python type checker and linter.
 const CHECKERS: [&str; 2] = ["mypy==2.5.0", "ruff==0.17.8"];
 
-/// The tests of the plugins in Python. They need no component.
+/// Returns the test command for the Python plugins, which needs no built component.
 pub(crate) fn tests() -> (Runner, Command) {
     let plugins = root().join("packages/plugins");
     let mut python = Command::new("python3");
@@ -17,7 +17,7 @@ pub(crate) fn tests() -> (Runner, Command) {
     (Runner::Python, python)
 }
 
-/// Checks the sources.
+/// Lints and type-checks the plugin sources.
 pub(crate) fn lint() -> Result<()> {
     let bin = python::environment(&CHECKERS)?;
     let plugins = root().join("packages/plugins");
@@ -45,7 +45,7 @@ pub(crate) fn shipped() -> Result<usize> {
     Ok(scripts()?.len() + guests::projects_in("plugins")?.len() - 1)
 }
 
-/// The plugins that are one file each.
+/// Lists the single-file plugins.
 fn scripts() -> Result<Vec<PathBuf>> {
     let dir = root().join("packages/plugins");
     let failed = |error| format!("{}: {error}", dir.display());

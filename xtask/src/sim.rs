@@ -7,13 +7,11 @@ use crate::{
 };
 use std::{ffi::OsString, process::Command};
 
-/// Our crates that the simulation runs. This command optimises them, or a seed takes seven times as
-/// long. Our assertions stay in.
+/// Workspace crates to optimise, which makes the simulation seven times faster. Their assertions remain enabled.
 const OPTIMISED: &[&str] = &["sim", "log", "machine", "state", "protocol"];
 
-/// The consensus engine, without its assertions, as in a release: the simulation shows what the engine
-/// does where an assertion would fail. One assertion is also wrong: it refuses a snapshot of an
-/// earlier term than the undecided end of a log.
+/// Consensus crates, built without assertions so that the simulation tests release behaviour. One assertion is also
+/// wrong: it rejects a snapshot whose term is older than the log's uncommitted tail.
 const ENGINE: &[&str] = &["openraft", "validit"];
 
 /// Builds the simulation and runs it with `args`.

@@ -15,7 +15,7 @@ use std::{
 
 const USAGE: &str = "cargo xtask soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]";
 const MINUTES_USUAL: u64 = 60;
-/// The nodes' disks are in memory, and grow with the length of the run.
+/// Maximum duration, because the nodes' in-memory disks grow throughout the run.
 const MINUTES_MAX: u64 = 24 * 60;
 
 #[derive(Debug, Default, PartialEq)]
@@ -76,7 +76,7 @@ fn number(flag: &str, value: &OsStr, max: u64) -> Result<u64> {
         .ok_or_else(|| format!("{flag} {}: wants a whole number from 0 to {max}", value.display()))
 }
 
-/// The absolute path, because the test runs in another directory.
+/// Resolves a file argument to an absolute path, because the test runs in another directory.
 fn file(flag: &str, value: &OsStr) -> Result<PathBuf> {
     let path = PathBuf::from(value).canonicalize().ok().filter(|path| path.is_file());
     path.ok_or_else(|| format!("{flag} {}: is no file; name a binary of althing", value.display()))
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_flag_is_named_before_anything_is_built() {
+    fn invalid_flags_are_reported_before_building() {
         let both = Flags { minutes: Some(MINUTES_MAX), seed: Some(7), ..Flags::default() };
         assert_eq!(parse("--seed 7 --minutes 1440"), Ok(both));
         for (line, words) in [

@@ -77,7 +77,7 @@ fn run_slow(groups: &[&'static Step], budget: Option<Budget>) -> Result<ExitCode
     })
 }
 
-/// Runs those of `steps` that have their tools, with their prerequisites.
+/// Runs `steps` and their prerequisites, skipping any whose tools are missing.
 fn run_steps(steps: &[&'static Step], budget: Option<Budget>) -> Result<Tested> {
     let missing = provide_tools(steps, budget)?;
     if is_ci() && !missing.is_empty() {
@@ -142,7 +142,7 @@ fn run_step(step: &Step) -> Tested {
     eprintln!("\n== {}", step.name);
     step.run().unwrap_or_else(|error| {
         eprintln!("{error}");
-        // A step that fails without a test to blame is one failure.
+        // Count an error outside any test as one failure.
         Tested { passed: 0, failed: 1 }
     })
 }

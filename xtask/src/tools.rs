@@ -26,7 +26,7 @@ use std::{
 
 pub(crate) struct Tool {
     pub(crate) name: &'static str,
-    /// Installs the tool unless it is there. An error names the remedy.
+    /// Installs the tool if missing. Errors explain how to fix the problem.
     pub(crate) provide: fn() -> Result<()>,
 }
 
@@ -72,7 +72,7 @@ pub(crate) const PROMETHEUS: Tool = Tool {
     name: "Prometheus",
     provide: || debian::provide_programs(&["prometheus"], &["prometheus"]),
 };
-/// Many users have Debian's versions of rclone and restic, which are years old.
+/// Debian's rclone and restic, which are years old but widely used.
 pub(crate) const S3_CLIENTS: Tool = Tool {
     name: "S3 clients",
     provide: || {
@@ -81,7 +81,7 @@ pub(crate) const S3_CLIENTS: Tool = Tool {
     },
 };
 
-/// The tools that could not be installed, each with the remedy.
+/// Tools that could not be installed, each with instructions for fixing that.
 #[derive(Default)]
 pub(crate) struct Missing(BTreeMap<&'static str, String>);
 
@@ -97,8 +97,8 @@ impl Missing {
 
 /// Checks each of `tools` once, installs what it can, and prints the results.
 pub(crate) fn provide<'a>(tools: impl IntoIterator<Item = &'a Tool>) -> Missing {
-    // A build without Node.js watches the existing folders of the path, to notice when it arrives. If this folder
-    // cannot be made, installing into it reports that.
+    // Create the folder early, because a build without Node.js watches only existing `PATH` folders for its
+    // installation. Errors are reported later, when installing.
     let _ = fs::create_dir_all(folder().join("bin"));
     let mut checked = Vec::new();
     let mut missing = Missing::default();
@@ -137,7 +137,7 @@ pub(crate) fn folder() -> PathBuf {
     root().join("target/tools")
 }
 
-/// Returns the folder `name` among the tools. Calls `install` unless an earlier call has completed it.
+/// Runs `install` unless it has already succeeded, and returns the tool's folder.
 pub(crate) fn install_once(
     name: &str,
     install: impl FnOnce(&Path) -> Result<()>,
@@ -155,7 +155,7 @@ pub(crate) fn install_once(
     Ok(dir)
 }
 
-/// Puts `programs` on [`path`]. The rest of the folder `from` must not hide the user's own programs.
+/// Links only `programs` into [`path`], so that other files in `from` do not shadow the user's programs.
 fn link(from: &Path, programs: &[&str]) -> Result<()> {
     let bin = folder().join("bin");
     fs::create_dir_all(&bin).map_err(at(&bin))?;

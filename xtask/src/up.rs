@@ -1,4 +1,4 @@
-//! `cargo xtask up`: from a fresh clone to a page in the browser.
+//! `cargo xtask up`: builds and starts a node with its web UI from a fresh clone.
 
 use crate::{
     Result,
@@ -44,7 +44,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     let mut althing = Command::new(&binary);
     althing.arg("up").arg("--samples").env("PATH", tools::path());
     args.retain(|arg| arg != "--samples");
-    // The samples' tools and the compiled guests stay in the checkout, where the tests find them too.
+    // Store guest toolchains and compiled guests in the checkout, to share them with the tests.
     for (variable, folder) in [("ALTHING_TOOLS", "target/tools"), ("ALTHING_CACHE", "target")] {
         if env::var_os(variable).is_none() {
             althing.env(variable, root().join(folder));
@@ -57,7 +57,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     if env::var_os("ALTHING_DATA").is_none() && !names_data(&args) {
         althing.arg("--data").arg(root().join("data"));
     }
-    // The node takes this process over, so that signals and exit codes are its own.
+    // Use `exec`, so that the node handles signals and sets the exit code directly.
     let error = althing.args(args).exec();
     Err(format!("{}: cannot be started: {error}", binary.display()))
 }
@@ -80,7 +80,7 @@ fn is_optimised(binary: &Path) -> bool {
     binary.symlink_metadata().is_ok_and(|it| it.is_file())
 }
 
-/// Scripts of users find the binary of `up` in `target/release`. An optimised build replaces the link.
+/// Symlinks the debug binary into `target/release`, where user scripts expect it. A release build replaces the link.
 fn link_to_debug(binary: &Path) -> io::Result<()> {
     if binary.is_symlink() {
         return Ok(());
@@ -100,7 +100,7 @@ mod tests {
     use crate::checkout::cargo;
 
     #[test]
-    fn the_link_counts_as_not_optimised_until_cargo_replaces_it() -> io::Result<()> {
+    fn debug_symlink_is_not_mistaken_for_a_release_build() -> io::Result<()> {
         let project = target_dir().join("tmp/link-of-up");
         let _ = fs::remove_dir_all(&project);
         fs::create_dir_all(project.join("src"))?;

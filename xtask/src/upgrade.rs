@@ -1,7 +1,7 @@
-//! `cargo xtask test-upgrade`: each released binary and the present binary in one realm.
+//! `cargo xtask test-upgrade`: tests each released binary in a realm with the current one.
 //!
-//! The tests are in `crates/cli/tests/faults/upgrade.rs` and below it. The slow tier leaves them
-//! out, because they need one more build of everything for each release.
+//! The tests are in `crates/cli/tests/faults/upgrade.rs` and its submodules. The slow tier skips them, because they
+//! need a full build of each release.
 
 use crate::{
     Result,
@@ -13,14 +13,14 @@ use std::path::{Path, PathBuf};
 
 const FIRST_RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
 pub(crate) const LAST_RELEASE: &str = "5662a800f3eb12ec97ef63c731487054a44925ce";
-/// The commit of each release, and the variable that names its binary to the tests.
+/// Each release's commit, and the environment variable that passes its binary to the tests.
 const RELEASES: [(&str, &str); 4] = [
     (FIRST_RELEASE, "ALTHING_RELEASED"),
     ("34baeae3cf3f62c1ff35c548bd3743539e8fd51e", "ALTHING_RELEASED_34BAEAE"),
     ("5919ea28f86e4729cff78ab361ea39b88a92486f", "ALTHING_RELEASED_5919EA28"),
     (LAST_RELEASE, "ALTHING_RELEASED_5662A800"),
 ];
-/// The digits of the commit that name its worktree.
+/// Length of the abbreviated commit hash in worktree names.
 const NAME_DIGITS: usize = 7;
 
 fn worktree(commit: &str) -> PathBuf {
@@ -62,11 +62,11 @@ fn check_out(commit: &str, worktree: &Path) -> Result<()> {
              run `git fetch --unshallow`; otherwise install git and clone the repository"
         ));
     }
-    // If `target` was deleted, git still lists the worktree, and adds it again only by force.
+    // `--force` is needed if `target` was deleted, because git still has the worktree registered.
     run(git().args(["worktree", "add", "--force", "--detach"]).arg(worktree).arg(commit))
 }
 
-/// If the worktree has other sources than the release, the tests prove nothing.
+/// Checks that the worktree matches the release commit, since the tests would otherwise be meaningless.
 fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
     if works(git().current_dir(worktree).args(["diff", "--quiet", commit, "--"])) {
         return Ok(());
@@ -79,7 +79,7 @@ fn check_unchanged(commit: &str, worktree: &Path) -> Result<()> {
 
 /// Builds the released binary, minimizing time and disk space. Returns its path.
 fn build(worktree: &Path) -> Result<PathBuf> {
-    // With the user's CARGO_TARGET_DIR, the released binary would replace the present one.
+    // Override `CARGO_TARGET_DIR`, so that the released binary cannot overwrite the current one.
     let target = worktree.join("target");
     run(cargo()
         .current_dir(worktree)

@@ -1,4 +1,4 @@
-//! The Debian package. Its unit, scripts and description are in `dist/debian`.
+//! Builds the Debian package from the systemd unit, scripts and description in `dist/debian`.
 
 use super::{copy, manual, read, remove, write};
 use crate::{
@@ -48,7 +48,7 @@ pub(super) fn build(
     for script in SCRIPTS {
         copy(&root().join("dist/debian").join(script), &tree.join("DEBIAN").join(script))?;
     }
-    // The builder's umask must not decide who can run the binary.
+    // Set permissions explicitly, so that they do not depend on the umask.
     in_tree("chmod -R u=rwX,go=rX . && chmod 755 usr/bin/* DEBIAN/p*")?;
     let mut dpkg = Command::new("dpkg-deb");
     run(dpkg.args(["--root-owner-group", "--build"]).arg(tree).arg(out).stdout(io::stderr()))
@@ -62,7 +62,7 @@ fn lay_out(contents: &Contents<'_>, tree: &Path) -> Result<()> {
     copy(&unit, &tree.join("lib/systemd/system/althing.service"))?;
     let doc = tree.join("usr/share/doc/althing");
     copy(contents.sbom, &doc.join("sbom.cdx.json"))?;
-    // The pages link to each other, so all of them come along.
+    // Install the entire manual, because its pages link to each other.
     manual::install(&doc)?;
     let mit = read(&root().join("LICENSE-MIT"))?;
     let copyright = format!(
@@ -72,7 +72,7 @@ fn lay_out(contents: &Contents<'_>, tree: &Path) -> Result<()> {
     write(&doc.join("copyright"), &copyright)
 }
 
-/// The packages of the shared libraries, from the symbol versions that `readelf` lists. Each ends with a comma.
+/// Derives shared library dependencies from `readelf`'s symbol versions. Each is followed by a comma.
 fn libraries(versions: &str) -> String {
     let numbers = |word: &str| -> Option<Vec<u32>> {
         word.strip_prefix("GLIBC_")?.split('.').map(|number| number.parse().ok()).collect()
@@ -89,7 +89,7 @@ mod tests {
     use super::libraries;
 
     #[test]
-    fn the_newest_symbol_decides_the_version_of_libc() {
+    fn libc_dependency_uses_the_newest_symbol_version() {
         let listed =
             "File: libgcc_s.so.1\n Name: GLIBC_2.9 \n Name: GLIBC_2.35\n Name: GLIBC_2.2.5";
         assert_eq!(libraries(listed), "libc6 (>= 2.35), libgcc-s1, ");

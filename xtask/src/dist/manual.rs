@@ -1,4 +1,4 @@
-//! The manual as a package installs it, without the source tree that some of its links lead to.
+//! Prepares the manual for packaging, where its links to the source tree would be broken.
 
 use super::{at, copy, read, write};
 use crate::{Result, checkout::root};
@@ -26,7 +26,7 @@ fn copy_folder(from: &Path, to: &Path, to_root: &str) -> Result<()> {
     Ok(())
 }
 
-/// Replaces each link that leaves the manual with its text and the path of its file.
+/// Replaces links to files outside the manual with the link text and file path.
 fn unlink_sources(page: &str, to_root: &str) -> String {
     let mut done = String::new();
     let mut rest = page;

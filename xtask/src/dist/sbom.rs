@@ -1,7 +1,7 @@
-//! The list of a binary's parts, as CycloneDX 1.5 in JSON.
+//! Generates a binary's software bill of materials (SBOM) as CycloneDX 1.5 JSON.
 //!
-//! `cargo tree` knows the crates that get into the binary and into its guests, and the lock files have the checksums.
-//! cargo-cyclonedx would list neither the guests nor the page.
+//! The crates in the binary and its guests come from `cargo tree`, and their checksums from the lock files.
+//! cargo-cyclonedx would omit the guests and the web UI.
 
 use super::{read, write};
 use crate::{
@@ -15,9 +15,10 @@ use std::{
     path::Path,
 };
 
-/// The packages of npm whose code is in the page. The others only build the page.
+/// npm packages bundled into the web UI. All others are build-time dependencies.
 const PAGE: [&str; 4] = ["@noble/hashes", "preact", "uplot", "uqr"];
-/// Tools that put an interpreter into a guest: registry, name, and the file that pins the version after this mark.
+/// Tools that embed an interpreter in a guest: (registry, name, file that pins the version, text preceding the
+/// version).
 const RUNTIMES: [(&str, &str, &str, &str); 2] = [
     ("pypi", "componentize-py", "crates/tools/packaging/src/python.rs", "=="),
     ("npm", "componentize-qjs", "crates/tools/packaging/src/js.rs", "@"),
@@ -29,19 +30,19 @@ struct Part {
     name: String,
     version: String,
     license: String,
-    /// Only a crate of a registry has a checksum.
+    /// The checksum, present only for registry crates.
     sha256: Option<String>,
     is_ours: bool,
 }
 
-/// Parts and their dependencies, by their package URLs.
+/// SBOM components and their dependencies, keyed by package URL.
 #[derive(Default)]
 struct Parts {
     parts: BTreeMap<String, Part>,
     uses: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// Writes the list for `processor` to `file`.
+/// Writes the SBOM for `processor` to `file`.
 pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Result<()> {
     let mut parts = Parts::default();
     parts.add_crates(
@@ -171,7 +172,7 @@ impl Part {
     }
 }
 
-/// A text of one line, as JSON.
+/// Quotes single-line text as a JSON string.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', r"\\").replace('"', "\\\""))
 }
@@ -181,7 +182,7 @@ mod tests {
     use super::Parts;
 
     #[test]
-    fn a_tree_gives_parts_with_their_users_licenses_and_checksums() {
+    fn parses_dependencies_licences_and_checksums_from_cargo_tree() {
         let tree =
             "0|cli v0.1.0 (/a b)|MIT|\n1|a v1.0.0+z|MIT/Zlib|\n2|b v2.0.0||\n1|b v2.0.0|| (*)\n";
         let lock =

@@ -1,4 +1,4 @@
-//! Each binary runs a node before it gets into `target/dist`.
+//! Smoke-tests each binary before it is placed in `target/dist`.
 
 use super::at;
 use crate::{
@@ -19,8 +19,8 @@ use std::{
 const START_MAX: Duration = Duration::from_secs(300);
 const KEY: &str = "/notes/first";
 
-/// Founds a realm, runs its node, writes and reads a key, and installs a program of the bundle. The program
-/// `models` draws a receipt, and the node has it read.
+/// Creates a realm, starts its node, writes and reads a key, and installs a bundled program. Also generates a sample
+/// receipt with `models` and runs OCR on it.
 pub(super) fn try_out(processor: Processor, binary: &Path, models: &Path) -> Result<()> {
     let home = env::temp_dir().join(format!("althing-dist-{}", process::id()));
     fs::create_dir(&home).map_err(at(&home))?;
@@ -31,7 +31,7 @@ pub(super) fn try_out(processor: Processor, binary: &Path, models: &Path) -> Res
     if read.trim_end() != processor.name {
         return Err(format!("{KEY}: wrote {:?}, and read {read:?}", processor.name));
     }
-    // Without a path, the binary finds no compiler.
+    // Clear `PATH`, so that the install cannot fall back on a compiler.
     let mut install = trial.althing(&["packages", "install", "counter"]);
     if processor.is_here() {
         install.env("PATH", "");
@@ -39,7 +39,7 @@ pub(super) fn try_out(processor: Processor, binary: &Path, models: &Path) -> Res
     output(&mut install)?;
     output(&mut trial.althing(&["call", "counter", "increment"]))?;
     output(processor.command(models).args(["receipts", "1", "1"]).current_dir(&trial.home))?;
-    // An emulated node cannot start a program for its own processor.
+    // Skip OCR under emulation, where the node cannot spawn a foreign-architecture subprocess.
     if processor.is_here() {
         output(trial.althing(&["ocr", "001-de.pdf"]).current_dir(&trial.home))?;
     }
@@ -56,7 +56,7 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    /// A command that touches neither the user's keys nor a node of this machine.
+    /// Builds a command that is isolated from the user's keys and any local node.
     fn althing(&self, args: &[&str]) -> Command {
         let mut command = self.processor.command(self.binary);
         for (name, _) in env::vars_os() {

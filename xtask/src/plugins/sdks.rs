@@ -9,10 +9,10 @@ use crate::{
 use std::{path::Path, process::Command};
 
 const UNCHECKED: &str = include_str!("unchecked.txt");
-/// The clients' generator writes this file.
+/// A file produced by the client generator.
 const GENERATED: &str = "types/operations.d.ts";
 
-/// Lints sources and tests, and checks the types of the sources in Python. `checkers` is the folder of mypy and ruff.
+/// Lints the SDK sources and tests, and type-checks the Python sources. `checkers` contains mypy and ruff.
 pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     let sdk = root().join("sdk/python");
     let python = files("python", &["*.py"])?;
@@ -29,7 +29,7 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(page_tool("biome", &peers)?.args(["lint", "--error-on-warnings", "."]))
 }
 
-/// Lints the probe programs of the behaviour tables.
+/// Lints the probe programs used by the SDK behaviour tests.
 fn lint_probes(checkers: &Path) -> Result<()> {
     let dir = root().join("crates/cli/tests/sdk/behaviour/programs");
     run(Command::new(checkers.join("ruff"))

@@ -1,5 +1,5 @@
-//! Checks the templates of drivers, extensions, tasks and actors as authors get them. So the checks also show that the
-//! settings of a new project find the types of the SDK.
+//! Lints projects generated from the driver, extension, task and actor templates. This also verifies that a new project
+//! resolves the SDK's types.
 
 use crate::{
     Result, browser,
@@ -14,9 +14,9 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Makes a project in each language below `scratch`, and checks it. `checkers` is the folder of mypy and ruff.
+/// Generates and lints a project per language under `scratch`. `checkers` contains mypy and ruff.
 pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
-    // The tests of the SDK for Rust include its template of extensions.
+    // The Rust extension template is covered by the Rust SDK's tests.
     scripts("extension", checkers, scratch)?;
     scripts("task", checkers, scratch)?;
     javascript(&projects("actor", scratch)?.join("js"))?;
@@ -57,7 +57,7 @@ fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
     Ok(projects)
 }
 
-/// A command that runs one of the page's tools in `dir`.
+/// Builds a command that runs one of the web UI's npm tools in `dir`.
 pub(super) fn page_tool(name: &str, dir: &Path) -> Result<Command> {
     let program = root().join("dashboard/node_modules/.bin").join(name);
     if !program.exists() {
@@ -69,12 +69,12 @@ pub(super) fn page_tool(name: &str, dir: &Path) -> Result<Command> {
     Ok(tool)
 }
 
-/// Checks the project, its tests and the SDK's declarations with the tools of the page.
+/// Checks the project, its tests and the SDK's declarations with the web UI's tooling.
 fn javascript(project: &Path) -> Result<()> {
     let tool = |name| page_tool(name, project);
     run(tool("tsc")?.args(["--project", "jsconfig.json"]))?;
 
-    // The tests need the types of Node.js, which a driver must not use.
+    // Check the tests separately, because they need Node.js types that a driver must not use.
     let settings = project.join("tests.json");
     let text = r#"{"extends": "./jsconfig.json", "include": ["tests"]}"#;
     fs::write(&settings, text).map_err(|e| format!("{}: {e}", settings.display()))?;

@@ -1,4 +1,4 @@
-//! The time budget of `cargo xtask test --slow --minutes N`: which groups come first, and whether one still fits.
+//! Prioritises test groups to fit the time budget of `cargo xtask test --slow --minutes N`.
 
 use super::steps::Step;
 use crate::{
@@ -12,16 +12,16 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-/// A group that still runs this long after the end of the budget is ended, and fails.
+/// Grace period after the budget expires. Groups still running after it are killed and fail.
 const OVERTIME: Duration = Duration::from_mins(15);
-/// Stands in for the commit at which a group last passed, if that is unknown.
+/// Fallback baseline for a group with no recorded passing commit.
 const RECENT_COMMIT: &str = "HEAD~10";
 
 #[derive(Clone, Copy)]
 pub(super) struct Optional {
     /// The time to allow: about twice what the group takes in a cold run on a fast machine.
     pub(super) minutes: u64,
-    /// The group's own area, as pathspecs for git.
+    /// Git pathspecs for the code that this group covers.
     pub(super) paths: &'static [&'static str],
 }
 
@@ -44,14 +44,14 @@ impl Budget {
     }
 }
 
-/// Required groups come first, then those whose area has changed since they last passed. Among equals, the one that
-/// passed longest ago is first. Those that never passed on this machine take turns, commit by commit.
+/// Sorts required groups first, then those whose code has changed since they last passed. Ties go to the least recently
+/// passed. Groups that never passed on this machine rotate with each commit.
 pub(super) fn by_urgency(groups: &[&'static Step]) -> Vec<&'static Step> {
     let commits = output(git().args(["rev-list", "--count", "HEAD"])).unwrap_or_default();
     order(groups, commits.trim().parse().unwrap_or(0), standing)
 }
 
-/// What is known of an optional group. A smaller value is more urgent.
+/// Sort key for an optional group. Smaller values run first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Standing {
     is_unchanged: bool,
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn required_groups_come_first_then_changed_ones_then_those_that_waited_longest() {
+    fn groups_are_ordered_by_required_then_changed_then_least_recently_passed() {
         const GROUPS: &[&Step] = &[
             &optional("new a"),
             &optional("new b"),
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn each_plain_path_of_an_area_exists() {
+    fn literal_pathspecs_of_all_groups_exist() {
         let paths = groups::ALL.iter().filter_map(|group| group.optional).flat_map(|it| it.paths);
         for path in paths.filter(|path| !path.contains('*')) {
             assert!(root().join(path).exists(), "{path}");

@@ -1,4 +1,4 @@
-//! The clients in `clients/`, and whether a node answers as its OpenAPI document says.
+//! Tests the clients in `clients/`, and checks that a node conforms to its OpenAPI document.
 //!
 //! `clients/generate.py` generates both clients' types from a node's document. `ALTHING_BLESS=1` rewrites these files.
 //! Otherwise a difference is a failure.
@@ -24,7 +24,7 @@ use std::{
 const PYTHON: [&str; 4] =
     ["datamodel-code-generator==0.114.0", "mypy==2.5.0", "ruff==0.17.8", "schemathesis==4.32.5"];
 
-/// Creates the data that the document's examples refer to.
+/// Calls that create the data used by the OpenAPI examples.
 const STATE: [(&str, &str); 4] = [
     ("action:kv.put.v1", r#"{"key": "/notes/first", "value": "hello"}"#),
     ("action:actor.spawn.v1", r#"{"actor": "bank/alice", "program": "ledger"}"#),
@@ -99,7 +99,7 @@ fn schemathesis(bin: &Path, node: &Node) -> Result<Command> {
     Ok(schemathesis)
 }
 
-/// A node with some state, in a directory of its own.
+/// A node with test data, running in its own directory.
 struct Node {
     home: PathBuf,
     process: Child,
@@ -133,14 +133,14 @@ impl Node {
         Ok(node)
     }
 
-    /// A command that sees this node as the local one.
+    /// Builds a command that uses this node by default.
     fn command(&self, program: impl AsRef<OsStr>) -> Command {
         Self::with_home(&self.home, program)
     }
 
     fn with_home(home: &Path, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
-        // These variables may point to a node that is in real use.
+        // Clear `ALTHING_*` variables, which may point to a production node.
         let own = env::vars_os().map(|(name, _)| name);
         for name in own.filter(|name| name.to_string_lossy().starts_with("ALTHING_")) {
             command.env_remove(name);
@@ -162,7 +162,7 @@ impl Node {
         self.home.join("data")
     }
 
-    /// A file of the data directory.
+    /// Reads a file from the node's data directory.
     fn read(&self, name: &str) -> Result<String> {
         let path = self.data().join(name);
         let text = fs::read_to_string(&path);

@@ -1,11 +1,11 @@
-//! Checks that no code decides by the text of an error. A better sentence must never change behaviour.
+//! Checks that no code matches on error messages, so that rewording one cannot change behaviour.
 //!
-//! The check reads source text, so it knows errors by the names that we give them.
+//! The check is textual, so it relies on our naming conventions to recognise errors.
 
 use crate::{Result, checkout::root, counts::Tested};
 use std::{fs, io, path::Path};
 
-/// The folders with the code of the node, the command line, the page, the clients and the shipped packages.
+/// Source folders to check: the node, CLI, web UI, clients and shipped packages.
 const FOLDERS: [&str; 7] = [
     "crates",
     "dashboard/src",
@@ -16,7 +16,7 @@ const FOLDERS: [&str; 7] = [
     "packages/tasks",
 ];
 
-/// Folders and files that hold tests, or code that is not ours.
+/// Test and third-party paths to skip.
 const SKIPPED: [&str; 9] = [
     "tests",
     "testing.rs",
@@ -29,7 +29,7 @@ const SKIPPED: [&str; 9] = [
     ".venv",
 ];
 
-/// The files and folders that may read the text of an error, each with its reason.
+/// Paths that are allowed to match on error messages, each with a justification.
 const ALLOWED: &[(&str, &str)] = &[
     ("crates/protocol/src/released.rs", "outcomes and released nodes give only words"),
     ("dashboard/src/released.ts", "the error of a user's program is its own text"),
@@ -61,7 +61,7 @@ const TEXTS: [&str; 14] = [
     "String(error)",
 ];
 
-/// The ways to search a text in Rust, TypeScript and Python.
+/// String search methods in Rust, TypeScript and Python.
 const SEARCHES: [&str; 15] = [
     ".contains(",
     ".starts_with(",
@@ -100,7 +100,7 @@ pub(super) fn check() -> Result<Tested> {
     ))
 }
 
-/// `name` is a file or folder, from the root of the checkout.
+/// Recursively checks the file or folder `name`, relative to the repository root.
 fn visit(name: &Path, found: &mut Vec<String>) -> io::Result<()> {
     let path = root().join(name);
     let is_skipped = SKIPPED.iter().any(|skipped| name.ends_with(skipped))
@@ -123,7 +123,7 @@ fn visit(name: &Path, found: &mut Vec<String>) -> io::Result<()> {
     Ok(())
 }
 
-/// The numbers of the lines of `source` that search the text of an error.
+/// Returns the numbers of the lines in `source` that match on an error message.
 fn searching_lines(source: &str) -> Vec<usize> {
     let mut found = Vec::new();
     let mut previous = String::new();
@@ -132,7 +132,7 @@ fn searching_lines(source: &str) -> Vec<usize> {
         if code.starts_with("//") {
             continue;
         }
-        // A formatter may put each link of a chain on its own line.
+        // Join method chains that the formatter has split across lines.
         let start = if code.starts_with('.') { previous.len() } else { 0 };
         previous.truncate(start);
         previous.push_str(&code);
@@ -147,7 +147,7 @@ fn without_tests(source: &str) -> &str {
     source.split_once("mod tests {").map_or(source, |(code, _)| code)
 }
 
-/// Whether `code` has a search of an error's text that begins at `start` or later.
+/// Returns whether `code` matches on an error message at or after offset `start`.
 fn searches_text(code: &str, start: usize) -> bool {
     let places =
         |search| code.match_indices(search).map(|(at, _)| at).filter(move |at| *at >= start);
@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_search_in_the_text_of_an_error_is_found_in_each_language() {
+    fn detects_error_message_matching_in_each_language() {
         let searches = [
             r#"Err(e) if e.message.contains("disk ") => wait(),"#,
             r#"if error.to_string().starts_with("lease") {"#,
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn causes_paths_comments_and_tests_pass() {
+    fn ignores_error_causes_paths_comments_and_tests() {
         let source = "if error.is(Cause::DiskFull) && path.starts_with(\"/a\") {}\n\
                       // error.message.contains(\"disk\")\n\
                       #[cfg(test)]\nmod tests {\nassert!(error.message.contains(\"disk\"));";

@@ -1,11 +1,11 @@
-//! Checks that all commands of cargo share one build: see `crates/tools/one-build`.
+//! Checks that all cargo commands resolve the same features, and so share one build. See `crates/tools/one-build`.
 
 use crate::{Result, checkout::cargo, command::output, counts::Tested};
 use std::collections::BTreeSet;
 
-/// Has no dependencies.
+/// The crate that has no dependencies.
 const BARE: &str = "xtask";
-/// Parts of the names of crates and features that only tests need.
+/// Substrings that identify test-only crates and features.
 const FOR_TESTS: [&str; 6] = [
     "althing-one-build",
     "althing-fuzz",
@@ -35,7 +35,7 @@ pub(super) fn check() -> Result<Tested> {
     Ok(Tested { passed: 2, failed: 0 })
 }
 
-/// `cargo install` and an optimised build choose one package, and must get no code that only tests need.
+/// Checks that single-package builds, as used by `cargo install` and releases, include no test-only code.
 fn check_installed() -> Result<()> {
     for package in ["althing-cli", "althing-models"] {
         let built = crates(&["--package", package, "--edges", "no-dev"])?;

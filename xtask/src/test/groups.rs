@@ -1,4 +1,4 @@
-//! The groups of the slow tier, each with what it needs.
+//! The slow tier's test groups and their requirements.
 
 use super::{
     clients, lints, mcp, packages, s3,
@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// Without a budget, the groups begin in this order. So after the core, the longest come first.
+/// Start order when there is no time budget: core groups first, then longest first.
 pub(super) const ALL: &[&Step] = &[
     &CORE_FAULTS,
     &CORE_RELEASES,
@@ -233,7 +233,7 @@ const LICENCES: Step =
 const PATCHES: Step = tests("patches of the engine", lints::patches).optional(1, &["Cargo.lock"]);
 
 const fn suite(name: &'static str, parts: &'static [Part]) -> Step {
-    // Without `ip`, the tests of networks are listed as not run.
+    // Without `ip`, network tests are reported as not run.
     Step::new(name, Work::Suite(parts)).after(&[&BUILD_ALTHING]).wants(&[NEXTEST, IP])
 }
 

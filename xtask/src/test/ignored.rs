@@ -23,7 +23,7 @@ fn tests(source: &str) -> impl Iterator<Item = (&str, &str)> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_test_is_listed_with_or_without_its_reason() {
+    fn ignored_tests_are_listed_with_optional_reasons() {
         let source = "fn a() {}\n[ignore = \"slow\"]\nasync fn b() {}\n[ignore]\nfn c() {}";
         let found = Vec::from_iter(super::tests(source));
         assert_eq!(found, [("b", "slow"), ("c", "it is ignored without a reason")]);

@@ -1,4 +1,4 @@
-//! Checks that no crate uses a crate of a higher layer. The folder of a crate gives its layer.
+//! Checks that no crate depends on a higher layer. A crate's folder determines its layer.
 
 use crate::{
     Result,
@@ -22,7 +22,7 @@ const LAYERS: &[&[&str]] = &[
     &["verify", "xtask"],
 ];
 
-/// Tests may use any crate, so their dependencies do not count.
+/// Checks normal and build dependencies. Dev-dependencies may come from any layer.
 pub(super) fn check() -> Result<Tested> {
     let mut tree = cargo();
     tree.args(["tree", "--locked", "--workspace", "--edges", "normal,build", "--depth", "1"]);
@@ -30,7 +30,7 @@ pub(super) fn check() -> Result<Tested> {
     Ok(Tested { passed: 1, failed: 0 })
 }
 
-/// A line of `tree` has the depth, a crate, and the folder of that crate if it is ours.
+/// Checks `cargo tree` output. Each line has a depth, a crate and, for workspace crates, a path.
 fn check_tree(tree: &str, checkout: &Path) -> Result<()> {
     let mut user = None;
     for line in tree.lines() {
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_use_of_a_higher_layer_fails() {
+    fn only_dependencies_on_higher_layers_are_rejected() {
         let check = |user: &str, used: &str| {
             let tree = format!("0a v1 (/c/{user})\n1serde v1 (proc-macro)\n1b v1 (/c/{used})\n");
             check_tree(&tree, Path::new("/c"))

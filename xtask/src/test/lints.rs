@@ -1,4 +1,4 @@
-//! The checks that run no test.
+//! Lints and other static checks.
 
 use super::{report, runner::untested, workspace};
 use crate::{
@@ -35,14 +35,15 @@ pub(super) fn format() -> Result<Tested> {
     untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))
 }
 
-/// Clippy on the main workspace. In CI, clippy is the compiler, so it is enough to build what the tests will run.
+/// Runs clippy on the main workspace. CI uses clippy as the compiler wrapper, so building the test targets is enough
+/// there.
 pub(super) fn workspace() -> Result<Tested> {
     if env::var_os("RUSTC_WORKSPACE_WRAPPER").is_some_and(|it| it == root().join(".ci/clippy")) {
         untested(cargo().args(["build", "--locked", "--workspace"]))?;
         workspace::build_quick()?;
         return workspace::build_slow();
     }
-    // `--all-targets` leaves out the tests of the slow tier, even beside `--test`.
+    // Run twice, because `--all-targets` omits the slow tests even when combined with `--test`.
     for targets in ["--all-targets", "--test=*"] {
         untested(cargo().args(["clippy", "--locked", "--workspace", targets, "--", "-Dwarnings"]))?;
     }
@@ -70,7 +71,7 @@ pub(super) fn deny() -> Result<Tested> {
     untested(deny().args(["--locked", "check", "advisories"]))
 }
 
-/// The user's cargo-deny, else one in the checkout. The build of conda-forge spares minutes of compiling.
+/// Finds cargo-deny, or installs it into the checkout. Prefers conda-forge's build, which saves minutes of compiling.
 fn cargo_deny() -> Result<PathBuf> {
     if rust::cargo_has("deny") {
         return Ok("cargo-deny".into());
@@ -92,8 +93,8 @@ pub(super) fn patches() -> Result<Tested> {
     Ok(Tested::default())
 }
 
-/// The tree of the machine's dependencies holds nothing impure. `crates/core/machine/clippy.toml` does
-/// the same for the standard library. Dependencies of tests, like chrono, do not count.
+/// Checks that the state machine has no non-deterministic dependencies, ignoring dev-dependencies like chrono.
+/// `crates/core/machine/clippy.toml` covers the standard library.
 pub(super) fn purity() -> Result<Tested> {
     let tree = |args: &[&str]| {
         let mut cargo = cargo();

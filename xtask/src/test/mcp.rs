@@ -1,4 +1,4 @@
-//! The official client of MCP, unpatched, against a real node. The tests are in `crates/features/mcp/tests`.
+//! Tests the unmodified official MCP client against a real node. The tests are in `crates/features/mcp/tests`.
 
 use super::{s3::lint, tested};
 use crate::{

@@ -1,4 +1,4 @@
-//! The programs that live beside a node in the tests: Debian's Avahi, and Home Assistant's own code.
+//! Sets up third-party software for integration tests: Debian's Avahi and Home Assistant.
 
 use super::s3::lint;
 use crate::{
@@ -11,17 +11,17 @@ use std::{fs, path::PathBuf, process::Command};
 
 /// The last version for Python 3.11.
 const HOME_ASSISTANT: &str = "homeassistant==2024.3.3";
-/// Home Assistant would install these itself, when it loads its MQTT integration.
+/// Dependencies of Home Assistant's MQTT integration, which it would otherwise install at run time.
 const INTEGRATION: [&str; 2] = ["paho-mqtt==1.6.1", "janus==1.0.0"];
-/// The daemon, its libraries, and the module through which programs ask it.
+/// The Avahi daemon, its libraries and its NSS module.
 const AVAHI: [&str; 5] =
     ["avahi-daemon", "libavahi-common3", "libavahi-core7", "libdaemon0", "libnss-mdns"];
-/// The tools of the page's phone, and the libraries of Avahi that bring no service.
+/// Tools for the simulated phone in the web UI tests, plus Avahi dependencies that start no service.
 const OF_PHONE: [&str; 6] =
     ["libcap2", "libdbus-1-3", "libexpat1", "libnss3-tools", "openssl", "rclone"];
 
-/// Provides the programs of the phone in the page's tests. Avahi is only unpacked: an installation would
-/// start it in this machine's real network, and change how the machine resolves names.
+/// Sets up tools for the simulated phone in the web UI tests. Avahi is only unpacked, because installing it would start
+/// it on the real network and change the host's name resolution.
 pub(crate) fn provide_phone() -> Result<()> {
     let otherwise = format!("the page's tests need `apt-get install {}`", OF_PHONE.join(" "));
     debian::provide(&OF_PHONE, &otherwise)?;
@@ -35,7 +35,7 @@ pub(crate) fn provide_phone() -> Result<()> {
     fs::create_dir_all(&dir).map_err(failed)?;
     let mut download = Command::new("apt-get");
     download.args(["--quiet=2", "download"]).args(AVAHI).current_dir(&dir);
-    // A fresh machine has no list of packages, and an old list names files that are gone.
+    // The apt package index may be missing or stale.
     if !works(&mut download) {
         run(Command::new("apt-get").args(["--quiet=2", "update"]))?;
         run(&mut download)?;
@@ -49,7 +49,7 @@ pub(crate) fn provide_phone() -> Result<()> {
     fs::write(&done, "").map_err(failed)
 }
 
-/// `cargo xtask test-assistant`. The installation takes too long for each run of `test`.
+/// Runs `cargo xtask test-assistant`, which is separate from `test` because installing Home Assistant is slow.
 pub(crate) fn home_assistant() -> Result<()> {
     (tools::MOSQUITTO.provide)()?;
     let tests = root().join("crates/features/mqtt/tests/home_assistant");

@@ -1,14 +1,14 @@
-//! The quick tests that lack a guest because this machine lacks its compiler.
+//! Detects quick tests that cannot run because a guest's compiler is missing.
 //!
-//! Such a test fails in `althing_testing::built`, with a line that gives its name and the remedy. The run then lists it
-//! as not run. So no list of these tests can get out of date.
+//! These tests fail in `althing_testing::built`, printing their name and a fix, and are then reported as not run. This
+//! avoids maintaining a list that could go stale.
 
 use crate::{Result, guests, tools::Missing};
 use std::{collections::BTreeSet, env};
 
 const MARK: &str = "NOT RUN ";
 
-/// One line `PROJECT: REMEDY` for each guest that cannot be built. Steps and tests get it in [`Self::VARIABLE`].
+/// One `PROJECT: REMEDY` line per guest that cannot be built. Passed to steps and tests in [`Self::VARIABLE`].
 pub(super) struct MissingGuests(pub(super) String);
 
 impl MissingGuests {
@@ -37,7 +37,7 @@ pub(super) struct NotRun<'a> {
     pub(super) remedy: &'a str,
 }
 
-/// The failed tests in a runner's `output` that only lacked a guest.
+/// Finds the tests in `output` that failed only because a guest was missing.
 pub(super) fn among_failures(output: &str) -> BTreeSet<NotRun<'_>> {
     output
         .lines()
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_guest_excuses_only_the_test_that_asked_for_it() {
+    fn missing_guest_skips_only_the_tests_that_need_it() {
         let output = "test a::js ... FAILED\ntest a::bug ... FAILED\n  NOT RUN a::js: install it\n\
                       NOT RUN a::js: install it\nNOT RUN worker-thread: install it\n";
         assert_eq!(among_failures(output), [NotRun { test: "a::js", remedy: "install it" }].into());

@@ -1,4 +1,4 @@
-//! The steps for the guests and the SDKs.
+//! Test steps for the guests and SDKs.
 
 use super::{not_run::MissingGuests, tested, untested};
 use crate::{
@@ -37,8 +37,7 @@ pub(super) fn build_for_quick_tests() -> Result<Tested> {
     Ok(Tested::default())
 }
 
-/// The guests are libraries as well: their tests run without a node, on this machine. Then the
-/// components of actors play their scenarios.
+/// Runs the guests' unit tests natively without a node, then runs the actor scenarios against the built components.
 pub(super) fn test() -> Result<Tested> {
     let althing = debug_althing()?;
     let mut sum =
@@ -57,7 +56,8 @@ pub(super) fn test() -> Result<Tested> {
     Ok(sum)
 }
 
-/// The SDK for Rust is a crate of the workspace. The others use the tools that built the sample counters.
+/// Tests the Python and JavaScript SDKs with the tools that built the sample counters. The Rust SDK is tested with the
+/// workspace.
 pub(super) fn test_sdks() -> Result<Tested> {
     let sdk = root().join("sdk");
     let mut python = Command::new("python3");

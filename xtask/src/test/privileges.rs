@@ -1,13 +1,13 @@
 //! The tests that need extra privileges, and whether this machine can run them.
 //!
-//! Such a test fails if it lacks its tool. So a run leaves the test out by name, and reports it.
+//! These tests fail if their requirements are missing, so they are excluded by name and reported as not run.
 
 use super::report;
 use crate::{Result, command::works};
 use std::process::Command;
 
 struct Need {
-    /// A script that succeeds if the machine has the thing. It leaves nothing behind.
+    /// A shell script that succeeds if the requirement is met. It has no lasting side effects.
     probe: &'static str,
     reason: &'static str,
     /// Whether this is a limitation of the machine itself. In CI, nothing else allows skipping a test.

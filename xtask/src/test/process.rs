@@ -1,4 +1,4 @@
-//! One step in a process of its own. It writes into a file, so that the lines of two steps do not mix.
+//! Runs a step in a subprocess, logging to a file so that output from concurrent steps does not interleave.
 
 use super::{
     not_run::MissingGuests,
@@ -21,7 +21,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// With this flag and a name, `xtask test` runs exactly that step.
+/// Flag that makes `xtask test` run only the named step.
 pub(super) const FLAG: &str = "--step";
 /// Tests that are silent for this long count as hung. nextest keeps printing, and kills such a test itself.
 const SILENCE_MAX: Duration = Duration::from_secs(15 * 60);
@@ -48,7 +48,7 @@ impl Running {
         xtask.args(["test", FLAG, step.name]).env("PATH", tools::path());
         xtask.env(MissingGuests::VARIABLE, &missing.0);
         xtask.envs(is_althing_built.then_some((ALTHING_IS_BUILT, "1")));
-        // Then a Python that is aborted prints its stack, which names the test.
+        // Make Python print a stack trace when aborted, to identify the hung test.
         xtask.env("PYTHONFAULTHANDLER", "1");
         let logs = target_dir().join("test-logs");
         fs::create_dir_all(&logs).map_err(at(&logs))?;
@@ -76,10 +76,10 @@ impl Running {
         Ok(Transcript { step: self.step, log: File::open(&self.log).map_err(at(&self.log))? })
     }
 
-    /// The counts, once the step has ended. Ends a step that hangs, or that runs past `deadline`.
+    /// Returns the test counts if the step has finished. Kills it if it hangs or exceeds `deadline`.
     pub(super) fn poll(&mut self, deadline: Option<Instant>) -> Result<Option<Tested>> {
         let name = self.step.name;
-        // A process that has ended keeps its times until it is waited for.
+        // Read the CPU time first, because it is unavailable once the process is reaped.
         self.processor_time = processor_time_of_children(self.child.id()).unwrap_or_default();
         let Some(status) = self.child.try_wait().map_err(|error| format!("{name}: {error}"))?
         else {
@@ -138,7 +138,7 @@ impl Transcript {
     }
 }
 
-/// A process and all its descendants. A group of its own would be simpler, but Ctrl-C would not reach it.
+/// Lists a process and its descendants. A separate process group would be simpler, but would not receive Ctrl-C.
 fn family_of(pid: u32) -> Vec<u32> {
     let all = fs::read_dir("/proc").into_iter().flatten().flatten();
     let all = all.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -146,7 +146,7 @@ fn family_of(pid: u32) -> Vec<u32> {
     children.flat_map(family_of).chain([pid]).collect()
 }
 
-/// The processor time of the descendants of `pid` that have ended: `cutime` and `cstime` of proc_pid_stat(5).
+/// Returns the CPU time of `pid`'s exited descendants: `cutime` plus `cstime` in proc_pid_stat(5).
 fn processor_time_of_children(pid: u32) -> Option<Duration> {
     const TICK: Duration = Duration::from_millis(10);
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_dies_without_counts_is_a_failure() -> Result<()> {
+    fn step_that_exits_without_a_summary_fails() -> Result<()> {
         for (script, passed, failed) in [
             ("echo '7 passed, 0 failed'", 7, 0),
             ("echo '5 passed, 2 failed'; exit 1", 5, 2),
@@ -202,14 +202,14 @@ mod tests {
     }
 
     #[test]
-    fn a_step_that_runs_past_the_deadline_is_ended_and_fails() -> Result<()> {
+    fn step_is_killed_and_fails_after_the_deadline() -> Result<()> {
         let tested = run("exec sleep 3600", "late", Duration::MAX, Some(Instant::now()))?;
         assert_eq!(tested, Tested { passed: 0, failed: 1 });
         Ok(())
     }
 
     #[test]
-    fn a_step_that_hangs_is_ended_and_fails() -> Result<()> {
+    fn hung_step_is_killed_and_fails() -> Result<()> {
         let tested =
             run("sleep 3600; echo '7 passed, 0 failed'", "hangs", Duration::from_secs(1), None)?;
         assert_eq!(tested, Tested { passed: 0, failed: 1 });

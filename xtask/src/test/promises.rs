@@ -1,4 +1,5 @@
-//! `cargo xtask bench promises`: enforces the timings that the tiers only print. See `althing_testing::promise`.
+//! `cargo xtask bench promises`: enforces the time limits that normal test runs only report. See
+//! `althing_testing::promise`.
 
 use super::{runner::tested, sources};
 use crate::{
@@ -9,7 +10,7 @@ use crate::{
     tools,
 };
 
-/// Runs each test that makes a promise, one at a time, and then times the first paint of the page.
+/// Runs the tests that call `promise` one at a time, then times the web UI's first paint.
 pub(crate) fn judge() -> Result<()> {
     (tools::MOSQUITTO.provide)()?;
     browser::provide()?;
@@ -36,7 +37,7 @@ fn promising(source: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn only_the_callers_are_found() {
+    fn finds_only_functions_that_call_promise() {
         let source = "fn promise() {}\nfn a() {\n    promise(x);\n}\nasync fn b() {}";
         assert_eq!(Vec::from_iter(super::promising(source)), ["a"]);
     }

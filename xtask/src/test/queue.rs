@@ -1,4 +1,4 @@
-//! Runs the steps of a tier, each in a process of its own, as soon as its prerequisites are done and a lane is free.
+//! Schedules test steps as subprocesses, subject to their prerequisites and a concurrency limit.
 
 use super::{
     budget::{self, Budget},
@@ -10,7 +10,7 @@ use super::{
 use crate::{Result, counts::Tested};
 use std::{collections::VecDeque, thread, time::Duration};
 
-/// Steps that run at once. Each of them uses several cores, or waits for them in turn.
+/// Maximum concurrent steps. Kept low, because each step can use several cores.
 const LANES: usize = 2;
 const POLL: Duration = Duration::from_millis(100);
 
@@ -27,10 +27,10 @@ impl Queue {
         Self { budget, waiting: steps.to_vec(), running: Vec::new(), done: Vec::new() }
     }
 
-    /// The next step that can begin now.
+    /// Dequeues the next step that is ready to start.
     fn begin(&mut self) -> Option<&'static Step> {
         let can_begin = |step: &Step| self.is_ready(step) && self.has_lane(step) && self.fits(step);
-        // Suites run one at a time, so they take longest in all, and get a free lane first.
+        // Prioritise suites, because they run one at a time and so dominate the total duration.
         let suite = self.waiting.iter().position(|step| step.is_suite() && can_begin(step));
         let place = suite.or_else(|| self.waiting.iter().position(|step| can_begin(step)))?;
         let step = self.waiting.remove(place);
@@ -38,7 +38,7 @@ impl Queue {
         Some(step)
     }
 
-    /// After a failure, the steps that need `step` keep waiting. All others go on.
+    /// Marks `step` as finished. A failure blocks only its dependents.
     fn end(&mut self, step: &'static Step, has_passed: bool) {
         self.running.retain(|other| other.name != step.name);
         self.done.extend(has_passed.then_some(step));
@@ -52,7 +52,8 @@ impl Queue {
         step.after.iter().all(|earlier| self.is_done(earlier))
     }
 
-    /// Two suites at once would starve each other's nodes.
+    /// Returns whether `step` fits the concurrency limit. Only one suite may run, since two would starve each other's
+    /// nodes.
     fn has_lane(&self, step: &Step) -> bool {
         let has_suite = self.running.iter().any(|other| other.is_suite());
         self.running.len() < LANES && !(step.is_suite() && has_suite)
@@ -63,7 +64,7 @@ impl Queue {
     }
 }
 
-/// Runs `steps`, and shows their output one after the other, in the order in which they began.
+/// Runs `steps` concurrently, printing their output sequentially in start order.
 pub(super) fn run(
     steps: &[&'static Step],
     budget: Option<Budget>,
@@ -141,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_waits_for_its_prerequisites_and_for_a_lane_of_its_kind() {
+    fn steps_respect_prerequisites_and_concurrency_limits() {
         let mut queue = Queue::of(ALL, None);
         assert_eq!(begin_all(&mut queue), ["build", "lints"]);
         queue.end(&BUILD, true);
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_holds_back_only_the_steps_that_need_it() {
+    fn failure_blocks_only_dependent_steps() {
         let mut queue = Queue::of(ALL, None);
         begin_all(&mut queue);
         queue.end(&BUILD, false);
@@ -162,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_budget_leaves_out_only_optional_steps_that_do_not_fit() {
+    fn time_budget_skips_only_optional_steps_that_do_not_fit() {
         let within = |minutes| left_over(Queue::of(ALL, Some(Budget::from_now(minutes))));
         assert_eq!(within(0), ["short", "long"]);
         assert_eq!(within(60), ["long"]);

@@ -1,6 +1,7 @@
-//! The tables at the end of a run: its steps, the time of each target, its slowest tests, and the tests that did not run.
+//! The summary printed after a run: steps, time per target, slowest tests and skipped tests.
 //!
-//! The process of each step adds to the report, so it is a file. A line has a kind, milliseconds and a text.
+//! The report is a file, because each step's process appends to it. Each line has a kind, a duration in milliseconds
+//! and a label.
 
 use crate::{Result, checkout::target_dir, counts::Tested};
 use std::{
@@ -84,7 +85,7 @@ fn tables(report: &str) -> String {
 /// A duration and its label.
 type Row<'a> = (Duration, &'a str);
 
-/// The name of a test begins with that of its target.
+/// Sums durations by target, which is the first word of each test's name.
 fn by_target<'a>(tests: &[Row<'a>]) -> Vec<Row<'a>> {
     let mut sums = BTreeMap::<&str, Duration>::new();
     for (time, test) in tests {
@@ -112,7 +113,7 @@ mod tests {
     use super::tables;
 
     #[test]
-    fn the_report_has_all_steps_ten_tests_and_each_reason() {
+    fn report_lists_all_steps_the_ten_slowest_tests_and_skip_reasons() {
         let tests = String::from_iter((1..=11).map(|n| format!("test\t{n}000\tnumber {n}.\n")));
         let text =
             tables(&format!("step\t61000\tlints: fine\n{tests}not run\t0\tgpio: no module\n"));

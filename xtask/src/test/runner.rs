@@ -15,7 +15,7 @@ pub(super) fn untested(command: &mut Command) -> Result<Tested> {
     command::run(command).map(|()| Tested::default())
 }
 
-/// Runs a test runner, shows its output, and takes the counts out of it.
+/// Runs a test runner, forwarding its output and parsing the pass and fail counts.
 pub(super) fn tested(runner: Runner, command: &mut Command) -> Result<Tested> {
     let mut child = command
         .stdout(Stdio::piped())
@@ -40,13 +40,13 @@ pub(super) fn tested(runner: Runner, command: &mut Command) -> Result<Tested> {
     if !not_run.is_empty() {
         eprintln!("{} of these failures only lack a compiler, and count as not run", not_run.len());
     }
-    // Under plain cargo, a binary that crashes counts none of its tests.
+    // Plain cargo reports no counts for a test binary that crashes.
     let has_crashed = output.contains("process didn't exit successfully");
     let failed_min = i64::from(not_run.is_empty() || has_crashed);
     Ok(Tested { failed: failed_min.max(sum.failed - not_run.len() as i64), ..sum })
 }
 
-/// Shows each line as it comes, and returns all of them.
+/// Forwards each line to `show` as it arrives, and returns the full output.
 fn relay(from: Option<impl Read>, show: impl Fn(&str)) -> String {
     let mut output = String::new();
     for line in from.into_iter().flat_map(|from| BufReader::new(from).split(b'\n')).flatten() {

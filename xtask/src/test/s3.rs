@@ -1,4 +1,4 @@
-//! The clients of S3, unpatched, against real nodes. The tests are in `crates/features/s3/tests`.
+//! Tests unmodified S3 clients against real nodes. The tests are in `crates/features/s3/tests`.
 
 use super::{clients::python_tools, report, tested};
 use crate::{
@@ -14,7 +14,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// The newest versions. Their defaults send headers that Debian's versions do not know.
+/// Recent client versions, which by default send headers that Debian's older versions do not.
 const CONDA: [&str; 3] = ["awscli=2.36.47", "rclone=1.73.3", "restic=0.18.1"];
 const BOTO3: &str = "boto3==1.45.8";
 
@@ -28,7 +28,7 @@ pub(super) fn test() -> Result<Tested> {
         .env("NEWEST_CLIENTS", conda::environment(&CONDA)?)
         .env("NODE_PATH", javascript_sdk(&tests)?)
         .env("PATH", tools::path());
-    // The test of a mount fails without FUSE. So a run leaves it out by name, and reports that.
+    // Without FUSE, skip the mount test and report it as not run.
     let has_fuse = fs::File::options().read(true).write(true).open("/dev/fuse").is_ok();
     if !has_fuse {
         report::not_run("s3: test_mount", "/dev/fuse cannot be opened");
@@ -42,7 +42,7 @@ pub(super) fn test() -> Result<Tested> {
     tested(Runner::Python, unittest.args(modules).current_dir(tests))
 }
 
-/// Installs the packages of the lock file in `tests`, and returns their folder.
+/// Installs the npm packages from the lock file in `tests`, and returns their folder.
 fn javascript_sdk(tests: &Path) -> Result<PathBuf> {
     let dir = root().join("target/tools/aws-sdk-js");
     let failed = |error| format!("{}: {error}", dir.display());

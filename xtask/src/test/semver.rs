@@ -17,7 +17,7 @@ use std::{
 const CHECKER: &str = "cargo-semver-checks@0.51.0";
 const PUBLIC_CRATES: [&str; 5] =
     ["althing-protocol", "althing-operations", "althing-rpc", "althing-client", "althing-sdk"];
-/// The checker needs private fields too, to know whether users can write a struct's literal.
+/// Includes private fields, so that the checker can tell whether a struct can be built with a literal.
 const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";
 
 pub(super) fn check() -> Result<Tested> {
@@ -44,8 +44,8 @@ pub(super) fn check() -> Result<Tested> {
     Ok(sum)
 }
 
-/// Writes rustdoc's JSON of the crates in `checkout` into the folder `name`, and returns that folder. By itself, the
-/// checker would ignore the lock file, and compile the dependencies once for each crate and version.
+/// Generates rustdoc JSON for `checkout` in the folder `name`, and returns its path. cargo-semver-checks would ignore
+/// the lock file and recompile dependencies for each crate and version.
 fn describe(checkout: &Path, name: &str) -> Result<PathBuf> {
     let target = target_dir().join("semver");
     let mut doc = cargo();

@@ -1,4 +1,4 @@
-//! The steps of `cargo xtask lint` and of the quick tier. `groups.rs` has those of the slow tier.
+//! Defines the lint and quick test steps. Slow test steps are in `groups.rs`.
 
 use super::{
     budget::Optional,
@@ -21,9 +21,9 @@ pub(super) struct Step {
     pub(super) after: &'static [&'static Step],
     /// The projects or folders of `packages/` that the step builds first.
     pub(super) guests: &'static [&'static str],
-    /// The step cannot run without these tools, or without the compilers of its guests.
+    /// Required tools, in addition to the compilers for `guests`.
     pub(super) needs: &'static [Tool],
-    /// Without these tools, the step does what it can.
+    /// Optional tools. The step still runs if they are missing.
     pub(super) wants: &'static [Tool],
     /// Present if a run with a time budget may leave the step out.
     pub(super) optional: Option<Optional>,
@@ -31,7 +31,7 @@ pub(super) struct Step {
 
 #[derive(Clone, Copy)]
 pub(super) enum Work {
-    /// Compiles or installs, and may be silent for long.
+    /// A build or install, which may produce no output for a long time.
     Build(fn() -> Result<Tested>),
     Tests(fn() -> Result<Tested>),
     /// Slow tests in Rust.
@@ -104,7 +104,8 @@ pub(super) const QUICK: &[&Step] = &[
     &tests("one build for all commands", features::check),
 ];
 
-/// These belong to no tier. The last three prepare a checkout for running slow tests with plain `cargo test`.
+/// Steps that run only when requested by name. The last three prepare a checkout for running slow tests with plain
+/// `cargo test`.
 const BY_NAME: &[&Step] = &[
     &build("semver", semver::check),
     &build("build of the slow tests", workspace::build_slow).after(&[&BUILD_PROGRAMS]),
@@ -112,7 +113,7 @@ const BY_NAME: &[&Step] = &[
     &build("servers and models", groups::provide_tools),
 ];
 
-/// Without Node.js, the binary gets a plain page.
+/// Builds `althing`. Without Node.js, it gets a plain fallback page instead of the web UI.
 pub(super) const BUILD_ALTHING: Step =
     build("build of althing", workspace::build_althing).wants(&[NODE]);
 pub(super) const BUILD_PROGRAMS: Step =
@@ -135,7 +136,7 @@ pub(super) fn all() -> Vec<&'static Step> {
     with_prerequisites(&[LINTS, QUICK, groups::ALL, BY_NAME].concat())
 }
 
-/// `steps`, each after the steps that it waits for, and none twice.
+/// Returns `steps` and their prerequisites in dependency order, without duplicates.
 pub(super) fn with_prerequisites(steps: &[&'static Step]) -> Vec<&'static Step> {
     let mut all = Vec::<&Step>::new();
     for step in steps.iter().flat_map(|step| [with_prerequisites(step.after), vec![step]].concat())

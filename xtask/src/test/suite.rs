@@ -1,12 +1,12 @@
 //! Divides the Rust tests of the slow tier among its groups.
 //!
-//! A test belongs to the part with the longest prefix of its name. Each target has one part without a prefix, so every
-//! test is in exactly one group.
+//! Tests are assigned by longest matching name prefix. Each target has one catch-all part, so every test is in exactly
+//! one group.
 
 use super::{groups, privileges, steps::Work, workspace};
 use crate::{Result, checkout::cargo, command::output, counts::Tested};
 
-/// Tests of a target that has `test = false`.
+/// Selects tests by name prefix from a slow target (one with `test = false`).
 #[derive(Debug, PartialEq)]
 pub(super) struct Part {
     target: &'static str,
@@ -17,7 +17,7 @@ pub(super) const fn part(target: &'static str, prefix: &'static str) -> Part {
     Part { target, prefix }
 }
 
-/// The tests of `target` that no other part has.
+/// Selects the tests in `target` that match no other part.
 pub(super) const fn rest(target: &'static str) -> Part {
     part(target, "")
 }
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_prefix_gets_the_test() {
+    fn tests_are_assigned_by_longest_prefix() {
         let prefix = |test| owner("faults", test).map(|part| part.prefix);
         assert_eq!(prefix("capsules::power::cut"), Some("capsules::power::"));
         assert_eq!(prefix("jobs::killed::worker"), Some("jobs::"));
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn each_target_of_tests_belongs_to_a_tier() -> Result<()> {
+    fn every_test_target_belongs_to_a_tier() -> Result<()> {
         let metadata = output(cargo().args(["metadata", "--no-deps", "--format-version", "1"]))?;
         let targets =
             metadata.split(r#"{"kind":["test"]"#).skip(1).filter_map(|it| it.split('}').next());

@@ -1,4 +1,4 @@
-//! The steps for the main workspace and the page.
+//! Test steps for the main workspace and the web UI.
 
 use super::runner::{tested, untested};
 use crate::{
@@ -42,7 +42,7 @@ pub(super) fn run(targets: &[&str], names: &[String]) -> Result<Tested> {
     let mut cargo = cargo();
     let runner = if rust::cargo_has("nextest") { Runner::Nextest } else { Runner::Cargo };
     if runner == Runner::Nextest {
-        // Many tests wait for elections and leases. Two tests more than there are cores fill these gaps.
+        // Oversubscribe by two threads, because many tests sit idle waiting for elections and leases.
         let threads = thread::available_parallelism().map_or(1, usize::from) + 2;
         cargo.args(["nextest", "run", "--test-threads", &threads.to_string()]);
     } else {
@@ -56,7 +56,7 @@ pub(super) fn docs() -> Result<Tested> {
     tested(Runner::Cargo, cargo().args(["test", "--locked", "--package", "althing-sdk", "--doc"]))
 }
 
-/// Types and lints of the page, then its tests in a browser, against real nodes.
+/// Type-checks and lints the web UI, then runs its browser tests against real nodes.
 pub(super) fn page() -> Result<Tested> {
     let althing = debug_althing()?;
     browser::install()?;
@@ -67,9 +67,9 @@ pub(super) fn page() -> Result<Tested> {
 /// Runs every benchmark once at minimal scale. This checks that they work, not their results.
 pub(super) fn bench() -> Result<Tested> {
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
-    // Other tests run beside it, and would starve the nodes' compiler and OCR.
+    // Use normal priority, so that concurrent tests do not starve the nodes' compiler and OCR.
     bench.env("ALTHING_NODE_BACKGROUND_NICENESS", "0").env("ALTHING_AI_OCR_NICENESS", "0");
-    // They also delay the voters. This is the timeout that `doctor` recommends on such a machine.
+    // Concurrent tests also delay voters, so use the election timeout that `doctor` recommends for a busy machine.
     bench.env("ALTHING_TIMINGS_ELECTION_MS", "1000");
     untested(bench.arg("--guests").arg(guests::out()).args(["--scale", "0.002"]))
 }

@@ -1,4 +1,4 @@
-//! Programs from conda-forge, which need no root.
+//! Installs programs from conda-forge, without needing root.
 
 use super::{command, install_once, link, python};
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
 };
 use std::{path::PathBuf, process::Command};
 
-/// micromamba is itself a package of conda-forge. The conda project's library can fetch it, and pip has that library.
+/// The conda project's Python library, installed with pip to bootstrap micromamba from conda-forge.
 const LIBRARY: &str = "py-rattler==0.30.0";
 const FETCH_MICROMAMBA: &str = "\
 import asyncio, sys, rattler
@@ -16,7 +16,7 @@ found = asyncio.run(rattler.solve(['conda-forge'], ['micromamba 2.*'], virtual_p
 asyncio.run(rattler.install(found, sys.argv[1], show_progress=False))
 ";
 
-/// Installs micromamba unless it is there.
+/// Installs micromamba if missing.
 pub(super) fn provide() -> Result<()> {
     if works(command("micromamba").arg("--version")) {
         return Ok(());
@@ -35,9 +35,9 @@ pub(super) fn provide() -> Result<()> {
     link(&dir.join("bin"), &["micromamba"])
 }
 
-/// Installs `packages` (`NAME=VERSION`) unless they are there, and returns their folder of programs.
+/// Installs `packages` (`NAME=VERSION`) if missing, and returns their `bin` folder.
 pub(crate) fn environment(packages: &[&str]) -> Result<PathBuf> {
-    // `env` would take a program whose path contains `=` for a variable.
+    // Avoid `=` in the path, which `env` would parse as a variable assignment.
     let dir = install_once(&packages.join("+").replace('=', "-"), |dir| {
         provide()?;
         eprintln!("    installing {} from conda-forge", packages.join(", "));

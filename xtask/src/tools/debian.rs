@@ -1,4 +1,4 @@
-//! Debian's packages, which `xtask` installs where it may.
+//! Installs Debian packages when running as root.
 
 use crate::{
     Result,
@@ -10,7 +10,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Installs `packages` unless they are there. `otherwise` says how a user gets them elsewhere.
+/// Installs `packages` if missing. `otherwise` is the advice shown when apt cannot be used.
 pub(crate) fn provide(packages: &[&str], otherwise: &str) -> Result<()> {
     if packages.iter().all(|package| has(package)) {
         return Ok(());
@@ -19,13 +19,13 @@ pub(crate) fn provide(packages: &[&str], otherwise: &str) -> Result<()> {
         return Err(otherwise.to_owned());
     }
     eprintln!("    installing {} with apt-get", packages.join(", "));
-    // A fresh machine has no list of packages, and an old list names files that are gone.
+    // The apt package index may be missing or stale.
     run(apt_get(["update"]).stdout(Stdio::null()))?;
     let mut install = apt_get(["install", "--yes", "--no-install-recommends"]);
     run(install.args(packages).stdout(Stdio::null()))
 }
 
-/// Installs `packages` unless all `programs` are there, from whatever source.
+/// Installs `packages` unless all `programs` are already available.
 pub(super) fn provide_programs(programs: &[&str], packages: &[&str]) -> Result<()> {
     let folders: Vec<_> = env::split_paths(&super::path()).chain(["/usr/sbin".into()]).collect();
     let is_missing = |program: &&&str| !folders.iter().any(|dir| dir.join(program).is_file());

@@ -1,4 +1,4 @@
-//! Node.js, which builds the page and the guests in JavaScript.
+//! Installs Node.js, which builds the web UI and JavaScript guests.
 
 use super::{command, conda, debian, install_once, link};
 use crate::{
@@ -7,17 +7,18 @@ use crate::{
 };
 use std::env;
 
-/// The oldest release line that the page's bundler supports on every machine, as packaged by conda-forge and npm.
+/// The oldest Node.js release line that the web UI's bundler supports on all platforms, as packaged by conda-forge and
+/// npm.
 const CONDA_PACKAGE: &str = "nodejs=22.22.3";
 const NPM_VERSION: &str = "22.24.0";
 
-/// The first releases of Node.js 20 and 22 that the page's bundler runs on.
+/// Minimum Node.js 20 and 22 versions for the web UI's bundler.
 const OLDEST: [(u32, u32); 2] = [(20, 19), (22, 12)];
 
 const REMEDY: &str = "Node.js with npm is missing or too old; install version 22.12 or newer (on Debian, \
                       `apt-get install nodejs npm` is enough)";
 
-/// Installs Node.js and npm where they are missing or too old. The error names the remedy.
+/// Installs Node.js and npm if missing or too old. Errors explain how to install them manually.
 pub(crate) fn provide() -> Result<()> {
     if !works(command("npm").arg("--version"))
         && let Err(error) = conda::install(CONDA_PACKAGE, &["node", "npm"])
@@ -71,7 +72,7 @@ mod tests {
     use super::{is_supported, parse};
 
     #[test]
-    fn versions_that_the_bundler_runs_on() {
+    fn accepts_only_node_versions_supported_by_the_bundler() {
         let check = |text: &str, expected| {
             assert_eq!(parse(text).is_some_and(is_supported), expected, "{text}");
         };

@@ -20,14 +20,13 @@ pub(super) fn provide() -> Result<()> {
     if is_usable() { Ok(()) } else { Err(REMEDY.into()) }
 }
 
-/// Debian's plain Python has the module `venv`, but lacks `ensurepip`, without which that module fails.
+/// Checks for Python 3.11 or later with `ensurepip`, which `venv` needs but Debian's base package omits.
 pub(super) fn is_usable() -> bool {
     let check = "import ensurepip, sys; sys.exit(sys.version_info < (3, 11))";
     works(command("python3").args(["-c", check]))
 }
 
-/// Installs `packages` (`NAME==VERSION`) into a virtual environment unless they are there, and returns its folder of
-/// programs.
+/// Installs `packages` (`NAME==VERSION`) into a virtual environment if missing, and returns its `bin` folder.
 pub(crate) fn environment(packages: &[&str]) -> Result<PathBuf> {
     let dir = install_once(&packages.join("+"), |dir| {
         eprintln!("    installing {} with pip", packages.join(", "));

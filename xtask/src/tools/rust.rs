@@ -9,7 +9,7 @@ use crate::{
 use std::{fs, path::PathBuf, process::Command};
 
 const NEXTEST: &str = "cargo-nextest=0.9.132";
-/// `althing build` falls back on these, which have the standard library as source.
+/// Debian's toolchain packages, including the standard library source. `althing build` uses them as a fallback.
 const DEBIAN_TOOLCHAIN: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
 pub(super) fn provide_wasm() -> Result<()> {
@@ -55,8 +55,8 @@ pub(super) fn provide_nextest() -> Result<()> {
     })
 }
 
-/// Compiles `package` (`NAME@VERSION`) unless it is there, and returns its folder of programs. These programs run too
-/// briefly to pay for an optimised build.
+/// Builds `package` (`NAME@VERSION`) if missing, and returns its `bin` folder. Uses a debug build, since these tools
+/// run only briefly.
 pub(crate) fn install(package: &str) -> Result<PathBuf> {
     let dir = install_once(package, |dir| {
         let mut install = cargo();

@@ -3,7 +3,7 @@
 use super::{conda, debian, folder, rust};
 use crate::{Result, checkout::cargo, command::run};
 
-/// Debian's Go is older than the target `wasip1`.
+/// Go from conda-forge, because Debian's is too old to support `wasip1`.
 const GO: &str = "go-nocgo=1.26.3";
 const MARKDOWN: &str = "pulldown-cmark@0.13.0";
 

@@ -79,13 +79,13 @@ pub(crate) async fn run(address: &Address) {
         };
         tokio::select! {
             () = outdated => {}
-            () = carry_out(address, &plan) => {}
+            () = run_responder(address, &plan) => {}
         }
     }
 }
 
 /// Runs the responder for one plan. On failure, returns after the retry delay.
-async fn carry_out(address: &Address, Plan { name, links }: &Plan) {
+async fn run_responder(address: &Address, Plan { name, links }: &Plan) {
     address.standing.send_replace(Standing::Listening);
     address.standing_for.send_replace(name.clone());
     let links = match links {
@@ -144,7 +144,7 @@ impl<'a> Responder<'a> {
                     () = sleep_until(next) => {}
                     received = self.socket.receive(&mut bytes) => {
                         let (count, sender) = received?;
-                        self.hear(&bytes[..count], sender).await;
+                        self.handle_packet(&bytes[..count], sender).await;
                     }
                 }
             }
@@ -184,7 +184,7 @@ impl<'a> Responder<'a> {
         }
     }
 
-    async fn hear(&mut self, bytes: &[u8], sender: SocketAddrV4) {
+    async fn handle_packet(&mut self, bytes: &[u8], sender: SocketAddrV4) {
         let Some(link) = self.links.iter().position(|link| link.has(*sender.ip())) else { return };
         let Some(heard) = self.subject.read(bytes) else { return };
         let now = Instant::now();

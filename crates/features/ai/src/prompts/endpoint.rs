@@ -99,7 +99,7 @@ impl<'a> Chat<'a> {
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(name) = credential {
             let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
-            let (name, value) = secret.map_err(blame_setup)?.header().ok_or_else(|| {
+            let (name, value) = secret.map_err(to_config_error)?.header().ok_or_else(|| {
                 Error::conflict("ai.credential is not valid in an HTTP header; store it again")
             })?;
             request.headers.insert(name, value);
@@ -110,7 +110,7 @@ impl<'a> Chat<'a> {
 }
 
 /// Reports endpoint errors as configuration conflicts, since `denied` or `not-found` would wrongly blame the caller.
-fn blame_setup(error: Error) -> Error {
+fn to_config_error(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
 }
 

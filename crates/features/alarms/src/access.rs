@@ -1,6 +1,6 @@
 //! Who may set alarms, and the grant that reserves their actors for the nodes.
 
-use crate::actors::{PROGRAM, UNDER};
+use crate::actors::{PROGRAM, ACTOR_PREFIX};
 use althing_protocol::{ACTOR, NODE_ROLE, PublicKey, RequiredGrant, v1};
 use althing_realm::Realm;
 
@@ -18,7 +18,7 @@ pub fn grants() -> Vec<v1::Grant> {
         subject: format!("role:{NODE_ROLE}"),
         program: "*".into(),
         method: RESERVED.into(),
-        prefix: UNDER.into(),
+        prefix: ACTOR_PREFIX.into(),
         exclusive: true,
         expires_us: 0,
     }]
@@ -32,13 +32,13 @@ pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
         return Vec::new();
     }
     let mut required: Vec<_> =
-        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(UNDER)).collect();
-    required.push(RequiredGrant::new(PROGRAM, "spawn").at(UNDER));
+        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(ACTOR_PREFIX)).collect();
+    required.push(RequiredGrant::new(PROGRAM, "spawn").at(ACTOR_PREFIX));
     let is_in_place = |grant: &RequiredGrant| {
         grants.is_reserved(grant, now_us) && grants.allow(node, grant, now_us).is_ok()
     };
     if required.iter().all(is_in_place) {
         return Vec::new();
     }
-    vec![format!("althing grant role:{NODE_ROLE} '*/{RESERVED}' --prefix {UNDER} --exclusive")]
+    vec![format!("althing grant role:{NODE_ROLE} '*/{RESERVED}' --prefix {ACTOR_PREFIX} --exclusive")]
 }

@@ -23,7 +23,7 @@ pub(crate) const DESCRIPTION: &str = "Keeps the alarms that people set on readin
 /// The command that deploys the program.
 pub const INSTALL: &str = "althing packages install alarm";
 /// Prefix of alarm actor ids, followed by `/NAME`.
-pub(crate) const UNDER: &str = ".althing/alarms";
+pub(crate) const ACTOR_PREFIX: &str = ".althing/alarms";
 /// Maximum alarms per realm, including removed ones with a pending notice.
 pub(crate) const ALARMS_MAX: usize = 256;
 
@@ -90,7 +90,7 @@ impl Actors {
         let mut roster =
             Roster { index, program_blocker: check_program(program), alarms: BTreeMap::new() };
         // Concurrent creation on two nodes can exceed the alarm limit, so list more.
-        let input = json!({"program": PROGRAM, "under": UNDER, "limit": 2 * ALARMS_MAX});
+        let input = json!({"program": PROGRAM, "under": ACTOR_PREFIX, "limit": 2 * ALARMS_MAX});
         for info in self.query(ACTOR_LIST, input).await?.actors {
             let Some(name) = info.actor.strip_prefix(&id("")) else { continue };
             let hash = info.state_hash;
@@ -201,7 +201,7 @@ fn check_program(program: Option<v1::ProgramInfo>) -> Option<Blocker> {
 }
 
 pub(crate) fn id(name: &str) -> String {
-    format!("{UNDER}/{name}")
+    format!("{ACTOR_PREFIX}/{name}")
 }
 
 fn encode(message: &Message) -> Result<Vec<u8>> {

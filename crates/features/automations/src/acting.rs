@@ -57,7 +57,7 @@ pub fn managing(name: &str) -> RequiredGrant {
 }
 
 /// Returns the author's key. Fails if their token has expired or been revoked.
-fn living_author(automations: &Automations, author: &Author) -> Result<PublicKey> {
+fn valid_author_key(automations: &Automations, author: &Author) -> Result<PublicKey> {
     let key = author.key.parse()?;
     let (grants, now_us) = automations.node.realm.grants()?;
     // Grants for everyone still match an expired or revoked token, so check it explicitly.
@@ -75,7 +75,7 @@ fn living_author(automations: &Automations, author: &Author) -> Result<PublicKey
 pub(crate) fn denial(automations: &Automations, automation: &Automation) -> Option<Error> {
     let Automation { rule, author, .. } = automation;
     let check = || -> Result<()> {
-        let key = living_author(automations, author)?;
+        let key = valid_author_key(automations, author)?;
         let realm = &automations.node.realm;
         realm.allow(&key, &managing(&rule.name))?;
         let (grants, now_us) = realm.grants()?;
@@ -118,7 +118,7 @@ pub(crate) async fn context(
     automation: &Automation,
 ) -> Result<Context> {
     let Automation { rule, author, .. } = automation;
-    let key = living_author(automations, author)?;
+    let key = valid_author_key(automations, author)?;
     // Avoid the author's name, since names like `local` carry extra privileges on each node.
     let caller = Caller { key, name: format!("automation {}", rule.name) };
     let authority =

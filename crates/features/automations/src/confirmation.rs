@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// Confirmation timeout, after which the command is resent.
-const PATIENCE: Duration = Duration::from_secs(3);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Waits until the device confirms `switch`, or a newer transition supersedes it.
@@ -23,7 +23,7 @@ pub(crate) async fn wait(
     let Automations { node, records, .. } = automations;
     let series = series_of(switching.switch);
     let wanted = f64::from(switching.position.is_on());
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + CONFIRM_TIMEOUT;
     loop {
         let parsed = series.parse()?;
         let read = move |view: &View| althing_readings::reading(view, &parsed);

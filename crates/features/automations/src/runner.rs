@@ -162,7 +162,7 @@ impl Run<'_> {
         if action.is_notice()
             && let Some(serde_json::Value::String(text)) = action.input.get_mut("text")
         {
-            *text += &words::culprits(automation);
+            *text += &words::triggering_series_suffix(automation);
         }
         node.call(context, action.operation, action.input.into()).await.map(drop)
     }

@@ -33,7 +33,7 @@ pub(crate) struct Sensors(Inputs<BTreeMap<String, Sensor>>);
 
 /// One poll's samples for an automation.
 #[derive(Default)]
-pub(crate) struct Sights {
+pub(crate) struct PolledSamples {
     pub(crate) samples: Samples,
     /// Per-series cursors to store once these samples are processed.
     pub(crate) seen_us: BTreeMap<String, u64>,
@@ -41,16 +41,16 @@ pub(crate) struct Sights {
 
 impl Sensors {
     /// Samples the latest condition values and the next unprocessed trigger values. Blocking.
-    pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> Sights {
+    pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> PolledSamples {
         let rule = &automation.rule;
         let Inputs { trigger, condition } = &mut self.0;
         let watched = rule.all_series();
         trigger.retain(|series, _| watched.contains(&series));
         condition.retain(|series, _| watched.contains(&series));
-        let mut sights = Sights::default();
+        let mut sights = PolledSamples::default();
         for series in rule.trigger_series() {
             let sight = trigger.entry(series.clone()).or_default().look(scene, automation, series);
-            let Sight { sample, seen_us } = sight.unwrap_or(Sight::pending(Observation::Unknown));
+            let PolledSample { sample, seen_us } = sight.unwrap_or(PolledSample::pending(Observation::Unknown));
             sights.samples.trigger.push(sample);
             sights.seen_us.extend(seen_us.map(|us| (series.clone(), us)));
         }
@@ -63,7 +63,7 @@ impl Sensors {
         sights
     }
 
-    pub(crate) fn mark_seen(&mut self, sights: &Sights) {
+    pub(crate) fn mark_seen(&mut self, sights: &PolledSamples) {
         for (series, sensor) in &mut self.0.trigger {
             sensor.seen_us = sights.seen_us.get(series).copied().or(sensor.seen_us);
         }
@@ -78,12 +78,12 @@ struct Sensor {
     seen_us: Option<u64>,
 }
 
-struct Sight {
+struct PolledSample {
     sample: Sample,
     seen_us: Option<u64>,
 }
 
-impl Sight {
+impl PolledSample {
     /// Creates a sample that leaves unprocessed values for a later poll.
     fn pending(observation: Observation) -> Self {
         Self { sample: observation.into(), seen_us: None }
@@ -95,7 +95,7 @@ fn newest(scene: &Scene<'_>, series: &str) -> Result<Option<Reading>> {
 }
 
 impl Sensor {
-    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<Sight> {
+    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<PolledSample> {
         let reading = newest(scene, series)?;
         let newest_us = reading.as_ref().map_or(0, |reading| reading.time_us);
         let is_credible = |us: &u64| us / 1_000 <= scene.now.log_ms + AHEAD_MS_MAX;
@@ -107,7 +107,7 @@ impl Sensor {
             _ => Vec::new(),
         };
         let sample = self.sample(scene, automation, series, reading.as_ref())?;
-        let up_to_date = |sample| Sight { sample, seen_us: Some(seen_us.max(newest_us)) };
+        let up_to_date = |sample| PolledSample { sample, seen_us: Some(seen_us.max(newest_us)) };
 
         if scene.wiring.kind_of(series) == Some(InputKind::Button) {
             let old_us =
@@ -130,7 +130,7 @@ impl Sensor {
             let is_undated = sample.is_undated || reading.time_us < newest_us;
             let sample = Sample { observation: Observation::Value(value), is_undated };
             let reacts = automation.would_react_to(series, value, is_safe_when_on);
-            reacts.then_some(Sight { sample, seen_us: Some(reading.time_us) })
+            reacts.then_some(PolledSample { sample, seen_us: Some(reading.time_us) })
         });
         Ok(brief.unwrap_or(up_to_date(sample)))
     }
@@ -163,15 +163,15 @@ impl Sensor {
 }
 
 /// Returns the next button press, once the previous one's actions have finished or keep failing.
-fn press(automation: &Automation, next: Option<&Reading>) -> Option<Sight> {
+fn press(automation: &Automation, next: Option<&Reading>) -> Option<PolledSample> {
     let state = &automation.state;
     if state.is_pending && state.failure.is_none() {
-        return Some(Sight::pending(Observation::Unknown));
+        return Some(PolledSample::pending(Observation::Unknown));
     }
     let next = next?;
     // With `stay_seconds`, another press only restarts the timer.
     if state.is_on && automation.rule.stay_seconds.is_none() {
-        return Some(Sight::pending(Observation::Released));
+        return Some(PolledSample::pending(Observation::Released));
     }
-    Some(Sight { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
+    Some(PolledSample { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
 }

@@ -6,7 +6,7 @@ use crate::decision::{LastActions, Situation};
 use crate::device::{Controller, Device, Reports};
 use crate::rule::When;
 use crate::runner::Runners;
-use crate::sensor::{Scene, Sensors, Sights};
+use crate::sensor::{Scene, Sensors, PolledSamples};
 use crate::wiring::{House, Wiring};
 use althing_alarms::ProblemSubscription;
 use althing_alarms::series::Now;
@@ -149,7 +149,7 @@ impl<'a> Term<'a> {
         name: &str,
         old: &Automation,
         new: &mut Automation,
-        sights: &Sights,
+        sights: &PolledSamples,
         now_ms: u64,
     ) -> Result<()> {
         let records = &self.automations.records;
@@ -175,7 +175,7 @@ impl<'a> Term<'a> {
 struct Observed {
     house: House,
     /// Samples for each active automation, by name.
-    sights: BTreeMap<String, Sights>,
+    sights: BTreeMap<String, PolledSamples>,
     reports: Reports,
 }
 

@@ -108,7 +108,7 @@ pub(crate) fn dropped(reason: &str) -> String {
 }
 
 /// Returns a notice suffix listing the series that triggered the rule.
-pub(crate) fn culprits(automation: &Automation) -> String {
+pub(crate) fn triggering_series_suffix(automation: &Automation) -> String {
     let met: Vec<_> = automation.state.memory.evidence.met().map(String::as_str).collect();
     let is_any = !automation.rule.also_series.is_empty() && !automation.rule.all;
     if is_any && automation.state.is_on && !met.is_empty() {

@@ -22,7 +22,7 @@ const LATE_REPORT: Duration = Duration::from_secs(30);
 /// Device control state for one term as leader.
 pub(crate) struct Controller {
     /// Reconciliation progress, by `DEVICE/NAME`.
-    efforts: BTreeMap<String, Effort>,
+    efforts: BTreeMap<String, Reconciliation>,
     /// Timestamp of each device's last processed report.
     pub(crate) seen_us: BTreeMap<String, u64>,
     /// The last position that each device has reported.
@@ -32,7 +32,7 @@ pub(crate) struct Controller {
 }
 
 /// Progress in driving a device to its desired state.
-struct Effort {
+struct Reconciliation {
     position: Position,
     differs_since: Option<Instant>,
     is_sent: bool,
@@ -143,7 +143,7 @@ impl Controller {
             else {
                 continue;
             };
-            let mut effort = Effort::towards(old, known.remove(&switch), now_ms);
+            let mut effort = Reconciliation::towards(old, known.remove(&switch), now_ms);
             let mut progress =
                 effort.as_mut().map(|effort| effort.progress(&report)).unwrap_or_default();
             if let Some(Leftover::Running(name)) = &old.leftover {
@@ -158,13 +158,13 @@ impl Controller {
                 self.efforts.extend(effort.map(|effort| (switch, effort)));
                 continue;
             }
-            let Some(mut effort) = Effort::towards(&new, effort, now_ms) else { continue };
+            let Some(mut effort) = Reconciliation::towards(&new, effort, now_ms) else { continue };
             let position = effort.position;
             if new.confirmed_ms.is_some()
                 || new.returned_us != old.returned_us
                 || new.relapses_ms != old.relapses_ms
             {
-                effort = Effort { differs_since: effort.differs_since, ..Effort::new(position) };
+                effort = Reconciliation { differs_since: effort.differs_since, ..Reconciliation::new(position) };
             }
             if new.owed(now_ms).is_some()
                 && effort.is_due()
@@ -181,7 +181,7 @@ impl Controller {
 
     /// Whether the command may be sent. After a restart or failover, a leak report could still be queued at the broker,
     /// so leaving the safe state requires that the rules still demand it after a marker message has made a round trip.
-    fn may_send(&self, device: &Device, effort: &mut Effort, marker: Option<u64>) -> bool {
+    fn may_send(&self, device: &Device, effort: &mut Reconciliation, marker: Option<u64>) -> bool {
         let Some(marker) = marker.filter(|_| device.safe.position() == Some(!effort.position))
         else {
             return true;
@@ -208,7 +208,7 @@ impl Controller {
     }
 }
 
-impl Effort {
+impl Reconciliation {
     fn new(position: Position) -> Self {
         let next_try = Instant::now();
         Self {

@@ -9,13 +9,13 @@ use crate::history::EventKind;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// How long reported and desired state may differ before a fault is raised.
-const PATIENCE_MS: u64 = 6_000;
-/// Like [`PATIENCE_MS`], but for a device that reports it is moving.
+const MISMATCH_TIMEOUT_MS: u64 = 6_000;
+/// Like [`MISMATCH_TIMEOUT_MS`], but for a device that reports it is moving.
 const TRAVEL_MS: u64 = 2 * MINUTE_MS;
 /// A change this soon after a device came online is its start-up state.
 pub(super) const START_UP_US: u64 = 10_000_000;
 /// A command reverted within this time is attributed to the device, not a person.
-const REFLEX_MS: u64 = 1_500;
+const SELF_REVERT_MS: u64 = 1_500;
 /// Expiry for undelivered commands, so a door cannot open long after the user gave up.
 const DELIVERY_MS: u64 = MINUTE_MS;
 /// After this many corrections in an hour, each further one waits [`RELAPSE_PAUSE_MS`].
@@ -185,7 +185,7 @@ impl Device {
             self.correct(wanted, now_ms);
         } else if report.may_be_by_hand {
             let cause =
-                if now_ms < confirmed_ms + REFLEX_MS { Cause::Itself } else { Cause::Outside };
+                if now_ms < confirmed_ms + SELF_REVERT_MS { Cause::Itself } else { Cause::Outside };
             self.accept(Desired { position: !wanted, cause }, demands, now_ms);
         } else {
             // A device restart cancels an override, unless it selects the safe state.
@@ -199,7 +199,7 @@ impl Device {
     fn accept(&mut self, change: Desired, demands: &[Demand], now_ms: u64) {
         let position = change.position;
         self.begin_hold(change, None, demands, now_ms);
-        // No command was sent, so use time 0 to keep the next change outside `REFLEX_MS`.
+        // No command was sent, so use time 0 to keep the next change outside `SELF_REVERT_MS`.
         self.confirmed_ms = (self.position() == Some(position)).then_some(0);
     }
 
@@ -373,7 +373,7 @@ impl Device {
         let was_reported =
             matches!(self.fault, Some(Fault::Offline | Fault::Unheard | Fault::Unconfirmed));
         if !was_reported
-            && progress.differs_ms < if report.is_moving { TRAVEL_MS } else { PATIENCE_MS }
+            && progress.differs_ms < if report.is_moving { TRAVEL_MS } else { MISMATCH_TIMEOUT_MS }
         {
             return None;
         }

@@ -6,7 +6,7 @@ use serde_json::json;
 use std::time::Duration;
 
 /// Delay before each retry.
-const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
 impl Backups {
     /// Calls the heartbeat webhook, unless the backup is incomplete.
@@ -15,7 +15,7 @@ impl Backups {
             return Ok(());
         }
         let body = json!({ "backup": backup.id, "time_us": backup.header.time_us });
-        let mut pauses = PAUSES.into_iter();
+        let mut pauses = RETRY_DELAYS.into_iter();
         while let Err(error) = self.outbound.post(&self.webhook, &backup.id, &body).await {
             let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
                 return Err(error.at("the backup succeeded, but backup.heartbeat failed"));

@@ -130,7 +130,7 @@ fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> 
         let mut batch_bytes = 0;
         let mut open = |piece: &Piece, later: &[Record]| {
             if fetched.is_empty() {
-                let row = split_damage(picker.fetch(piece, end_of_row(piece, later)))?;
+                let row = split_damage(picker.fetch(piece, contiguous_end(piece, later)))?;
                 // If the combined read fails, retry just this piece, since the damage may be further on.
                 fetched = row.or_else(|_| picker.fetch(piece, piece.range().end))?;
             }
@@ -155,7 +155,7 @@ fn send_all(picker: &Picker, send: impl Fn(Vec<Result<Item>>) -> Result<()>) -> 
 }
 
 /// Returns the end offset of the run of pieces after `first` that are contiguous in both catalog and pack.
-fn end_of_row(first: &Piece, later: &[Record]) -> u64 {
+fn contiguous_end(first: &Piece, later: &[Record]) -> u64 {
     let mut end = first.range().end;
     for record in later {
         match record {

@@ -25,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum sleep, so that a system suspend or clock change is noticed.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 /// Exponential backoff after a failure, also capped at the backup interval.
-const PAUSES: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
+const RETRY_DELAYS: Backoff = Backoff::new(Duration::from_secs(30), Duration::from_hours(1));
 
 /// Runs the schedule with the options that are in force, until the node stops.
 pub(super) async fn follow(schedule: Arc<Schedule>) {
@@ -42,7 +42,7 @@ pub(super) async fn follow(schedule: Arc<Schedule>) {
 async fn run(member: Member<'_>, stopping: &CancellationToken) {
     let dir = member.schedule.backups.dir.clone();
     let _ = spawn_blocking(move || Paused::forget(&dir)).await;
-    let mut backoff = PAUSES;
+    let mut backoff = RETRY_DELAYS;
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let turn = stopping.run_until_cancelled(member.take_turn().boxed());
         let turn = turn.map(|done| done.unwrap_or(Ok(())));

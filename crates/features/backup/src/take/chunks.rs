@@ -61,7 +61,7 @@ impl Copying<'_> {
     }
 
     fn begin(&mut self, name: Hash) -> Result<()> {
-        self.work.check_goes_on()?;
+        self.work.check_not_cancelled()?;
         if self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
             return Ok(());
         }

@@ -246,7 +246,7 @@ impl Work {
         self.runtime.block_on(self.stop.run_until_cancelled(future)).ok_or_else(stopped)?
     }
 
-    fn check_goes_on(&self) -> Result<()> {
+    fn check_not_cancelled(&self) -> Result<()> {
         if self.stop.is_cancelled() { Err(stopped()) } else { Ok(()) }
     }
 

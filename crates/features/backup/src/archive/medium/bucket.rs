@@ -20,7 +20,7 @@ use tokio::runtime::{Builder, Runtime};
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
 /// Below this rate, the bucket counts as unreachable.
 const BYTES_PER_SECOND_MIN: u64 = 16 << 10;
-const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
+const RETRY_DELAYS: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 /// Age at which an unrenewed in-progress marker is stale. Buckets have no locks to detect a dead writer.
 const MARK_SECONDS_MAX: i64 = 6 * 3_600;
 /// A probe object written to read the server's time, avoiding reliance on members' clocks.
@@ -77,7 +77,7 @@ impl Bucket {
     /// Runs `attempt` until it succeeds, fails permanently, or the retry time is up.
     fn repeat<T>(&self, attempt: impl AsyncFn() -> Result<T, Fault>) -> Result<T> {
         let runtime = self.runtime.as_ref().ok_or_else(|| self.failed("is closed"))?;
-        let (Retry { time, stop }, mut pauses, mut since) = (&self.retry, PAUSES, None);
+        let (Retry { time, stop }, mut pauses, mut since) = (&self.retry, RETRY_DELAYS, None);
         loop {
             let Fault { reason, may_pass } = match runtime.block_on(attempt()) {
                 Ok(answer) => return Ok(answer),

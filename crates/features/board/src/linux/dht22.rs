@@ -98,13 +98,13 @@ fn measure(folder: &Path) -> io::Result<Climate> {
         let thousandths = text.trim().parse::<i32>().map_err(no_number);
         thousandths.map(|number| f64::from(number) / 1000.0)
     };
-    let celsius = with_frost(value("in_temp_input")?);
+    let celsius = fix_twos_complement(value("in_temp_input")?);
     Ok(Climate { celsius, humidity_percent: value("in_humidityrelative_input")? })
 }
 
 /// Some sensors send negative temperatures in two's complement. The driver reads sign and magnitude, so -18.1 becomes
 /// -3258.7.
-fn with_frost(celsius: f64) -> f64 {
+fn fix_twos_complement(celsius: f64) -> f64 {
     let tenths = -32_768.0 - (celsius * 10.0).round();
     if (-400.0..0.0).contains(&tenths) { tenths / 10.0 } else { celsius }
 }
@@ -115,7 +115,7 @@ mod tests {
 
     #[test]
     fn negative_temperatures_are_read_in_both_encodings() {
-        let read = [-3258.7, -3276.7, -3236.8, -3236.7, -18.1, 21.5].map(with_frost);
+        let read = [-3258.7, -3276.7, -3236.8, -3236.7, -18.1, 21.5].map(fix_twos_complement);
         assert_eq!(format!("{read:?}"), "[-18.1, -0.1, -40.0, -3236.7, -18.1, 21.5]");
     }
 

@@ -17,7 +17,7 @@ use crate::Fault;
 /// Timeout margin added to a transfer's expected duration.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
 /// Queueing timeout. Exceeds the maximum total delay of one I²C request.
-const TURN_MAX: Duration = Duration::from_millis(2500);
+const QUEUE_TIMEOUT: Duration = Duration::from_millis(2500);
 
 /// The file at `path`, with its state `D`.
 pub(super) struct Port<D> {
@@ -77,7 +77,7 @@ impl<D: Default + Send + 'static> Port<D> {
     }
 
     fn take_turn(&self, within: Duration) -> Result<Turn, Fault> {
-        let patience = Instant::now() + TURN_MAX;
+        let patience = Instant::now() + QUEUE_TIMEOUT;
         let mut queue = self.turns.queue.lock();
         queue.tickets += 1;
         let ticket = queue.tickets;

@@ -65,7 +65,7 @@ fn waiting_for_a_long_transfer_times_out() {
         until(port, |queue| queue.running.is_some());
         let begun = Instant::now();
         assert!(note(port, 0).unwrap_err().to_string().contains("keep it busy"));
-        assert!(begun.elapsed() >= TURN_MAX);
+        assert!(begun.elapsed() >= QUEUE_TIMEOUT);
         drop(release);
     });
 }

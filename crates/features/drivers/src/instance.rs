@@ -186,7 +186,7 @@ impl Instance {
         });
         let said = self.said_since(begun_us);
         match done {
-            Err(Ended::Failed(reason)) => Err(Ended::Failed(last_words(&said).unwrap_or(reason))),
+            Err(Ended::Failed(reason)) => Err(Ended::Failed(last_logged_error(&said).unwrap_or(reason))),
             _ if said.len() == LINES_MAX => Err(Ended::Failed(format!(
                 "flooded its log with {LINES_MAX} lines or more in one call"
             ))),
@@ -216,7 +216,7 @@ fn count_calls(instance_host: &mut InstanceHost) -> Result<(), String> {
 
 /// Returns the guest's last error or warning. It is more useful than the engine's error, since SDKs log failures and
 /// Python prints a traceback to stderr.
-fn last_words(said: &[Line]) -> Option<String> {
+fn last_logged_error(said: &[Line]) -> Option<String> {
     let last = |level| said.iter().rev().take(limits::LAST_WORDS).find(|line| line.level == level);
     last(Level::Error).or_else(|| last(Level::Warn)).map(|line| line.text.clone())
 }

@@ -110,7 +110,7 @@ impl Plugin {
 
     fn live(mut self, orders: &Receiver<Order>) {
         loop {
-            self.tend();
+            self.run_due_work();
             self.publish();
             let wait = self.retry.map(|at| at.saturating_duration_since(Instant::now()));
             // The handle keeps the channel open, so an error is a timeout.
@@ -143,7 +143,7 @@ impl Plugin {
     }
 
     /// Runs any timed work that is due.
-    fn tend(&mut self) {
+    fn run_due_work(&mut self) {
         let is_old = self.age >= limits::POLLS_MAX;
         if self.instance.is_some() && (is_old || self.saved.is_due()) {
             match self.save() {

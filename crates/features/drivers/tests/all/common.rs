@@ -17,7 +17,7 @@ use std::{
 use tempfile::TempDir;
 
 /// Generous timeout, since compiling the interpreter is slow with a cold cache.
-const PATIENCE: Duration = Duration::from_secs(240);
+const TIMEOUT: Duration = Duration::from_secs(240);
 
 pub struct Machine {
     pub drivers: Arc<Drivers>,
@@ -129,7 +129,7 @@ impl Machine {
     pub fn wait(&self, what: &str, holds: impl Fn() -> bool) {
         let begun = Instant::now();
         while !holds() {
-            assert!(begun.elapsed() < PATIENCE, "{what}: {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "{what}: {:#}", self.devices());
             std::thread::sleep(Duration::from_millis(20));
         }
     }
@@ -155,11 +155,11 @@ impl Machine {
     pub fn cycle(&self) -> Vec<Measurement> {
         let begun = Instant::now();
         loop {
-            let cycle = self.cycles.recv_timeout(PATIENCE).unwrap();
+            let cycle = self.cycles.recv_timeout(TIMEOUT).unwrap();
             if !cycle.is_empty() {
                 return cycle;
             }
-            assert!(begun.elapsed() < PATIENCE, "nothing is measured: {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "nothing is measured: {:#}", self.devices());
         }
     }
 
@@ -171,7 +171,7 @@ impl Machine {
             if fits(&cycle) {
                 return cycle;
             }
-            assert!(begun.elapsed() < PATIENCE, "{what}: {cycle:?} {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "{what}: {cycle:?} {:#}", self.devices());
         }
     }
 

@@ -35,7 +35,7 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
         .func_wrap("spacedrive", "spacedrive_call", call)
         .and_then(|linker| linker.func_wrap("spacedrive", "spacedrive_log", log))
         .and_then(|linker| linker.instantiate_pre(&module))
-        .map_err(|_| misfit(&module))?;
+        .map_err(|_| incompatible_module(&module))?;
     let export = |name| module.get_export(name).map(|_| Export::Raw(linked.clone()));
     let has_memory = module.get_export("memory").is_some_and(|it| it.memory().is_some());
     let init = export("plugin_init").filter(|_| has_memory);
@@ -46,7 +46,7 @@ pub(crate) fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     Ok(Compiled { program, init, cleanup, on_event })
 }
 
-fn misfit(module: &wasmtime::Module) -> Error {
+fn incompatible_module(module: &wasmtime::Module) -> Error {
     let imports = module.imports().take(8).map(|it| format!("`{}::{}`", it.module(), it.name()));
     Error::invalid(format!(
         "does not fit this host: it imports {}; a core module may import only spacedrive_call and \

@@ -155,7 +155,7 @@ impl Attempt {
         let failure = tokio::select! {
             biased;
             () = stop.cancelled() => Failure::Stopped,
-            result = &mut work => return result.map_err(|failure| self.root_of(failure)),
+            result = &mut work => return result.map_err(|failure| self.root_cause(failure)),
             error = self.hold_lease() => error.into(),
             error = self.watch_disk() => error.into(),
         };
@@ -167,7 +167,7 @@ impl Attempt {
 
     /// Attributes `failure` to an expired lease or full disk if either applies, since both look like ordinary program
     /// errors.
-    fn root_of(&self, failure: Failure) -> Failure {
+    fn root_cause(&self, failure: Failure) -> Failure {
         self.check_lease().and(self.worker.workspace.check_room()).err().map_or(failure, Into::into)
     }
 

@@ -20,7 +20,7 @@ use tokio::io::AsyncWriteExt as _;
 /// If no node serves a transfer for this long, the attempt fails.
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
 /// Upload attempts while the realm is out of space. The delays double from 1 s, and total 17 minutes.
-const ROOM_TRIES: u32 = 10;
+const NO_SPACE_ATTEMPTS: u32 = 10;
 const PIECE_BYTES: u64 = 256 << 10;
 
 /// A node's promise to keep the chunks of an output until its record is in the log.
@@ -106,7 +106,7 @@ impl Attempt {
     /// would exhaust every queued job's attempts.
     async fn store(&self, upload: &Upload, file: &Arc<File>, size: u64) -> Result<Txn> {
         let request = |client| self.upload(client, upload, file, size);
-        for round in 0..ROOM_TRIES {
+        for round in 0..NO_SPACE_ATTEMPTS {
             match self.worker.link.persist(OUTAGE_MAX, request).await {
                 Err(full) if full.is(Cause::DiskFull) => {
                     let line = format!("the result is waiting for free space: {}\n", full.message);

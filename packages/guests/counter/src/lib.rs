@@ -17,7 +17,7 @@ methods! {
             /// The counter's name. Defaults to `default`.
             #[serde(default = "default_name")]
             name: String,
-            /// The amount to add. Defaults to 1.
+            /// How much; 1 when left out.
             #[serde(default = "one")]
             by: u64,
         },

@@ -23,7 +23,7 @@ use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 /// The number of log lines shown for a failed step.
 const LOG_LINES: usize = 20;
 /// Response timeout. Generous, because a request may have to wait for compilation.
-const ANSWER_WAIT: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Selects the package to deploy.
 #[derive(Clone, Copy, Debug)]
@@ -155,7 +155,7 @@ impl<'a, D: AsyncFn(&Endpoint, Deployment<'_>) -> Result<()>> Session<'a, D> {
         deploy: D,
         operator: String,
     ) -> Result<Self> {
-        let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
+        let options = Options { answer_timeout: RESPONSE_TIMEOUT, ..Options::default() };
         let own = Client::connect_with(&endpoint, None, options.clone()).await?;
         let mut names = vec![(format!("{{{OPERATOR}}}"), operator)];
         let mut clients = BTreeMap::new();

@@ -10,7 +10,7 @@ use serde_json::json;
 const SIDECAR: &str = "thumbnail.jpg";
 const TYPES: [&str; 5] = ["image/heic", "image/heif", "image/jpeg", "image/png", "image/webp"];
 /// Picture file extensions, needed because some clients upload everything as `application/octet-stream`.
-const ENDINGS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
+const FILE_EXTENSIONS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
 
 struct Photos {
     /// Resync cursor: the last path processed.
@@ -64,7 +64,7 @@ impl Photos {
 
 fn is_picture(entry: &Entry) -> bool {
     let ending = entry.path.rsplit('.').next().unwrap_or_default().to_lowercase();
-    let is_readable = |kind: &str| TYPES.contains(&kind) || ENDINGS.contains(&&*ending);
+    let is_readable = |kind: &str| TYPES.contains(&kind) || FILE_EXTENSIONS.contains(&&*ending);
     entry.content_type.as_deref().is_some_and(is_readable)
 }
 

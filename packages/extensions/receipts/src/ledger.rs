@@ -14,7 +14,7 @@ use crate::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of receipts with the same date and total to compare against.
-const TWINS_MAX: usize = 100;
+const CANDIDATES_MAX: usize = 100;
 
 /// Sort key: (content hash, is uncorrected, revision, path). Only the first of several identical files is counted.
 type ContentKey = (String, bool, u64, String);
@@ -130,7 +130,7 @@ impl Ledger {
     fn twin(&self, path: &str, summary: &Summary) -> Option<&String> {
         let purchase = summary.date.zip(summary.total)?;
         let older = (purchase, 0, String::new())..(purchase, summary.since, path.to_owned());
-        let older = self.by_purchase.range(older).take(TWINS_MAX).map(|key| &key.2);
+        let older = self.by_purchase.range(older).take(CANDIDATES_MAX).map(|key| &key.2);
         older.filter(|other| *other != path).find(|other| {
             self.files.get(*other).is_some_and(|other| is_same_purchase(summary, other))
         })

@@ -19,7 +19,7 @@ const PHOTO_BYTES_MIN: u64 = 20_000;
 /// If the body is longer than this, inline images are treated as decoration.
 const NOTE_CHARS_MAX: usize = 500;
 /// Extensions of image formats that many email clients send without the right media type.
-const ENDINGS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
+const EXTENSIONS: [&str; 4] = [".heic", ".heif", ".tif", ".tiff"];
 /// The folder for additional receipts, next to the email.
 const FOLDER: &str = "attachments";
 
@@ -138,7 +138,7 @@ impl Mail<'_> {
 fn is_document(file: &MailAttachment, has_photos: bool) -> bool {
     let is_photo = !file.inline || (has_photos && file.size >= PHOTO_BYTES_MIN);
     let has_ending = |ending: &&str| file.name.to_ascii_lowercase().ends_with(ending);
-    let is_picture = file.content_type.starts_with("image/") || ENDINGS.iter().any(has_ending);
+    let is_picture = file.content_type.starts_with("image/") || EXTENSIONS.iter().any(has_ending);
     file.content_type == "application/pdf" || (is_picture && is_photo)
 }
 

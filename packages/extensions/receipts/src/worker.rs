@@ -15,7 +15,7 @@ const FOLDER: &str = "/receipts/";
 /// Outside the folder, so that syncing the folder does not pick up the report.
 const REPORT: &str = "/reports/receipts/totals.json";
 /// File extensions to skip: notes, system files and partial downloads.
-const OTHER_ENDINGS: [&str; 9] =
+const SKIPPED_EXTENSIONS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 /// After this many attempts, a file no longer blocks the others.
 const TRIES_MAX: u32 = 3;
@@ -135,5 +135,5 @@ fn is_receipt(path: &str) -> bool {
     let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
     // S3 clients create an empty object with a trailing slash for each folder.
     let is_file = path.starts_with(FOLDER) && !path.ends_with('/');
-    is_file && !path.contains("/.") && !OTHER_ENDINGS.contains(&ending.as_str())
+    is_file && !path.contains("/.") && !SKIPPED_EXTENSIONS.contains(&ending.as_str())
 }

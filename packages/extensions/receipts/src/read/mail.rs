@@ -14,7 +14,7 @@ use crate::{
 
 const RECEIPTS: &str = include_str!("../../lists/receipts.txt");
 /// Subject prefixes that show that the sender is not the shop.
-const PASSED_ON: [&str; 9] = ["fwd", "fw", "wg", "tr", "rv", "i", "doorst", "re", "aw"];
+const FORWARD_PREFIXES: [&str; 9] = ["fwd", "fw", "wg", "tr", "rv", "i", "doorst", "re", "aw"];
 
 /// Email headers that help to interpret the body.
 pub(crate) struct Envelope<'a> {
@@ -31,7 +31,7 @@ pub(crate) fn read(scan: &Scan, envelope: &Envelope, settings: &Settings) -> Rec
         return Receipt { is_letter: true, ..Receipt::default() };
     }
     let start = envelope.subject.split_once(':').map(|(start, _)| start.trim().to_lowercase());
-    if receipt.total.is_some() && start.is_none_or(|start| !PASSED_ON.contains(&start.as_str())) {
+    if receipt.total.is_some() && start.is_none_or(|start| !FORWARD_PREFIXES.contains(&start.as_str())) {
         take_sender(envelope.sender, &mut receipt);
         take_day(envelope.day, &mut receipt);
         receipt.category = category::find(&receipt, &rows::of(scan));

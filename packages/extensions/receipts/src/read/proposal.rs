@@ -38,7 +38,7 @@ pub(crate) fn weigh(
     advice: &mut Advice,
 ) {
     let rows = &rows::of(scan);
-    let mut scales = Scales { doubts: &mut receipt.needs_review, advice };
+    let mut scales = Validator { doubts: &mut receipt.needs_review, advice };
     let total = |total: &Money| total_in(rows, *total, settings);
     if scales.weigh(Subject::Total, &proposal.total, str::parse, &mut receipt.total, total)
         && let Some(total) = value(&receipt.total)
@@ -73,12 +73,12 @@ fn total_in(rows: &[Row], total: Money, settings: &Settings) -> Checked<Money> {
     reading.total.ok_or("the labels or the arithmetic of the receipt speak against this total")
 }
 
-struct Scales<'a> {
+struct Validator<'a> {
     doubts: &'a mut Vec<Doubt>,
     advice: &'a mut Advice,
 }
 
-impl Scales<'_> {
+impl Validator<'_> {
     /// Validates the proposed `text`, and returns whether it replaced the parser's `own` value.
     fn weigh<T: Display + PartialEq>(
         &mut self,

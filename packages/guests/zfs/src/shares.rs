@@ -7,29 +7,29 @@ use crate::node::{Item, Node, NodeId, key};
 use althing_sdk::{Result, capsules, db};
 
 /// Table of reference counts minus one. Most nodes are unshared and have no row.
-const FURTHER: u8 = b'r';
+const EXTRA_REFS: u8 = b'r';
 /// Table of unreferenced nodes awaiting collection.
 const GARBAGE: u8 = b'g';
 
-fn further(id: NodeId) -> Result<u64> {
-    Ok(db::get_json(key(FURTHER, id))?.unwrap_or(0))
+fn extra_refs(id: NodeId) -> Result<u64> {
+    Ok(db::get_json(key(EXTRA_REFS, id))?.unwrap_or(0))
 }
 
 pub(crate) fn is_shared(id: NodeId) -> Result<bool> {
-    Ok(further(id)? > 0)
+    Ok(extra_refs(id)? > 0)
 }
 
 /// Adds a reference.
 pub(crate) fn share(id: NodeId) -> Result<()> {
-    db::put_json(key(FURTHER, id), &(further(id)? + 1))
+    db::put_json(key(EXTRA_REFS, id), &(extra_refs(id)? + 1))
 }
 
 /// Drops a reference.
 pub(crate) fn unshare(id: NodeId) -> Result<()> {
-    match further(id)? {
+    match extra_refs(id)? {
         0 => db::put_json(key(GARBAGE, id), &id),
-        1 => db::delete(key(FURTHER, id)).map(drop),
-        count => db::put_json(key(FURTHER, id), &(count - 1)),
+        1 => db::delete(key(EXTRA_REFS, id)).map(drop),
+        count => db::put_json(key(EXTRA_REFS, id), &(count - 1)),
     }
 }
 

@@ -12,7 +12,7 @@ use heic_rs::{
 };
 
 /// Default colour parameters for a photo without `nclx`, matching JPEG.
-const USUAL: Nclx = Nclx {
+const DEFAULT_NCLX: Nclx = Nclx {
     primaries: 1,
     transfer: 13,
     matrix: MatrixCoefficients::Bt601,
@@ -25,7 +25,7 @@ pub fn decode(file: &[u8], pixels_max: u64) -> Result<Image, Error> {
     let file = Context::open(file)?;
     let item = file.meta.primary;
     let whole = file.props(item)?;
-    let nclx = whole.nclx.or(file.props(first_tile(&file)?)?.nclx).unwrap_or(USUAL);
+    let nclx = whole.nclx.or(file.props(first_tile(&file)?)?.nclx).unwrap_or(DEFAULT_NCLX);
     let opacity = file.alpha_item(item)?.map(|item| planes(&file, item, pixels_max)).transpose()?;
     let layout = if opacity.is_some() { PixelLayout::Rgba8 } else { PixelLayout::Rgb8 };
     let colours = planes(&file, item, pixels_max)?;

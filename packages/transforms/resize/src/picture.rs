@@ -43,7 +43,7 @@ impl Resize {
         let pixels = u64::from(width) * u64::from(height);
         ensure!(pixels <= PIXELS_MAX, "{width} x {height} pixels are too many");
 
-        let notes = Notes::read(&mut *decoder).map_err(damaged)?;
+        let notes = Metadata::read(&mut *decoder).map_err(damaged)?;
         let mut pixels = Pixels::decode(decoder, &file, small).map_err(damaged)?;
         if small != pixels.size {
             pixels = pixels.scaled(small)?;
@@ -68,13 +68,13 @@ fn damaged(error: impl Display) -> String {
 }
 
 /// Image metadata. The encoders omit empty fields.
-struct Notes {
+struct Metadata {
     /// ICC colour profile. Most phone photos look washed out without it.
     profile: Vec<u8>,
     exif: Vec<u8>,
 }
 
-impl Notes {
+impl Metadata {
     fn read(decoder: &mut dyn ImageDecoder) -> ImageResult<Self> {
         let mut exif = decoder.exif_metadata()?.and_then(|notes| exif::rewrite(&notes, true));
         // Clear the orientation tag, since the pixels will be rotated upright.

@@ -18,7 +18,7 @@ use std::{
 };
 
 const USAGE: &str = "cargo xtask fuzz [TARGET]... [--seconds N]";
-const SECONDS_USUAL: u32 = 600;
+const SECONDS_DEFAULT: u32 = 600;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Target {
@@ -136,7 +136,7 @@ fn fuzz(dir: &Path, seconds: u32) -> Result<()> {
 
 impl Flags {
     fn parse(args: &[OsString]) -> Result<Self> {
-        let mut flags = Self { targets: Vec::new(), seconds: SECONDS_USUAL };
+        let mut flags = Self { targets: Vec::new(), seconds: SECONDS_DEFAULT };
         let mut args = args.iter().map(|arg| arg.to_string_lossy());
         while let Some(arg) = args.next() {
             if arg == "--seconds" {

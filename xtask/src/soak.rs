@@ -14,7 +14,7 @@ use std::{
 };
 
 const USAGE: &str = "cargo xtask soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]";
-const MINUTES_USUAL: u64 = 60;
+const MINUTES_DEFAULT: u64 = 60;
 /// Maximum duration, because the nodes' in-memory disks grow throughout the run.
 const MINUTES_MAX: u64 = 24 * 60;
 
@@ -42,7 +42,7 @@ pub(crate) fn run_soak(args: &[OsString]) -> Result<()> {
         "--nocapture",
         "soak::",
     ])
-    .env("ALTHING_SOAK_MINUTES", flags.minutes.unwrap_or(MINUTES_USUAL).to_string())
+    .env("ALTHING_SOAK_MINUTES", flags.minutes.unwrap_or(MINUTES_DEFAULT).to_string())
     .env("ALTHING_SOAK_LOGS", &logs)
     .envs(flags.seed.map(|seed| ("ALTHING_FAULT_SEED", seed.to_string())))
     .envs(flags.binary.map(|binary| ("ALTHING_SOAK_BINARY", binary)))

@@ -17,14 +17,14 @@ const INTEGRATION: [&str; 2] = ["paho-mqtt==1.6.1", "janus==1.0.0"];
 const AVAHI: [&str; 5] =
     ["avahi-daemon", "libavahi-common3", "libavahi-core7", "libdaemon0", "libnss-mdns"];
 /// Tools for the simulated phone in the web UI tests, plus Avahi dependencies that start no service.
-const OF_PHONE: [&str; 6] =
+const PHONE_PACKAGES: [&str; 6] =
     ["libcap2", "libdbus-1-3", "libexpat1", "libnss3-tools", "openssl", "rclone"];
 
 /// Sets up tools for the simulated phone in the web UI tests. Avahi is only unpacked, because installing it would start
 /// it on the real network and change the host's name resolution.
 pub(crate) fn provide_phone() -> Result<()> {
-    let otherwise = format!("the page's tests need `apt-get install {}`", OF_PHONE.join(" "));
-    debian::provide(&OF_PHONE, &otherwise)?;
+    let otherwise = format!("the page's tests need `apt-get install {}`", PHONE_PACKAGES.join(" "));
+    debian::provide(&PHONE_PACKAGES, &otherwise)?;
     let dir = root().join("target/tools/avahi");
     let done = dir.join(AVAHI.join("+"));
     if done.exists() {

@@ -10,7 +10,7 @@ use crate::{
 use std::{fs, process::Command};
 
 /// The guests that the quick tests run. A test builds a missing guest itself, but does not rebuild an outdated one.
-const OF_QUICK_TESTS: [&str; 15] = [
+const QUICK_TEST_GUESTS: [&str; 15] = [
     "guests/alarm",
     "guests/counter",
     "guests/counter-js",
@@ -31,7 +31,7 @@ const OF_QUICK_TESTS: [&str; 15] = [
 pub(super) fn build_for_quick_tests() -> Result<Tested> {
     let althing = debug_althing()?;
     let missing = MissingGuests::from_environment();
-    for project in OF_QUICK_TESTS.iter().filter(|project| !missing.contains(project)) {
+    for project in QUICK_TEST_GUESTS.iter().filter(|project| !missing.contains(project)) {
         guests::build_one(&althing, project)?;
     }
     Ok(Tested::default())

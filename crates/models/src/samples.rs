@@ -1,4 +1,4 @@
-//! Fills the folder of `althing receipts samples`.
+//! Writes the sample files for `althing receipts samples`.
 
 use althing_receipt_samples::{TRUTH_FILE, mail, sample};
 use std::{collections::BTreeMap, fs, io, path::Path};

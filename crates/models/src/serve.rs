@@ -1,4 +1,4 @@
-//! A worker: answers the requests on stdin, one after the other.
+//! The worker loop, which handles requests from stdin sequentially.
 
 use crate::{
     confine::{allow_cpu, confine, yield_to_others},
@@ -30,7 +30,7 @@ pub(crate) fn serve(model: Option<Model>) -> io::Result<()> {
     out.write_all(GREETING.as_bytes())?;
     out.flush()?;
     confine()?;
-    // A person waits for a search or a thumbnail, so those workers keep the node's priority.
+    // Lower only the OCR worker's priority, because searches and thumbnails are interactive.
     if model == Some(Model::Ocr) {
         yield_to_others()?;
     }
@@ -50,7 +50,8 @@ pub(crate) fn serve(model: Option<Model>) -> io::Result<()> {
     Ok(())
 }
 
-/// Stdin closes however the node exits. A separate thread detects that even in the middle of a page.
+/// Reads requests on a separate thread, so that EOF is detected even while a page is being processed. Stdin closes no
+/// matter how the node exits.
 fn listen() -> io::Result<Receiver<Vec<u8>>> {
     let (sender, frames) = mpsc::channel();
     thread::Builder::new().spawn(move || {

@@ -1,4 +1,4 @@
-//! The date that a camera has written into a picture or a video.
+//! Reads the capture date from picture and video metadata.
 
 use althing_models_wire::{DateSearch, Excerpt, Moment};
 use nom_exif::{Exif, ExifDateTime, ExifTag, MediaKind, MediaParser, MediaSource, TrackInfoTag};

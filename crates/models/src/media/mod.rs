@@ -1,4 +1,4 @@
-//! Thumbnails, and the dates of pictures and videos.
+//! Thumbnail generation and date extraction for pictures and videos.
 
 mod camera;
 mod takeout;

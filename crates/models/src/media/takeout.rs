@@ -1,4 +1,4 @@
-//! The date in the JSON file that Google Takeout puts beside a photo.
+//! Reads a photo's capture date from its Google Takeout JSON file.
 
 use althing_models_wire::Moment;
 use serde_json::Value;
@@ -7,7 +7,7 @@ pub(crate) fn takeout_date(file: &[u8]) -> Option<Moment> {
     // A title in another encoding must not make the date unreadable. Dropping zero bytes also handles UTF-16.
     let ascii: Vec<_> = file.iter().copied().filter(|byte| matches!(byte, 1..0x80)).collect();
     let notes: Value = serde_json::from_slice(&ascii).ok()?;
-    // `creationTime` beside it is the time of the upload to Google.
+    // Do not use `creationTime`, which is when the photo was uploaded to Google.
     let timestamp = notes.pointer("/photoTakenTime/timestamp")?;
     Moment::of_unix(timestamp.as_i64().or_else(|| timestamp.as_str()?.parse().ok())?)
 }
@@ -17,7 +17,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_date_is_read_in_any_encoding_and_also_before_1970() {
+    fn reads_any_encoding_and_dates_before_1970() {
         let text =
             "\u{feff}{\"title\": \"Bäume\",\r\n\"photoTakenTime\": {\"timestamp\": \"-86400\"}}";
         let utf16: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();

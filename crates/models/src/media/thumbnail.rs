@@ -14,7 +14,7 @@ const TILE_SHORT_SIDE: f64 = 256.0;
 /// Limits the tile size for panoramas.
 const TILE_LONG_SIDE: f64 = 1024.0;
 const SCREEN_LONG_SIDE: f64 = 1600.0;
-/// The profiles of cameras and phones are far smaller.
+/// Size limit for ICC colour profiles. Cameras and phones write far smaller ones.
 const PROFILE_BYTES_MAX: usize = 64 << 10;
 
 pub(crate) fn thumbnail(file: Vec<u8>, size: ThumbnailSize, page: u32) -> Result<Thumbnail> {
@@ -38,7 +38,7 @@ pub(crate) fn thumbnail(file: Vec<u8>, size: ThumbnailSize, page: u32) -> Result
     Ok(Thumbnail { data_base64: BASE64.encode(&jpeg), page_count })
 }
 
-/// Without its profile, the photo of a recent phone looks pale.
+/// Extracts the RGB colour profile. Photos from recent phones look washed out without it.
 fn colour_profile(file: &[u8]) -> Option<Vec<u8>> {
     let reader = ImageReader::new(Cursor::new(file)).with_guessed_format().ok()?;
     let Ok(mut decoder) = reader.into_decoder() else { return upright_heic::profile(file) };
@@ -78,7 +78,7 @@ mod tests {
     const QUARTERS: [[u8; 3]; 4] = [[200, 30, 30], [30, 200, 30], [30, 30, 200], [255, 255, 255]];
 
     #[test]
-    fn each_format_and_orientation_comes_out_upright_and_without_exif() {
+    fn thumbnails_are_upright_and_have_no_exif_for_all_formats_and_orientations() {
         let files = Vec::from_iter(fs::read_dir(PICTURES).unwrap().map(Result::unwrap));
         assert!(files.len() > 20);
         for file in files {
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_bounded_and_no_side_vanishes() {
+    fn dimensions_are_bounded_and_never_zero() {
         for (from, size, to) in [
             ((800, 600), ThumbnailSize::Tile, (341, 256)),
             ((9000, 1), ThumbnailSize::Tile, (1024, 1)),

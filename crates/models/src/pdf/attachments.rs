@@ -1,4 +1,4 @@
-//! The XML files inside a PDF.
+//! Extracts XML attachments from a PDF.
 
 use althing_models_wire::{
     OcrAttachment,
@@ -35,7 +35,7 @@ pub(crate) fn attachments(pdf: &Pdf) -> Result<Vec<OcrAttachment>> {
     Ok(found)
 }
 
-/// The catalog's associated files, and the files in its name tree.
+/// Collects the file specifications from the catalog's `AF` array and `EmbeddedFiles` name tree.
 fn specifications(pdf: &Pdf) -> Vec<Dict<'_>> {
     let Some(catalog) = pdf.xref().get::<Dict>(pdf.xref().root_id()) else { return Vec::new() };
     let mut files = dictionaries(&catalog, "AF");
@@ -43,7 +43,7 @@ fn specifications(pdf: &Pdf) -> Vec<Dict<'_>> {
     let mut open = Vec::from_iter(root);
     let mut seen = HashSet::new();
     while let Some(node) = open.pop() {
-        // A damaged tree may hold a cycle.
+        // A corrupt name tree may contain a cycle.
         if seen.insert(node.data()) {
             files.extend(dictionaries(&node, "Names"));
             open.extend(dictionaries(&node, "Kids"));

@@ -17,9 +17,9 @@ use std::collections::HashSet;
 
 /// Glyph units per em (the font size).
 const UNITS: f64 = 1000.0;
-/// A wider gap, in ems, is a space.
+/// Maximum gap between letters, in ems. A wider gap counts as a space.
 const LETTER_GAP_MAX: f64 = 0.16;
-/// A wider gap, in ems, ends the line.
+/// Maximum gap between words, in ems. A wider gap starts a new line.
 const WORD_GAP_MAX: f64 = 0.9;
 /// Up to this many glyphs next to a scan may be just a caption, like the name of the scanner app.
 const CAPTION_GLYPHS_MAX: usize = 200;
@@ -30,8 +30,8 @@ const COVER_SHARE_MIN: f64 = 0.7;
 /// This many curves may be text that was converted to outlines.
 const OUTLINE_CURVES_MIN: usize = 2000;
 
-/// The lines of `page`. None if the layer is missing or rubbish, or is only the caption of a scan.
-/// The hidden text of a scan is another program's guess, so its confidence is 0.
+/// Extracts the text lines of `page`. Returns `None` if the text layer is missing, garbled, or only a scan's caption. A
+/// scan's hidden text comes from another OCR program, so it gets confidence 0.
 pub(crate) fn text_layer(page: &Page<'_>) -> Option<Vec<Piece>> {
     let area = size(page).to_rect();
     let cache = InterpreterCache::new();
@@ -44,7 +44,7 @@ pub(crate) fn text_layer(page: &Page<'_>) -> Option<Vec<Piece>> {
     if is_scan && marks.hidden == 0 {
         return None;
     }
-    // Some writers draw the parts of a word at different times.
+    // Some PDF writers draw the parts of a word out of order.
     marks.runs.sort_by_key(|run| (run.start.y.round() as i64, run.start.x.round() as i64));
     marks.runs.dedup_by(|next, run| run.absorb(next));
     let mut pieces: Vec<Piece> = marks.runs.into_iter().map(Run::into_piece).collect();
@@ -118,7 +118,7 @@ fn plain(character: char) -> String {
         '\u{fb00}'..='\u{fb04}' => {
             ["ff", "fi", "fl", "ffi", "ffl"][character as usize - 0xfb00].into()
         }
-        // A soft hyphen that is drawn is a hyphen, or the sign of an amount.
+        // A visible soft hyphen is really a hyphen or a minus sign.
         '\u{ad}' => "-".into(),
         '\u{200b}'..='\u{200f}'
         | '\u{202a}'..='\u{202e}'
@@ -147,12 +147,12 @@ struct Marks {
 }
 
 impl Marks {
-    /// Whether the pixels may show text that the glyphs lack.
+    /// Returns whether the rendered page may contain text that is missing from the text layer.
     fn may_show_more(&self) -> bool {
         if self.runs.is_empty() {
             return self.has_paths || self.picture_area > 0.0;
         }
-        // A till receipt may fill only a corner of the page. Its hidden text still gives the scan away.
+        // A scanned receipt may fill only a corner of the page, so also detect scans by their hidden text.
         if self.picture_area > 0.0 && 2 * self.hidden > self.glyphs.len() {
             return true;
         }
@@ -161,7 +161,8 @@ impl Marks {
         is_drawn && self.glyphs.len() - self.hidden <= CAPTION_GLYPHS_MAX.max(self.hidden)
     }
 
-    /// Writers make bold text by drawing a glyph twice, at nearly the same place.
+    /// Records a glyph and returns `false` if it is a duplicate. PDF writers fake bold by drawing a glyph twice at
+    /// nearly the same position.
     fn is_first_print(&mut self, code: u32, run: &Run) -> bool {
         let [x, y] = [run.start.x, run.start.y].map(|at| i64::from((at * 20.0 / run.em) as i32));
         let mut near = (x - 1..=x + 1).flat_map(|x| (y - 1..=y + 1).map(move |y| (code, x, y)));

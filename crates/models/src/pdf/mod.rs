@@ -1,4 +1,4 @@
-//! Reads PDFs: the text layer, the pixels and the attachments.
+//! PDF text extraction, rendering and attachments.
 
 mod attachments;
 mod layer;
@@ -26,14 +26,14 @@ use std::sync::{
     atomic::{AtomicBool, Ordering},
 };
 
-/// The short side of a drawn page, in pixels: 240 dpi for A4. The size in points is no guide,
-/// since scanners write any size.
+/// Short side of a rendered page, in pixels (240 dpi for A4). The size in points is ignored because scanners write
+/// arbitrary values.
 const SHORT_SIDE: f64 = 2000.0;
 const PIXELS_MAX: f64 = 24_000_000.0;
-/// The renderer counts pixels in 16 bits.
+/// The renderer uses 16-bit pixel dimensions.
 const LONG_SIDE_MAX: f64 = 60_000.0;
 
-/// The pixels of a page.
+/// A rendered page.
 pub(crate) struct Drawing {
     pub(crate) picture: Picture,
     /// Pixels per point.
@@ -43,7 +43,7 @@ pub(crate) struct Drawing {
 }
 
 pub(crate) fn open(bytes: Vec<u8>) -> Result<Pdf> {
-    // The parser would recover the first pages, and say nothing about the lost ones.
+    // Given a truncated file, the parser would recover the first pages and silently drop the rest.
     if !bytes.windows(5).rev().any(|window| window == b"%%EOF") {
         return Err(Error::invalid("the PDF is truncated; copy the file again"));
     }
@@ -64,14 +64,14 @@ pub(crate) fn page(pdf: &Pdf, number: u32) -> Result<&Page<'_>> {
         Some(parts) => parts.iter().collect(),
         None => Vec::from_iter(page.raw().get("Contents")),
     };
-    // The interpreter would skip such a part silently.
+    // The interpreter would silently skip a content stream that fails to decode.
     if parts.iter().any(|part| !part.raw_data().is_empty() && part.decoded_data().is_err()) {
         return Err(Error::invalid("is damaged; export the PDF again, or choose other pages"));
     }
     Ok(page)
 }
 
-/// The size in points, as a viewer shows the page.
+/// Returns the page's displayed size in points.
 pub(crate) fn size(page: &Page<'_>) -> Size {
     let (width, height) = page.render_dimensions();
     Size::new(width.into(), height.into())

@@ -8,24 +8,24 @@ use rten::Model;
 use rten_tensor::NdTensor;
 use std::{f64::consts::PI, ops::Range};
 
-/// The sides of the model's input are multiples of this number.
+/// The model's input width and height must be multiples of this.
 pub(super) const GRID: usize = 32;
-/// The longest side of one input. Tiles bound the memory, however long the page is.
+/// Maximum tile side in pixels. Tiling bounds memory use regardless of page length.
 const TILE: usize = 1024;
-/// Tiles overlap, because the model is unsure this near to an edge.
+/// Tile overlap margin in pixels. The model is unreliable this close to an edge.
 const MARGIN: usize = 32;
-/// A pixel above this probability belongs to a core.
+/// Probability above which a pixel counts as part of a text line's core.
 const PIXEL_MIN: f32 = 0.25;
-/// A core below this mean probability is noise.
+/// Detected regions with a lower mean probability are discarded as noise.
 const CORE_MIN: f32 = 0.45;
-/// A line reaches beyond its core by this factor times the core's area over its perimeter.
+/// A detected core is expanded to the full text line by `GROWTH * area / perimeter`.
 const GROWTH: f64 = 1.6;
-/// The shape of a shorter line says little about the line's direction.
+/// Minimum aspect ratio for a line's shape to indicate its direction reliably.
 const ASPECT_MIN: f64 = 2.5;
 
 pub(super) struct Detector(pub(super) Model);
 
-/// Probabilities, row by row.
+/// Per-pixel text probabilities in row-major order.
 struct Map {
     width: usize,
     height: usize,
@@ -34,8 +34,8 @@ struct Map {
 }
 
 impl Detector {
-    /// The lines within `area`, which the model sees enlarged by `scale`. All lines point roughly
-    /// the same way, which may be upside down.
+    /// Detects the text lines in `area`, scaled by `scale` for the model. All lines have roughly the same orientation,
+    /// which may be upside down.
     pub(super) fn find(&self, picture: &Picture, area: Strip, scale: f64) -> Result<Vec<Strip>> {
         let [width, height] = [area.size.width, area.size.height]
             .map(|side| ((side * scale) as usize).max(1).next_multiple_of(GRID));
@@ -112,8 +112,7 @@ impl Map {
     }
 }
 
-/// The direction in which the points spread most. Unlike the smallest rectangle around the points,
-/// this shows slopes of less than a pixel.
+/// Returns the angle of the points' principal axis. Unlike a minimum bounding rectangle, this detects sub-pixel slopes.
 fn axis(points: &[Point]) -> f64 {
     let sum = points.iter().fold(Vec2::ZERO, |sum, point| sum + point.to_vec2());
     let offsets = points.iter().map(|point| point.to_vec2() - sum / points.len() as f64);
@@ -121,7 +120,7 @@ fn axis(points: &[Point]) -> f64 {
     doubled.fold(Vec2::ZERO, |sum, offset| sum + offset).atan2() / 2.0
 }
 
-/// The line that has this core and this direction.
+/// Expands the `core` pixels to the text line's bounding box, rotated by `angle`.
 fn around(core: &[Point], angle: f64) -> Strip {
     let level = Affine::rotate(-angle);
     let pixels = core.iter().map(|point| Rect::from_center_size(level * *point, (1.0, 1.0)));

@@ -1,4 +1,4 @@
-//! Reads pixels: finds the lines, decides which side is up, and reads each line.
+//! OCR: detects text lines, determines the page orientation, and recognises each line.
 
 mod detect;
 mod picture;
@@ -19,7 +19,7 @@ use std::{f64::consts::TAU, fmt::Display};
 
 /// Detection time grows with the pixel count. This is enough for most receipts.
 const FIRST_PASS_PIXELS: f64 = 500_000.0;
-/// A long receipt gets more pixels, so that its short side keeps this length.
+/// Minimum short side in the first pass. Long receipts may exceed the pixel budget to keep it.
 const FIRST_PASS_SIDE_MIN: f64 = 448.0;
 /// The maximum number of pixels in one detection pass over a page.
 const PASS_PIXELS_MAX: f64 = 8_000_000.0;
@@ -29,9 +29,9 @@ const LINE_HEIGHT_MIN: f64 = 16.0;
 const LINE_HEIGHT: f64 = 20.0;
 /// In radians. A page with more skew is straightened for a second pass.
 const SKEW_MAX: f64 = 0.15;
-/// A line below this confidence is a logo, a fold or dirt.
+/// Lines with lower confidence are discarded as logos, folds or dirt.
 const CONFIDENCE_MIN: f64 = 0.5;
-/// Any speck resembles some character. So a lone character needs more confidence.
+/// Higher confidence threshold for single characters, because any speck resembles some character.
 const LONE_CONFIDENCE_MIN: f64 = 0.75;
 /// An orientation wins once it leads by this many legible characters.
 const LEAD_MIN: f64 = 12.0;
@@ -63,8 +63,8 @@ impl Engine {
         Ok(pieces)
     }
 
-    /// Whether the pixels clearly contradict most samples of a text layer. A scanner's own OCR text is not sampled: it
-    /// is kept only if the model does not support its script. `scale` is in pixels per point.
+    /// Returns whether OCR clearly contradicts most sampled lines of a text layer. A scanner's own OCR text is not
+    /// sampled: it is kept only if the model does not support its script. `scale` is in pixels per point.
     pub(crate) fn refutes(&self, picture: &Picture, layer: &[Piece], scale: f64) -> Result<bool> {
         if !layer.is_empty() && layer.iter().all(|piece| piece.confidence == 0.0) {
             return Ok(!self.lacks_script_of(layer));
@@ -81,8 +81,8 @@ impl Engine {
         Ok(votes > 0)
     }
 
-    /// Whether the model lacks most letters of `layer`. A few mean nothing, because a poor scanner
-    /// scatters foreign letters over any page. Digits do not count, because scripts share them.
+    /// Returns whether most letters in `layer` are outside the model's alphabet. A few are expected, because poor
+    /// scanner OCR emits stray foreign letters. Digits are ignored because scripts share them.
     fn lacks_script_of(&self, layer: &[Piece]) -> bool {
         let characters = layer.iter().flat_map(|piece| piece.text.chars());
         let mut letters: Vec<_> = characters.filter(|c| c.is_alphabetic()).collect();
@@ -117,7 +117,7 @@ impl Engine {
         self.detector.find(picture, area, affordable(area.size, scale.max(LINE_HEIGHT / height)))
     }
 
-    /// Reads parts of the longest lines both ways, until one way is clearly better.
+    /// Recognises parts of the longest lines in both orientations until one clearly scores better.
     fn is_upside_down(&self, picture: &Picture, strips: &[Strip]) -> Result<bool> {
         let mut longest = strips.to_vec();
         longest.sort_by(|a, b| b.aspect().total_cmp(&a.aspect()));
@@ -142,12 +142,12 @@ fn legibility(piece: &Piece) -> f64 {
 
 /// Caps `scale` where the detector would get too many pixels or no extra detail.
 fn affordable(size: Size, scale: f64) -> f64 {
-    // However thin the page is, the detector's input has whole cells of the grid.
+    // Cap the length too, because even a very thin page is padded to whole grid cells.
     let length_max = PASS_PIXELS_MAX / (8 * GRID) as f64;
     scale.min((PASS_PIXELS_MAX / size.area()).sqrt()).min(length_max / size.max_side()).min(2.0)
 }
 
-/// The part of `page` within `margin` of the text, turned by `angle`.
+/// Returns the region of `page` within `margin` of the text, rotated by `angle`.
 fn surroundings(page: Strip, strips: &[Strip], angle: f64, margin: f64) -> Strip {
     let level = Affine::rotate(-angle);
     let whole = page.mapped(level).bounds();

@@ -13,7 +13,7 @@ use std::{io::Cursor, iter};
 use tiff::ColorType::{Gray, RGB, RGBA, YCbCr};
 use tiff::decoder::Decoder;
 
-/// The pixels of a page, as a viewer shows them.
+/// A page image in display orientation.
 pub(crate) struct Picture(RgbImage);
 
 impl Picture {
@@ -95,10 +95,10 @@ impl Picture {
         Size::new(self.0.width().into(), self.0.height().into())
     }
 
-    /// The pixels of `strip` as the models take them: planes of blue, green and red, from -1 to 1.
+    /// Crops `strip` into a model input tensor: planar BGR with values from -1 to 1.
     pub(super) fn cut(&self, strip: Strip, width: usize, height: usize) -> NdTensor<f32, 4> {
         let steps = [strip.size.width / width as f64, strip.size.height / height as f64];
-        // With one sample for many pixels, thin strokes would fall between the samples.
+        // Supersample when downscaling, or thin strokes would fall between the samples.
         let [across, down] = steps.map(|step| (step.round() as usize).max(1));
         let to_page = strip.to_page()
             * Affine::scale_non_uniform(steps[0] / across as f64, steps[1] / down as f64);
@@ -138,13 +138,14 @@ fn damaged(error: impl ToString) -> Error {
     Error::invalid(format!("the picture is damaged ({}); save it again", reason.trim()))
 }
 
-/// The decoder fills the missing part of a JPEG with grey, and a total there would vanish silently.
+/// Checks that a JPEG is not truncated. The decoder fills missing data with grey, which could silently hide a receipt's
+/// total.
 fn is_whole_jpeg(mut bytes: &[u8]) -> bool {
     loop {
         let skip = match *bytes {
             [] => return false,
             [0xff, 0xd9, ..] => return true,
-            // A segment with a length may hold a thumbnail, which has an end marker of its own.
+            // Skip length-prefixed segments, which may contain a thumbnail with its own end marker.
             [0xff, 0xc0..=0xcf | 0xda..=0xfe, high, low, ..] => {
                 2 + usize::from(u16::from_be_bytes([high, low]))
             }

@@ -10,7 +10,7 @@ use rten_tensor::{NdTensor, prelude::*};
 const HEIGHT: usize = 48;
 /// Pixels per model step.
 const STEP: usize = 8;
-/// A longer line is squeezed. This width holds about 250 characters.
+/// Maximum input width, about 250 characters. Longer lines are compressed to fit.
 const WIDTH_MAX: usize = 4096;
 
 pub(super) struct Recogniser {
@@ -42,7 +42,7 @@ impl Recogniser {
         let mut text = String::new();
         let mut sum = 0.0;
         let mut count = 0;
-        // A character may last for several steps.
+        // Collapse repeats, because one character may span several steps.
         for run in steps.chunk_by(|a, b| a.0 == b.0) {
             let character = &self.alphabet[run[0].0];
             text.extend(character.chars().map(narrow));
@@ -61,7 +61,7 @@ fn likeliest(probabilities: &[f32]) -> (usize, f32) {
     classes.fold((0, 0.0), |best, class| if class.1 > best.1 { class } else { best })
 }
 
-/// The model mistakes widely spaced print for full-width ASCII forms.
+/// Converts full-width forms to ASCII. The model emits them by mistake for widely spaced print.
 fn narrow(character: char) -> char {
     match character {
         '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(character) - 0xfee0) as u8),

@@ -1,8 +1,8 @@
-//! Builds the page that every node serves, and embeds it.
+//! Builds the dashboard and embeds it in the node.
 //!
-//! The sources are in `dashboard/` of the checkout. `cargo install` runs no `xtask`, so this script
-//! builds the page itself, in a copy: the source tree stays as it is. Without Node.js, npm or the
-//! network, the binary gets a plain page that names the missing part. Everything else works.
+//! The sources are in `dashboard/`. `cargo install` does not run `xtask`, so this script does the build, in a copy to
+//! leave the source tree untouched. If Node.js, npm or the network is unavailable, it embeds a fallback page that
+//! explains what is missing. The rest of the binary is unaffected.
 
 use std::{
     env,
@@ -22,11 +22,11 @@ const GZIP: &str = "const f = require('node:fs'), z = require('node:zlib'); \
 
 type Result<T, E = Box<dyn Error>> = std::result::Result<T, E>;
 
-/// Why there is no page to embed.
+/// Why the dashboard could not be built.
 struct Missing {
     reason: String,
-    /// Paths that change when the missing part arrives. Cargo runs this script again then, and at each
-    /// build while one of these paths does not exist.
+    /// Paths that change once the missing prerequisite is installed. Cargo reruns this script when they change, and on
+    /// every build while any of them does not exist.
     watch: Vec<PathBuf>,
 }
 
@@ -61,7 +61,7 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Builds the page into `site`, or says why that is not possible.
+/// Builds the dashboard into `site`, or returns the reason why it cannot be built.
 fn build(sources: &Path, out: &Path, site: &Path) -> Result<Option<Missing>> {
     let package = sources.join("package.json");
     if !package.exists() {
@@ -90,7 +90,7 @@ fn build(sources: &Path, out: &Path, site: &Path) -> Result<Option<Missing>> {
     Ok(built.err().map(|reason| Missing::now(reason, out)))
 }
 
-/// Whether Node.js and npm are there and new enough for the bundler of the page.
+/// Checks that Node.js and npm are installed and recent enough for the bundler.
 fn check_tools() -> Result<(), String> {
     const WANTED: &str = "20.19, or 22.12 or newer";
     let version = Command::new("node").arg("--version").output();
@@ -113,7 +113,7 @@ fn check_tools() -> Result<(), String> {
     }
 }
 
-/// Fetches the packages that build the page, unless the same ones are there from the last time.
+/// Installs the npm build dependencies, unless they are unchanged since the last build.
 fn install(work: &Path) -> Result<Result<(), String>> {
     let wanted = [fs::read(work.join("package.json"))?, fs::read(work.join("package-lock.json"))?];
     let wanted = wanted.concat();
@@ -153,13 +153,12 @@ fn run(command: &mut Command) -> Result<(), String> {
     Err(telling.collect::<Vec<_>>().join(" "))
 }
 
-/// The embedded files, as a table in Rust: path, bytes, the same compressed, and whether the name
-/// changes with the content.
+/// Generates a Rust table of the embedded files: path, bytes, gzipped bytes, and whether the name is content-hashed.
 fn table(site: &Path, is_built: bool) -> Result<String> {
     let mut files = Vec::new();
     collect(site, &mut files)?;
     files.sort();
-    // Without Node.js there is only the plain page, which is small.
+    // Compression needs Node.js. The fallback page is small enough to do without it.
     let compressed = is_built && run(Command::new("node").args(["-e", GZIP]).args(&files)).is_ok();
     let mut rows = String::from("&[\n");
     for file in &files {
@@ -184,7 +183,7 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// The sources directly in `dir`.
+/// Lists the source files and directories in `dir`, non-recursively.
 fn entries(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let all = fs::read_dir(dir)?.map(|entry| entry.map(|entry| entry.path()));
     let is_source = |path: &PathBuf| {
@@ -194,7 +193,7 @@ fn entries(dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(all.collect::<io::Result<Vec<_>>>()?.into_iter().filter(is_source).collect())
 }
 
-/// Makes `work` a copy of the sources, and keeps the packages that were fetched there before.
+/// Copies the sources to `work`, keeping any packages already installed there.
 fn refresh(sources: &Path, work: &Path) -> io::Result<()> {
     fs::create_dir_all(work)?;
     for old in entries(work)? {

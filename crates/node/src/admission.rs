@@ -8,20 +8,20 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// By then, one of the many running requests has probably finished.
+/// Suggested retry delay. One of the many in-flight requests will probably finish within it.
 const RETRY_AFTER_MS: u64 = 50;
 /// Streams are long-lived, so an immediate retry is pointless.
 const STREAM_RETRY_AFTER_MS: u64 = 1_000;
-/// The most concurrent worker polls: four for each worker that a realm can have.
+/// Maximum concurrent worker polls: four per worker, at the realm's worker limit.
 const POLLS_MAX: usize = 4 * althing_protocol::limits::WORKERS_MAX;
 
-/// Held while a request or stream is worked on.
+/// Held for the duration of a request or stream.
 pub(crate) type Permit = OwnedSemaphorePermit;
 
 /// The limits on requests, streams and rates.
 pub(crate) struct Admission {
     rate: RateLimit,
-    /// Lower rates, by the subject that they are for.
+    /// Stricter rate limits, keyed by subject.
     subjects: Vec<(String, RateLimit)>,
     pub(crate) requests: Permits,
     pub(crate) streams: Permits,
@@ -115,10 +115,10 @@ impl Permits {
     }
 }
 
-/// Checks the subjects that have a rate of their own.
+/// Validates the subjects of the per-subject rate limits.
 ///
 /// # Errors
-/// `invalid`, naming the subject.
+/// `invalid` if a subject is malformed. The message includes the subject.
 pub(crate) fn check_subjects(subjects: &BTreeMap<String, u32>) -> Result<()> {
     let is_subject = |subject: &str| match subject.split_once(':') {
         Some(("role", name)) => !name.is_empty(),
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forged_author_costs_the_forgers_rate_only() {
+    fn forging_an_author_only_consumes_the_forgers_rate_limit() {
         let limits = Limits { rate_per_second: 1, burst: 256, ..Limits::default() };
         let admission = Admission::new(&limits);
         let victim = caller(1);
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn one_request_more_than_the_limit_is_refused_until_one_is_done() {
+    fn requests_over_the_limit_are_rejected_until_a_permit_is_released() {
         let admission =
             Admission::new(&Limits { requests_max: 1, streams_max: 1, ..Limits::default() });
         let request = admission.requests.take().unwrap();

@@ -1,4 +1,4 @@
-//! The node's own operations, with their inputs and outputs. The modules have the operations of the parts of a node.
+//! The node's own operations, with their input and output types. Submodules cover the node's components.
 
 pub use crate::{
     config::operations::{ConfigGetInput, ConfigSetInput, Setting},
@@ -25,29 +25,29 @@ use althing_operations::{Nothing, Op};
 pub const CONFIG_GET: Op<ConfigGetInput, Setting> = Op::new("query:config.get.v1");
 /// Changes a setting of this node.
 pub const CONFIG_SET: Op<ConfigSetInput, Setting> = Op::new("action:config.set.v1");
-/// Checks the node and its realm.
+/// Runs health checks on the node and its realm.
 pub const DOCTOR_CHECK: Op<Nothing, Diagnosis> = Op::new("query:doctor.check.v1");
-/// Notes that this machine's clock is right.
+/// Confirms that this machine's clock is correct.
 pub const NODE_ACCEPT_CLOCK: Op<Nothing, ClockAccepted> = Op::new("action:node.accept_clock.v1");
-/// Ends this node's membership.
+/// Removes this node from the realm.
 pub const NODE_LEAVE: Op<Nothing, Left> = Op::new("action:node.leave.v1");
-/// Makes a join token.
+/// Creates a join token.
 pub const JOIN_DRAFT: Op<Nothing, JoinDraft> = Op::new("action:member.draft_token.v1");
 /// Reports whether anything needs attention.
 pub const HOUSE_SHOW: Op<Nothing, House> = Op::new("query:house.show.v1");
-/// Says what would stop, and what would be lost, without some machines.
+/// Predicts what would stop or be lost if the given machines failed.
 pub const HOUSE_WITHOUT: Op<WithoutInput, Outlook> = Op::new("query:house.without.v1");
 /// Lists the job types.
 pub const JOBS_TYPES: Op<Nothing, JobTypes> = Op::new("query:jobs.types.v1");
 /// Lists the names of public keys.
 pub const NAME_LIST: Op<Nothing, Names> = Op::new("query:name.list.v1");
-/// Lists the names that people have given.
+/// Lists the user-assigned display names.
 pub const TITLE_LIST: Op<Nothing, Titles> = Op::new("query:title.list.v1");
-/// Names a device, a series, an automation or a person.
+/// Sets the display name of a device, series, automation or person.
 pub const TITLE_SET: Op<TitleInput, Nothing> = Op::new("action:title.set.v1");
-/// Makes a token for this node.
+/// Creates a token that is valid only on this node.
 pub const TOKEN_CREATE: Op<TokenInput, Shown> = Op::new("action:token.create.v1");
-/// Makes a token for every node.
+/// Issues a token that is valid on every node.
 pub const TOKEN_ISSUE: Op<IssueInput, Shown> = Op::new("action:token.issue.v1");
 /// Revokes a token.
 pub const TOKEN_REVOKE: Op<TokenInput, Revoked> = Op::new("action:token.revoke.v1");

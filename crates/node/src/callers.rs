@@ -1,4 +1,4 @@
-//! The callers of this node. Each has a name, a key that the node keeps for it, and the hash of its token.
+//! Stores this node's callers. Each has a name, a signing key held by the node, and a token hash.
 //!
 //! A token authenticates a request and selects the signing key. The grant table decides what that key may do. The
 //! node's and the founder's keys are never caller keys. The node stores only a token's BLAKE3 hash: with 256 random
@@ -19,9 +19,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// The operator on this machine: the command line reads this caller's token from its file.
+/// Caller name of the local operator. The CLI reads its token from a file.
 pub const LOCAL: &str = "local";
-/// The most callers per node.
+/// Maximum number of callers per node.
 const CALLERS_MAX: usize = 256;
 /// The maximum length of a caller's name, in bytes.
 const NAME_BYTES_MAX: usize = 64;
@@ -50,7 +50,7 @@ impl StoredCaller {
     }
 }
 
-/// A token that is shown once.
+/// A newly created caller and its token, which is shown only once.
 #[derive(Debug)]
 pub(crate) struct Created {
     pub(crate) caller: Caller,
@@ -65,7 +65,7 @@ pub(crate) struct Callers {
 }
 
 impl Callers {
-    /// Opens `DATA/callers`, making it when it is not there.
+    /// Opens `DATA/callers`, creating it if needed.
     pub(crate) fn open(dir: PathBuf) -> Result<Self> {
         data_dir::make_private(&dir)?;
         let keys = Keystore::open(&dir)?;
@@ -81,7 +81,7 @@ impl Callers {
         Ok(callers)
     }
 
-    /// Makes a caller with a new key and a new token.
+    /// Creates a caller with a new key and token.
     pub(crate) fn create(&self, name: &str) -> Result<Created> {
         check_name(name)?;
         let mut kept = self.kept.write();
@@ -95,12 +95,12 @@ impl Callers {
                 "token {name}: this node has {CALLERS_MAX} already; revoke one that is not used"
             )));
         }
-        // A key without its record was left behind by a creation that was cut off.
+        // Remove any orphaned key left by an interrupted creation.
         data_dir::remove(&self.path(name, "key"))?;
         self.record(&mut kept, name, self.keys.create(name)?)
     }
 
-    /// If the record of the caller `local` is missing, gives that caller a new token. Its key stays, if it has one.
+    /// Issues a new token for the `local` caller if its record is missing, reusing any existing key.
     pub(crate) fn renew_local(&self) -> Result<()> {
         let mut kept = self.kept.write();
         if kept.contains_key(LOCAL) {
@@ -116,7 +116,7 @@ impl Callers {
         self.write_token(&self.record(&mut kept, LOCAL, self.keys.load(LOCAL)?)?)
     }
 
-    /// Gives the key `secret` a new token.
+    /// Generates a token for the key `secret` and stores the caller's record.
     fn record(
         &self,
         kept: &mut BTreeMap<Arc<str>, StoredCaller>,
@@ -140,7 +140,7 @@ impl Callers {
         Ok(Created { caller, token })
     }
 
-    /// Writes the token of a caller to its file, for the command line on this machine.
+    /// Writes the caller's token file, for use by the local CLI.
     pub(crate) fn write_token(&self, created: &Created) -> Result<()> {
         let line = Zeroizing::new(format!("{}\n", *created.token));
         data_dir::write_private(&self.path(&created.caller.name, "token"), line.as_bytes())
@@ -167,7 +167,7 @@ impl Callers {
 
     pub(crate) fn authenticate(&self, token: &str) -> Option<Caller> {
         let presented = blake3::hash(token.as_bytes());
-        // `blake3::Hash` compares in constant time, and all of them are compared.
+        // Avoid timing leaks: `blake3::Hash` compares in constant time, and the loop never exits early.
         let mut found = None;
         for (name, kept) in self.kept.read().iter() {
             if kept.token == presented {
@@ -190,7 +190,7 @@ impl Callers {
         }
     }
 
-    /// All callers by name, each with the time at which it was made.
+    /// Lists all callers with their creation times, sorted by name.
     pub(crate) fn list(&self) -> Vec<(Caller, u64)> {
         self.kept.read().iter().map(|(name, kept)| (kept.caller(name), kept.created_us)).collect()
     }
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revoked_caller_is_gone_and_its_name_is_free_for_another_key() {
+    fn revoking_removes_the_caller_and_frees_its_name() {
         let (_dir, callers) = open();
         let first = callers.create("phone").unwrap();
         callers.revoke("phone").unwrap();
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_creation_that_was_cut_off_leaves_no_caller() {
+    fn interrupted_creation_does_not_leave_a_caller() {
         let (dir, callers) = open();
         let created = callers.create("phone").unwrap();
         fs::remove_file(callers.path("phone", "toml")).unwrap();
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_record_is_named() {
+    fn error_identifies_the_corrupt_record() {
         let (dir, callers) = open();
         callers.create("phone").unwrap();
         fs::write(callers.path("phone", "toml"), "format = 2\n").unwrap();

@@ -7,15 +7,15 @@ use std::sync::{Arc, OnceLock};
 
 const METHOD: &str = "operation_list";
 
-/// The registry of `operations` and of the one that lists them. Fills in `listed`, before anybody can ask.
+/// Builds a registry from `operations` plus the listing operation, whose list is filled in before it can be called.
 ///
 /// # Errors
-/// `internal` when a name is there twice.
+/// `internal` if an operation name is duplicated.
 pub(crate) fn registry(mut operations: Vec<Operation>) -> Result<Registry> {
     let listed = Arc::new(OnceLock::new());
     operations.push(list(Arc::clone(&listed)));
     let registry = Registry::new(operations).map_err(internal)?;
-    // Extensions would ask for a grant with that whole text as its method.
+    // Reject prose in place of a method name, because extensions would request a grant for the literal text.
     let methods = || registry.operations().flat_map(|operation| &operation.requirement().methods);
     if let Some(prose) = methods().find(|method| method.contains(' ')) {
         return Err(internal(format_args!(

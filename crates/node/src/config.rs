@@ -7,16 +7,16 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The file a fresh data directory gets: every key, its default, and what it does.
+/// The default config file for a new data directory. It documents every key and its default.
 pub(crate) const DEFAULT_FILE: &str = include_str!("host.toml");
 
-/// The section of a line like `# [worker]`. It stays a comment until the owner sets one of its keys, also because
-/// older binaries refuse the section.
+/// Parses a commented-out section header like `# [worker]`. The header stays commented out until one of its keys is
+/// set, partly because older binaries reject the section.
 fn section_off(line: &str) -> Option<&str> {
     line.strip_prefix("# [")?.strip_suffix(']')
 }
 
-/// A section with its defaults: the struct is the section, a field is a key.
+/// Defines a config section as a struct, with a field and a default for each key.
 macro_rules! section {
     ($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty = $default:expr),* $(,)? }) => {
         $(#[$doc])*
@@ -56,11 +56,11 @@ pub use peers::{Listen, Peers};
 pub use timings::Timings;
 
 section! {
-    /// `[s3]`: capsules for clients of S3.
+    /// `[s3]`: the S3-compatible API for capsules.
     S3 {
-        /// Where it listens; empty for a node that does not. Beyond loopback, connections are encrypted.
+        /// Listen address; empty to disable. Non-loopback connections are encrypted.
         listen: Listen = Listen(None),
-        /// Domains beside `localhost` under which the host `BUCKET.DOMAIN` names a bucket.
+        /// Domains other than `localhost` that accept virtual-hosted addressing (`BUCKET.DOMAIN`).
         domains: Names = Names::default(),
     }
 }
@@ -70,15 +70,15 @@ section! {
     Machine {
         /// Labels that the node reports in addition to those that it detects.
         labels: BTreeMap<String, String> = BTreeMap::new(),
-        /// Whether this machine is a learner that is off much of the time, so that nothing waits for it.
+        /// Marks this machine as a learner that is often offline, so that nothing waits for it.
         often_off: bool = false,
-        /// The nice value of compiling, of queries, and of the work on chunks.
+        /// Nice value for compilation, queries and chunk processing.
         background_niceness: u8 = althing_realm::background::NICENESS_DEFAULT,
     }
 }
 
 impl Machine {
-    /// The labels, with the one that `often_off` stands for.
+    /// Returns the configured labels, plus the one implied by `often_off`.
     pub(crate) fn told_labels(&self) -> BTreeMap<String, String> {
         let mut labels = self.labels.clone();
         labels.extend(self.often_off.then(|| (althing_capsules::OFTEN_OFF.into(), "yes".into())));
@@ -89,7 +89,7 @@ impl Machine {
 section! {
     /// `[data]`: the state on disk.
     Data {
-        /// Free bytes of the disk below which writes are refused.
+        /// Writes are rejected when free disk space falls below this.
         disk_low_water_bytes: u64 = 256 << 20,
         /// The size of the state's page cache, in bytes.
         cache_bytes: usize = althing_operations::memory::share(16 << 20),
@@ -99,35 +99,35 @@ section! {
 }
 
 section! {
-    /// `[limits]`: admission.
+    /// `[limits]`: rate and concurrency limits.
     Limits {
         /// Instructions and queries per second, per author and token.
         rate_per_second: u32 = 200_000,
         /// The largest burst of instructions and queries, per author and token.
         burst: u32 = 200_000,
-        /// Instructions and queries per second of some subjects.
+        /// Per-subject limits on instructions and queries per second.
         subjects: BTreeMap<String, u32> = BTreeMap::new(),
-        /// Requests being worked on at once.
+        /// Maximum number of concurrent requests.
         requests_max: usize = 4_096,
-        /// Streams open at once.
+        /// Maximum number of open streams.
         streams_max: usize = 256,
-        /// Envelopes waiting for the log.
+        /// Maximum number of envelopes queued for the log.
         queue_max: usize = 4_096,
-        /// Envelopes of one submitting stream under way at once.
+        /// Maximum number of in-flight envelopes per submit stream.
         stream_window: usize = 64,
     }
 }
 
 section! {
-    /// `[sandbox]`: guests.
+    /// `[sandbox]`: how guests are run.
     Sandbox {
         /// The backend that runs guest code.
         backend: Backend = Backend::Native,
-        /// How their memory is reserved.
+        /// How guest memory is reserved.
         reservation: Reservation = Reservation::Auto,
-        /// Instances of guests at a time; one more query waits.
+        /// Maximum number of concurrent guest instances. Further queries wait.
         instances_max: u32 = 64,
-        /// How long a query of a guest may take.
+        /// Timeout for guest queries.
         query_deadline_ms: u64 = 5_000,
     }
 }
@@ -142,13 +142,13 @@ pub enum Backend {
     Portable,
 }
 
-/// `sandbox.reservation`: address space for the memory of a guest.
+/// `sandbox.reservation`: how address space is reserved for guest memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reservation {
-    /// The first of the others that this system has the address space for.
+    /// Picks the first mode below that fits in this system's address space.
     Auto,
-    /// 4 GiB each, in slots.
+    /// 4 GiB per guest, in preallocated slots.
     Full,
     /// The guest memory limit, in preallocated slots.
     Small,
@@ -159,11 +159,11 @@ pub enum Reservation {
 section! {
     /// `[log]`: the log on disk.
     Log {
-        /// How long a flush waits for more entries to join it.
+        /// How long a flush waits in order to batch more entries.
         flush_wait_us: u64 = 50,
         /// The number of recent entries to keep.
         keep_entries: u64 = 1_000_000,
-        /// The most bytes of log to keep, even if that means fewer entries.
+        /// Maximum log size to keep. Takes precedence over `keep_entries`.
         keep_bytes: u64 = 1_073_741_824,
     }
 }
@@ -171,9 +171,9 @@ section! {
 section! {
     /// `[observer]`: a node that follows the realm without being a member.
     Observe {
-        /// Whether it runs no entry, and keeps the keys under `prefixes` only.
+        /// If true, the observer does not execute entries and stores only the keys under `prefixes`.
         light: bool = false,
-        /// The keys that a light observer keeps, by their prefixes.
+        /// Key prefixes that a light observer stores.
         prefixes: Vec<String> =
             ["/readings", "/readings-history", "/page"].map(str::to_owned).to_vec(),
     }
@@ -182,7 +182,7 @@ section! {
 section! {
     /// `[polling]`: how often plugins measure.
     Polling {
-        /// Seconds from one cycle to the next.
+        /// Seconds between polling cycles.
         interval_seconds: u32 = 5,
     }
 }
@@ -224,10 +224,10 @@ section! {
         timings: Timings = Timings::default(),
         /// `[ai]`
         ai: althing_ai::Settings = althing_ai::Settings::default(),
-        /// `[plugins.NAME]`. A file `NAME.toml` in the folder of plugins has the same keys.
+        /// `[plugins.NAME]`. `NAME.toml` in the plugins folder accepts the same keys.
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         plugins: BTreeMap<String, Plugin> = BTreeMap::new(),
-        /// `[worker]`; without it, the node runs no jobs.
+        /// `[worker]`. If absent, the node does not run jobs.
         worker: Option<althing_jobs::Settings> = None,
     }
 }
@@ -239,9 +239,9 @@ pub struct Config {
     pub dir: PathBuf,
     /// The settings merged from the file, the environment and flags.
     pub settings: Settings,
-    /// Where other members are by now, if they have moved while this node was off.
+    /// New addresses of members that moved while this node was offline.
     pub meet: Vec<Elsewhere>,
-    /// Overrides of the file. They are applied again when a change of a setting reloads it.
+    /// Config file overrides, reapplied whenever a settings change reloads the file.
     pub overrides: Overrides,
 }
 
@@ -250,8 +250,8 @@ pub struct Config {
 pub struct Overrides {
     /// The file to read instead of `DATA/config/host.toml`; it must exist.
     pub file: Option<PathBuf>,
-    /// Environment variables that start with `ALTHING_`. Those that name no section belong to the command line, and are
-    /// ignored.
+    /// Environment variables that start with `ALTHING_`. Those that do not match a section are meant for the CLI and
+    /// are ignored.
     pub environment: Vec<(String, String)>,
     /// Flags, as `section.key` and a value. They override the environment.
     pub flags: Vec<(String, String)>,
@@ -261,8 +261,8 @@ impl Config {
     /// Reads the configuration of the data directory `dir`.
     ///
     /// # Errors
-    /// `not-found` when a file that was named is not there; `invalid`, naming file and line,
-    /// variable or flag, for anything in it that is not understood or not allowed.
+    /// `not-found` if an explicitly given file is missing. `invalid` for a malformed or disallowed setting; the message
+    /// gives the file and line, variable or flag.
     pub fn load(dir: impl Into<PathBuf>, overrides: &Overrides) -> Result<Self> {
         let dir = dir.into();
         let path = overrides.path(&dir);
@@ -271,7 +271,7 @@ impl Config {
         Ok(Self { dir, settings, meet: Vec::new(), overrides: overrides.clone() })
     }
 
-    /// Reads the section `[worker]` for a worker without a node.
+    /// Loads the `[worker]` section for a standalone worker.
     ///
     /// # Errors
     /// As [`load`](Self::load); `invalid` when a file lacks the section.
@@ -330,17 +330,17 @@ impl Overrides {
     }
 }
 
-/// `http.` for `http.listen`.
+/// Returns a key's section prefix, such as `http.` for `http.listen`.
 fn section_of(key: &str) -> &str {
     key.split_inclusive('.').next().unwrap_or_default()
 }
 
-/// Every `section.key` there is, with its default.
+/// Returns every known `section.key` with its default.
 fn defaults() -> Result<toml::Table> {
     flat(&Settings { worker: Some(Default::default()), ..Settings::default() })
 }
 
-/// Refuses a key that is not known.
+/// Returns a key's default value, or an error if the key is unknown.
 fn default_of(name: &str) -> Result<toml::Value> {
     let mut known = defaults()?;
     if known.keys().any(|key| key.starts_with(section_of(name))) {
@@ -352,13 +352,13 @@ fn default_of(name: &str) -> Result<toml::Value> {
     })
 }
 
-/// `node.labels` and `name` for `node.labels.name`. A key that names no entry of a map stays whole.
+/// Splits a map entry key like `node.labels.name` into `node.labels` and `name`. Other keys are returned unsplit.
 fn split_entry(key: &str) -> (&str, Option<&str>) {
     let split = key.match_indices('.').nth(1).map(|(at, _)| (&key[..at], Some(&key[at + 1..])));
     split.filter(|(map, _)| default_of(map).is_ok_and(|it| it.is_table())).unwrap_or((key, None))
 }
 
-/// The value that the setting of `key` gets from `text`. An entry changes the map that `table` has.
+/// Parses `text` as the new value for `key`. If `key` is a map entry, returns an updated copy of that map from `table`.
 fn new_value(table: &toml::Table, key: &str, text: Option<&str>) -> Option<toml::Value> {
     let (key, Some(entry)) = split_entry(key) else { return text.map(|text| value_of(key, text)) };
     let old = key.split('.').try_fold(table, |it, name| it.get(name)?.as_table());
@@ -371,7 +371,7 @@ fn new_value(table: &toml::Table, key: &str, text: Option<&str>) -> Option<toml:
     (!map.is_empty()).then(|| map.into())
 }
 
-/// The values of `settings` by `section.key`.
+/// Flattens `settings` into a table keyed by `section.key`.
 fn flat(settings: &Settings) -> Result<toml::Table> {
     let sections = toml::Table::try_from(settings)
         .map_err(|error| Error::internal(format!("settings: {error}")))?;
@@ -416,7 +416,8 @@ impl Settings {
     /// Checks the constraints that the types do not enforce.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
-        // For every kind, so a file that passes a simulation starts on the real board too.
+        // Validate the wiring for every board kind, so that a config that works in simulation also starts on real
+        // hardware.
         self.board.wiring()?;
         self.ai.check()?;
         self.backup.schedule()?;
@@ -456,7 +457,7 @@ impl Settings {
 /// The config file for a new data directory, with the `section.key` and value pairs of `set` applied.
 ///
 /// # Errors
-/// `invalid` for a key that is not known, or a value that it does not take.
+/// `invalid` for an unknown key or an invalid value.
 pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
     let overrides = Overrides { flags: set.to_vec(), ..Overrides::default() };
     overrides.apply(Path::new("host.toml"), DEFAULT_FILE)?.check()?;
@@ -464,7 +465,7 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
     set.iter().try_fold(DEFAULT_FILE.to_owned(), add)
 }
 
-/// `text` with `value` for `key`. Without a value, the key becomes a comment with its default.
+/// Returns `text` with `key` set to `value`. `None` replaces the key with its commented-out default.
 fn with_setting(text: &str, key: &str, value: Option<&str>) -> Result<String> {
     let (setting, _) = split_entry(key);
     let default = default_of(setting)?;
@@ -474,7 +475,8 @@ fn with_setting(text: &str, key: &str, value: Option<&str>) -> Result<String> {
     edit::with_line(text, section, &line.unwrap_or_else(|| format!("# {name} = {default}")))
 }
 
-/// Strings need no quotes, whether they are invalid TOML like `127.0.0.1:3000` or valid TOML like `03:00`.
+/// Parses `text` as a value for `key`. Strings may be unquoted, whether they are invalid TOML like `127.0.0.1:3000` or
+/// valid TOML like `03:00`.
 fn value_of(key: &str, text: &str) -> toml::Value {
     let parsed = toml::from_str::<toml::Table>(&format!("value = {text}")).ok();
     let value = parsed.and_then(|mut parsed| parsed.remove("value")).unwrap_or_else(|| text.into());

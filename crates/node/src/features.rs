@@ -1,4 +1,4 @@
-//! The one list of a node's features, and the grants with which they found a realm.
+//! Registers a node's features and collects their initial grants for a new realm.
 
 use crate::config::{Config, operations::Live};
 use crate::house::DutyRecorder;
@@ -26,7 +26,7 @@ use althing_vdfs::Tree;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The list, and those of its features that the node's own routes and checks use.
+/// All features, plus direct handles to those used by the node's routes and checks.
 #[derive(Clone)]
 pub(crate) struct NodeFeatures {
     pub(crate) all: Features,
@@ -41,14 +41,14 @@ pub(crate) struct NodeFeatures {
     pub(crate) spokes: Arc<Spokes>,
     /// Present if the binary ships packages.
     pub(crate) installer: Option<Arc<Installer>>,
-    /// The settings in force, with the schedule of backups.
+    /// The active settings, including the backup schedule.
     pub(crate) live: Arc<Live>,
-    /// `DATA/pages`: the pages of this machine's owner.
+    /// `DATA/pages`: custom pages added by this machine's owner.
     pub(crate) own_pages: PathBuf,
 }
 
 impl NodeFeatures {
-    /// Makes the features of the node of `config`. The node stops them in reverse.
+    /// Creates the features for `config`. They are stopped in reverse order.
     pub(crate) async fn new(
         config: &Config,
         realm: &Arc<Realm>,
@@ -62,7 +62,7 @@ impl NodeFeatures {
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
         let address = all.add(|node| Address::new(node, &capsules, listener));
-        // The first client must get the same certificate as before the start.
+        // Refresh now, so that the first client gets the same certificate as before the restart.
         if let Err(error) = address.refresh().await {
             tracing::warn!(%error, "the address of the realm is not known yet");
         }
@@ -120,7 +120,8 @@ impl NodeFeatures {
     }
 }
 
-/// The grants of a new realm. They exist before any feature does, and their order gives their ids.
+/// Returns a new realm's initial grants. They are created before any feature exists, and their order determines their
+/// ids.
 pub(crate) fn founding_grants(
     owners: &[PublicKey],
     recovery: Option<&PublicKey>,

@@ -22,12 +22,12 @@ const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 /// How often an idle feed checks that its reader is still authorised.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 
-/// Entries from an index on.
+/// Reads log entries starting at a given index.
 pub(crate) struct LogFeed {
     host: Arc<Host>,
     caller: Caller,
     next: u64,
-    /// The feed ends before this entry.
+    /// Exclusive end index.
     end: u64,
     follow: bool,
     page: VecDeque<LogEntry>,
@@ -48,8 +48,8 @@ pub(crate) fn stream_of<F: Send + 'static, T: Send + 'static>(
 }
 
 impl LogFeed {
-    /// Opens the log for `caller`, who needs the grant sys/log_read. `from` 0 is the first entry that is kept, and
-    /// `limit` 0 is no limit. With `follow`, the feed waits for new entries.
+    /// Opens the log for `caller`, who needs the sys/log_read grant. A `from` of 0 starts at the oldest retained entry,
+    /// and a `limit` of 0 means unlimited. With `follow`, the feed waits for new entries.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,
@@ -90,7 +90,7 @@ impl LogFeed {
         Ok(self.page.pop_front().inspect(|entry| self.next = entry.index + 1))
     }
 
-    /// Waits until there is something to read; `false` when the node stops.
+    /// Waits for new entries. Returns `false` on shutdown.
     async fn wait(&self) -> Result<bool> {
         let mut applied = self.host.realm.applied();
         loop {
@@ -115,7 +115,7 @@ pub(crate) async fn check_cursor(host: &Host, known: u64) -> Result<()> {
     if *applied.borrow() >= known {
         return Ok(());
     }
-    // This node may be behind another one that the reader has asked.
+    // Catch up first, because the cursor may come from a node that is ahead of this one.
     host.realm.view(Freshness::Linearizable).await?;
     let last = *applied.borrow();
     if last >= known {

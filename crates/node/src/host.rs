@@ -34,10 +34,10 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
-/// After these operations, each extension has a new key.
+/// Operations that change every extension's key.
 const ROTATIONS: [&str; 2] = ["action:keys.rotate.v1", "action:keys.import.v1"];
 
-/// Shared by all requests.
+/// State shared by all requests.
 pub(crate) struct Host {
     pub(crate) realm: Arc<Realm>,
     pub(crate) registry: Registry,
@@ -71,7 +71,7 @@ pub(crate) struct Head {
     pub(crate) session: u64,
     #[prost(uint64, tag = "4")]
     pub(crate) sequence: u64,
-    /// Counted, not read.
+    /// Decoded only to count the payloads.
     #[prost(message, repeated, tag = "5")]
     payloads: Vec<()>,
 }
@@ -134,12 +134,12 @@ impl Host {
         self.callers.knows(caller) || self.visitors.knows(&self.realm, caller)
     }
 
-    /// Whether the caller may read the log, and with it the log's results.
+    /// Checks that the caller may read the log, including its results.
     pub(crate) fn allow_log(&self, caller: &Caller) -> Result<()> {
         self.allow(caller, &RequiredGrant::new(SYS, "log_read"))
     }
 
-    /// The check for the items of a stream or a route.
+    /// Builds the per-item permission check for a stream or route.
     pub(crate) fn read_check(&self, caller: &Caller, asked: RequiredGrant) -> Result<ReadCheck> {
         ReadCheck::of_caller(&self.realm, self, caller, asked)
     }
@@ -187,7 +187,8 @@ impl Host {
             if ROTATIONS.contains(&name) && output["index"].is_u64() {
                 self.features.extensions.rekey(&context).boxed().await?;
             } else if name == MEMBER_REMOVE.name() {
-                // The removal stands in any case, and an extension with an old key is shown as a problem.
+                // Ignore errors: the removal has already succeeded, and an extension with a stale key is reported as a
+                // problem.
                 let _ = self.features.extensions.rekey(&context).boxed().await;
             }
             Ok(output)
@@ -196,8 +197,8 @@ impl Host {
         self.metrics.observe(name, run).instrument(span).await
     }
 
-    /// Admits and counts a request that carries bytes, and so is no operation. `run` keeps the permit until the last
-    /// byte has passed.
+    /// Applies admission control and metrics to a byte-streaming request, which is not an operation. `run` holds the
+    /// permit until the transfer completes.
     pub(crate) async fn stream<T, F: Future<Output = Result<T>>>(
         self: &Arc<Self>,
         name: &str,
@@ -247,7 +248,8 @@ impl Host {
         self.metrics.observe("submit", run).await
     }
 
-    /// Refuses a read of keys that a light observer does not keep. It must not say that they are not there.
+    /// Rejects reads of keys that a light observer does not store, which would otherwise be wrongly reported as
+    /// missing.
     fn check_is_kept(&self, need: &RequiredGrant) -> Result<()> {
         let Some(prefixes) = self.realm.keeps() else { return Ok(()) };
         let is_kept = match (need.program.as_str(), need.method.as_str()) {
@@ -275,20 +277,20 @@ impl Host {
         self.admission.rate_as(caller, cost, |subject| {
             let (kind, name) = subject.split_once(':').unwrap_or_default();
             if kind == "key" {
-                // As text, one key could be written in two ways.
+                // Compare parsed keys, because a key has two text representations.
                 return Ok(name.parse() == Ok(caller.key));
             }
             Ok(self.realm.grants()?.0.roles(&caller.key).any(|role| role == name))
         })
     }
 
-    /// Refuses if the realm has stopped by itself.
+    /// Fails if the realm has halted itself.
     pub(crate) fn check_runs(&self) -> Result<()> {
         let refuse = |reason| Err(Error::unavailable(format!("realm: stopped: {reason}")));
         self.realm.stopped().map_or(Ok(()), refuse)
     }
 
-    /// Says why the node is not ready, if it is not.
+    /// Fails with the reason if the node is not ready.
     pub(crate) fn check_ready(&self) -> Result<()> {
         if self.stopping.is_cancelled() {
             return Err(stopping());
@@ -316,9 +318,9 @@ pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
     Head::decode(envelope.body.as_slice()).ok()
 }
 
-/// Whether `local` needs no grant for `need`. The holder of that token can read the node's own key beside it, so a
-/// grant would protect nothing. On a machine that has just joined, nobody has one. With `sessions`, a founder's key
-/// can sign there, also after the loss of the only machine whose caller had grants.
+/// Returns whether the `local` caller is exempt from `need`. Anyone with that token can also read the node's key, so a
+/// grant would protect nothing, and a newly joined machine has no grants yet. Exempting `sessions` lets a founder's key
+/// sign there, even after losing the only machine whose caller had grants.
 fn is_of_node(need: &RequiredGrant) -> bool {
     need.program == tokens::PROGRAM
         || (need.program == SYS && matches!(&*need.method, "status" | "sessions"))
@@ -356,7 +358,7 @@ impl Authority for Host {
     }
 
     fn exempts(&self, caller: &Caller, need: &RequiredGrant) -> bool {
-        // An observer changes nothing, and everything that it serves is readable in its directory anyway.
+        // An observer is read-only, and everything it serves can be read from its data directory anyway.
         caller.name == LOCAL && (is_of_node(need) || self.realm.observes())
     }
 
@@ -370,7 +372,7 @@ impl Authority for Host {
         instructions: Vec<v1::Instruction>,
     ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
         Box::pin(async move {
-            // The call itself has paid for one.
+            // The call was already charged for one instruction.
             if instructions.len() > 1 {
                 self.rate(caller, &caller.key, instructions.len() - 1)?;
             }
@@ -390,9 +392,10 @@ impl Authority for Host {
     }
 }
 
-/// The instructions, if a guard may have to look at them. The realm itself refuses a malformed or forged envelope.
+/// Decodes the batch if it may contain a removal or revocation that needs checking. The realm rejects malformed or
+/// forged envelopes later.
 fn guarded_batch(envelope: &v1::Envelope) -> Option<Batch> {
-    // Nearly all envelopes end here, without being decoded.
+    // Fast path: a substring search rules out nearly all envelopes without decoding them.
     let mut methods = [removal::METHOD, revocation::METHOD].into_iter();
     methods.find_map(|method| memchr::memmem::find(&envelope.body, method.as_bytes()))?;
     Batch::decode(envelope).ok().filter(|batch| verify(envelope, &batch.author).is_ok())

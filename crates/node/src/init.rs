@@ -19,7 +19,7 @@ pub struct InitOptions {
     pub dir: PathBuf,
     /// The realm's display name.
     pub name: String,
-    /// The key that holds every grant. Its secret half stays with the user, never on the node.
+    /// The public key that holds every grant. Its secret key stays with the user and is never stored on the node.
     pub founder: PublicKey,
     /// Non-default settings, as `section.key` and a value.
     pub settings: Vec<(String, String)>,
@@ -34,15 +34,14 @@ pub struct Initialised {
     pub realm: RealmId,
     /// The node's own key.
     pub node: PublicKey,
-    /// The key that the node keeps for the caller `local`.
+    /// Public key of the `local` caller.
     pub local: PublicKey,
 }
 
-/// Makes a data directory with a new realm, a node key, and the caller `local` who may do all that
-/// an operator must.
+/// Creates a data directory with a new realm, a node key, and a `local` caller with full operator permissions.
 ///
 /// # Errors
-/// `conflict` when something is there already; nothing is left behind by any error.
+/// `conflict` if the directory is not empty. No files are left behind on any error.
 pub fn init(options: &InitOptions) -> Result<Initialised> {
     init_at(options, SEMANTICS, None)
 }
@@ -50,7 +49,7 @@ pub fn init(options: &InitOptions) -> Result<Initialised> {
 /// Creates a data directory whose realm starts with the given semantics version and recovery key.
 ///
 /// # Errors
-/// As for [`init`], and for a number that this binary does not run.
+/// Same as [`init`]. Also fails if this binary does not support `semantics`.
 pub fn init_at(
     options: &InitOptions,
     semantics: u32,
@@ -58,7 +57,7 @@ pub fn init_at(
 ) -> Result<Initialised> {
     let (dir, (realm, node, local)) = make_directory(&options.dir, |building| {
         let (node, local) = build_machine(building, &options.settings)?;
-        // The operator on this machine may do everything, until the founder takes it away.
+        // The local operator has full access until the founder revokes it.
         let subject = format!("key:{local}");
         let program = "*".into();
         let method = "*".into();
@@ -90,7 +89,7 @@ pub(crate) fn make_directory<T>(
         ))
     })?;
     fs::create_dir_all(parent).map_err(data_dir::failed("create", parent))?;
-    // The last step would fail, and before it a restore would fill the disk of `parent`.
+    // Reject a mount point early: the final rename would fail, after a restore had filled the disk of `parent`.
     if althing_capsules::is_top_of_disk(&dir) {
         return Err(Error::invalid(format!(
             "data directory {}: is the top of a disk; name a folder on that disk, like --data {}",
@@ -104,7 +103,7 @@ pub(crate) fn make_directory<T>(
         .prefix(BUILDING)
         .tempdir_in(parent)
         .map_err(data_dir::failed("create a directory in", parent))?;
-    // The lock comes before the first file, so `remove_abandoned` takes no directory that is in use.
+    // Lock before creating any file, so that `remove_abandoned` never deletes a directory in use.
     let _in_use = File::open(building.path()).inspect(|dir| drop(dir.lock()));
     let made = build(building.path())?;
     sync(building.path())?;
@@ -118,7 +117,7 @@ pub(crate) fn make_directory<T>(
     Ok((dir, made))
 }
 
-/// Removes the directories beside `dir` that a killed [`make_directory`] has left. After a restore, they can be large.
+/// Removes temporary siblings of `dir` left by an interrupted [`make_directory`]. Those from a restore can be large.
 pub(crate) fn remove_abandoned(dir: &Path) {
     let beside = dir.parent().and_then(|parent| fs::read_dir(parent).ok());
     for entry in beside.into_iter().flatten().flatten() {
@@ -167,7 +166,7 @@ fn exists(dir: &Path) -> Error {
     ))
 }
 
-/// Makes the names in a directory survive a power loss.
+/// Fsyncs a directory so that its entries survive a power loss.
 pub(crate) fn sync(dir: &Path) -> Result<()> {
     File::open(dir).and_then(|dir| dir.sync_all()).map_err(data_dir::failed("flush", dir))
 }

@@ -15,10 +15,10 @@ use std::{
     sync::Arc,
 };
 
-/// The most host commands, and the most tasks, that the catalogue lists.
+/// Maximum number of entries listed. Applies separately to host commands and tasks.
 const LISTED_MAX: usize = 1_024;
 
-/// The offer of each worker, and whether the worker is away.
+/// Each worker's offer, and whether that worker is offline.
 type Offers = [(v1::JobOffer, bool)];
 
 pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
@@ -57,7 +57,7 @@ fn commands(offers: &Offers) -> Vec<JobType> {
     listed.map(|((name, about, schema), by)| listing("command", name, about, schema, &by)).collect()
 }
 
-/// The metadata of a package describes its task, so the catalogue reads no chunk.
+/// Lists the installed tasks from their package metadata, without reading any chunks.
 fn tasks(
     capsules: &Capsules,
     context: &Context,
@@ -74,7 +74,7 @@ fn tasks(
         {
             let metadata = package.show(context).metadata;
             let field = |name| metadata.get(name).map_or("", String::as_str);
-            // On its worker, a host command hides the task of the same name.
+            // A worker's host command shadows a task of the same name.
             let runs = |offer: &&v1::JobOffer| {
                 offer.runs_tasks && offer.types.iter().all(|command| command.name != name)
             };

@@ -11,32 +11,32 @@ use althing_realm::Realm;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// How a machine joins.
+/// Options for joining a realm.
 #[derive(Clone, Debug)]
 pub struct JoinOptions {
-    /// The data directory. It must be vacant, or left over from an earlier attempt.
+    /// The data directory. It must be empty, missing, or left over from an earlier attempt.
     pub dir: PathBuf,
     /// The invitation.
     pub token: JoinToken,
-    /// Settings, as `section.key` and a value. A directory that is made now keeps them.
+    /// Settings as `section.key` and value pairs. They are saved if the directory is newly created.
     pub settings: Vec<(String, String)>,
     /// Further overrides of the directory's config file.
     pub overrides: Overrides,
 }
 
-/// A machine that is a member.
+/// The result of a successful join.
 #[derive(Clone, Debug)]
 pub struct Joined {
     /// The configuration for starting its node.
     pub config: Config,
     /// The node's own key.
     pub node: PublicKey,
-    /// The key that the node keeps for the caller `local`: it holds no grant.
+    /// Public key of the `local` caller, which has no grants.
     pub local: PublicKey,
 }
 
-/// Makes this machine a member of the token's realm. It gets only the genesis: the rest follows once the node starts.
-/// Repeating an interrupted or completed join yields the same member.
+/// Joins this machine to the token's realm. Fetches only the genesis; the rest is replicated once the node starts.
+/// Idempotent: repeating an interrupted or completed join yields the same member.
 ///
 /// # Errors
 /// `conflict` when the directory holds something else; a member's refusal, in which case a newly created directory is

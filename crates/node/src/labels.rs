@@ -9,16 +9,16 @@ use std::{collections::BTreeMap, fs, thread};
 const FOUND: [&str; 4] = ["arch", "cores", "memory", "os"];
 /// The host name of this machine, unless another name is configured.
 pub(crate) const HOST: &str = "host";
-/// The public key of this machine's caller `local`, so that other nodes can name it.
+/// Label holding the `local` caller's public key, so that other nodes can show a name for it.
 pub(crate) const LOCAL: &str = "local";
-/// The public key of this machine's worker, for the same reason.
+/// Label holding the worker's public key, so that other nodes can show a name for it.
 pub(crate) const WORKER_KEY: &str = "worker_key";
 
-/// The worker of a node has this label, with the number of the member.
+/// Label on a node's worker that holds the node's member id.
 pub(crate) const MEMBER_ID: &str = "member_id";
 
 /// # Errors
-/// `invalid`, naming the label.
+/// `invalid` if a label is not allowed. The message identifies it.
 pub(crate) fn check(told: &BTreeMap<String, String>) -> Result<()> {
     if let Some(name) = FOUND.iter().find(|name| told.contains_key(**name)) {
         return Err(Error::invalid(format!(
@@ -54,7 +54,8 @@ pub(crate) fn all(
     v1::Label::list(labels)
 }
 
-/// Adds the size of the disk for files. The others then expect a report of the free space, which needs a place too.
+/// Adds the label for the file disk's size. Needs two free label slots, because other members then also expect a free
+/// space label.
 pub(crate) fn with_disk_size(mut labels: Vec<v1::Label>, bytes: u64) -> Vec<v1::Label> {
     let name = althing_capsules::SIZE_LABEL;
     if labels.len() + 2 <= limits::LABELS_MAX
@@ -76,7 +77,7 @@ fn found() -> impl Iterator<Item = (String, String)> {
     found.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)))
 }
 
-/// The labels that this machine has without a node.
+/// Returns this machine's auto-detected labels, for use without a node.
 pub fn machine_labels() -> BTreeMap<String, String> {
     found().chain(host_name().map(|name| (HOST.to_owned(), name))).collect()
 }
@@ -119,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn the_error_for_an_invalid_label_names_it() {
+    fn error_identifies_the_invalid_label() {
         for (name, value) in [("os", "plan9"), ("", "x"), ("gpu", &"x".repeat(10_000))] {
             let told = BTreeMap::from([(name.to_owned(), value.to_owned())]);
             let error = check(&told).unwrap_err();

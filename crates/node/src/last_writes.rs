@@ -1,4 +1,4 @@
-//! Reads the last writes before a power cut, which a node has set aside because the realm went on without them.
+//! Reads writes made just before a power cut, which the node set aside because the realm continued without them.
 
 use crate::{data_dir, salvage::is_of_devices};
 use althing_capsules::Stranded;
@@ -10,12 +10,12 @@ use std::{collections::BTreeMap, path::Path};
 pub struct LastWrites {
     /// The files and keys.
     pub stranded: Vec<Stranded>,
-    /// The steps that cannot be copied, like `sys/revoke`.
+    /// Instructions that cannot be copied back, like `sys/revoke`.
     pub others: Vec<String>,
 }
 
 impl LastWrites {
-    /// Reads them from the data directory `dir`, whose node may be running. Blocks.
+    /// Reads the set-aside writes from the data directory `dir`. The node may be running. Blocks.
     pub fn read(dir: &Path, realm: &RealmId) -> Result<Self> {
         let mut values = BTreeMap::new();
         let mut others = Vec::new();
@@ -39,18 +39,19 @@ impl LastWrites {
         values.retain(|path, _| !is_of_devices(path));
         let node = data_dir::node_key(dir)?;
         let mut stranded = Stranded::of_values(values, realm, &node, &data_dir::capsules(dir));
-        // One of the other steps may have made their folder private.
+        // An instruction in `others` may have made the folder of these files private.
         stranded.iter_mut().for_each(|it| it.is_private = may_be_private);
         Ok(Self { stranded, others })
     }
 
-    /// Deletes them from the data directory `dir`. Returns whether there were any. Blocks.
+    /// Deletes the set-aside writes from the data directory `dir`. Returns whether there were any. Blocks.
     pub fn discard(dir: &Path) -> Result<bool> {
         ReplacedWrites::of(&data_dir::realm(dir)).discard()
     }
 }
 
-/// What `instruction` does to keys if its conditions hold. None if it does something else.
+/// Returns the key operations that `instruction` performs if its conditions hold, or `None` for other kinds of
+/// instruction.
 fn steps(instruction: &v1::Instruction) -> Result<Option<Vec<v1::Op>>> {
     let v1::Instruction { program_id, method, args } = instruction;
     let only = |op| vec![v1::Op { op: Some(op) }];

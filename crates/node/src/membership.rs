@@ -1,4 +1,4 @@
-//! The node's own operations as a member: to leave, and to make the token of an invitation.
+//! Membership operations: leaving the realm and drafting join tokens.
 
 use crate::{api, removal, tokens::PROGRAM};
 use althing_capsules::Capsules;
@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The end of a membership.
+/// The result of leaving the realm.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Left {
     /// Index of the entry that ended the membership; absent when the node lost contact before it learned the index.
@@ -20,7 +20,7 @@ pub struct Left {
 /// A join token that is not valid yet.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub struct JoinDraft {
-    /// The secret for `althing join`. No node keeps it.
+    /// The secret for `althing join`. It is not stored on any node.
     pub token: String,
     /// The public key for action:member.invite.v1.
     pub invite: String,
@@ -51,7 +51,7 @@ async fn draft(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<JoinDraft> {
     Ok(JoinDraft { token: token.text().to_string(), invite: token.invite().to_string() })
 }
 
-/// Members that a machine can ask to let it in, voters first: one of them is near the leader.
+/// Returns the members that a joining machine can contact. Voters come first, as they are closest to the leader.
 pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
     let reached = members.iter().filter_map(|member| Some((member, member.address.clone()?)));
     let mut reached: Vec<_> = reached.collect();
@@ -71,7 +71,7 @@ pub fn join_contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
 async fn leave(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Left> {
     let realm = Arc::clone(capsules.realm());
     let leave = async {
-        // A client that goes away must not leave it half done.
+        // Spawn a task so that a client disconnect cannot cancel the operation halfway.
         let left = spawn(async move { realm.leave().await }).await;
         left.map_err(|error| Error::internal(format!("leaving: {error}")))?
     };

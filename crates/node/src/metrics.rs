@@ -1,6 +1,6 @@
 //! Metrics in the Prometheus text format. The registry is per node, not per process.
 //!
-//! `docs/reference/metrics.md` lists each metric. A test makes its tables from the answer of a node.
+//! `docs/reference/metrics.md` lists every metric. A test generates its tables from a node's response.
 
 use crate::{host::Host, house::House};
 use althing_backup::schedule::Status;
@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, atomic::AtomicU64};
 use std::time::Instant;
 
-/// Ranges from an in-memory read to a write that waits for a slow disk.
+/// Histogram buckets, spanning in-memory reads to writes on a slow disk.
 const LATENCY_BUCKETS_S: [f64; 12] =
     [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5, 2.5];
 
@@ -36,7 +36,7 @@ const COUNTED: [(&str, &str); 4] = [
     ("log_flushes", "Flushes of the log since the node started"),
 ];
 
-/// The help texts of the gauges that are fields of a status: the documentation of those fields.
+/// Help texts for the status gauges, taken from the status fields' doc comments.
 static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     let mut help = BTreeMap::new();
     describe("realm", input_schema::<althing_realm::Status>().as_value(), &mut help);
@@ -75,7 +75,7 @@ impl Metrics {
         }
     }
 
-    /// Runs `work`, counted as `operation`.
+    /// Runs `work` and records its metrics under `operation`.
     pub(crate) async fn observe<T>(
         &self,
         operation: &str,
@@ -91,7 +91,7 @@ impl Metrics {
     }
 }
 
-/// All metrics, with the readings that pass `check`. A stopped realm reports only some of them.
+/// Renders all metrics, including the readings that pass `check`. A stopped realm reports only a subset.
 pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> {
     let capsules = host.features.capsules.report().await.ok();
     let jobs = althing_realm_api::jobs_overview(&host.realm).await.ok();
@@ -155,7 +155,7 @@ fn register_status(registry: &mut Registry, host: &Host, capsules: Option<Report
     let mut numbers = BTreeMap::new();
     flatten("realm", &json!(host.realm.status()?), &mut numbers);
     flatten("capsules", &json!(capsules), &mut numbers);
-    // The older name has the suffix of a counter.
+    // Add a second name for this gauge, because the old one has the `_total` suffix reserved for counters.
     if let Some(actors) = numbers.get("realm_actors_total").copied() {
         registry.register(
             "realm_actors",
@@ -189,7 +189,7 @@ fn register_readings(registry: &mut Registry, readings: &[Reading]) {
     registry.register("reading", "The newest value of each series, unless it is stale", values);
 }
 
-/// Authors choose the names of types and groups, so no label carries those.
+/// Registers job metrics. Type and group names are user-defined, so they are not used as labels.
 fn register_jobs(registry: &mut Registry, jobs: &JobsOverview) {
     let (kept, entered) = (Family::<_, Gauge>::default(), Family::<_, Counter>::default());
     for ((state, now), (_, ever)) in by_state(jobs.counts).into_iter().zip(by_state(jobs.entered)) {
@@ -241,7 +241,7 @@ fn flatten(path: &str, value: &Value, numbers: &mut BTreeMap<String, f64>) {
     }
 }
 
-/// The first sentence about each field of `schema`, under the name that [`flatten`] gives the field.
+/// Collects the first sentence of each field's description in `schema`, keyed by its [`flatten`] name.
 fn describe(path: &str, schema: &Value, help: &mut BTreeMap<String, String>) {
     for (name, field) in schema["properties"].as_object().into_iter().flatten() {
         let path = format!("{path}_{name}");
@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_of_a_status_are_named_by_their_path() {
+    fn status_metrics_are_named_by_field_path() {
         let mut numbers = BTreeMap::new();
         let status = json!({"index": 7, "name": "home", "log": {"flushes": 2}, "leads": true});
         flatten("realm", &status, &mut numbers);

@@ -1,6 +1,6 @@
-//! Names for the keys that this node knows: those of tokens, machines, extensions, features and the founder.
+//! Display names for the public keys of tokens, machines, extensions, features and the founder.
 //!
-//! A machine chooses its own name, so a name proves nothing. Machines with the same name are told apart by their ids.
+//! Machines choose their own names, so names are untrusted. Duplicates are disambiguated by member id.
 
 use crate::api;
 use crate::callers::Callers;
@@ -15,14 +15,14 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Characters of a name that are shown.
+/// Maximum displayed length of a name, in characters.
 const NAME_CHARS_MAX: usize = 40;
-/// The label that a person gives a machine as its name.
+/// Label holding a machine's user-assigned name.
 pub(crate) const NAME: &str = "name";
-/// The grant that house and names need: the one for the realm's status.
+/// The `sys` method whose grant is required to read the cluster status and key names.
 pub(crate) const METHOD: &str = "status";
 
-/// The names that the node knows for keys.
+/// Display names for public keys.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Names {
     /// Names that this node knows for public keys. A key may have several.
@@ -36,7 +36,7 @@ pub struct Named {
     pub key: String,
     /// Its name.
     pub name: String,
-    /// Whose key it is: that of a `token`, a `member`, an `extension`, an `automation` or the `founder`.
+    /// The kind of key owner: `token`, `member`, `extension`, `automation` or `founder`.
     pub is: String,
 }
 
@@ -68,7 +68,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     for (role, key) in grants.with_role(EXTENSION_ROLE) {
         names.push(Named::new(key, role, "extension"));
     }
-    // A node that has stopped, or lacks the realm keys, still has the other names.
+    // Ignore errors, so that a node that has stopped or lacks the realm keys still returns the other names.
     for feature in features.iter() {
         for NamedKey { key, name, kind } in feature.named_keys().await.unwrap_or_default() {
             names.push(Named::new(key, name, kind));
@@ -83,7 +83,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>, features: Features) -> R
     Ok(Names { names })
 }
 
-/// The keys that machines publish in labels: those of workers, and of their `local` callers except this node's `own`.
+/// Collects the worker and `local` caller keys that members publish in labels, excluding this node's `own` callers.
 fn keys_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     let called = of_machines(members);
     let told = |label: &str, prefix: &str| {
@@ -99,9 +99,9 @@ fn keys_in_labels(members: &[MemberShown], own: &[String]) -> Vec<Named> {
     callers.chain(told(WORKER_KEY, "worker@")).collect()
 }
 
-/// The founder of the genesis, and the recovery key.
+/// Returns names for the founder's key and the recovery key.
 async fn founders(realm: Arc<Realm>) -> Result<Vec<Named>> {
-    // A realm that has stopped gives no view, but still has names.
+    // The view is unavailable on a stopped realm, but names should still be listed.
     let view = realm.view(Freshness::Local).await.ok();
     blocking(move || {
         let recovery = view.map_or(Ok(None), |view| althing_backup::recovery::of(&realm, &view))?;
@@ -133,7 +133,7 @@ pub(crate) fn of_machines(members: &[MemberShown]) -> BTreeMap<u64, String> {
     names.iter().map(told).collect()
 }
 
-/// The name that a machine with the labels `told` asks for, in its own realm and at a hub.
+/// Returns the preferred name of a machine with the labels `told`, used in its own realm and at a hub.
 pub(crate) fn wish(told: &BTreeMap<String, String>) -> String {
     let wish = told.get(NAME).or_else(|| told.get(HOST)).cloned().or_else(labels::host_name);
     wish.unwrap_or_default()

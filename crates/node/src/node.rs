@@ -47,7 +47,7 @@ pub struct Node {
 
 struct Running {
     server: JoinHandle<()>,
-    /// The tasks of an observer.
+    /// Background tasks, if this node is an observer.
     observing: Option<JoinSet<()>>,
     working: Option<Working>,
     _last_run: AbortOnDropHandle<()>,
@@ -56,23 +56,22 @@ struct Running {
 }
 
 impl Node {
-    /// Opens the data directory, replays what its state lacks, and listens.
+    /// Opens the data directory, replays unapplied log entries, and starts listening.
     ///
     /// # Errors
-    /// `unavailable` when another process holds the directory or the address; whatever keeps the
-    /// realm from opening.
+    /// `unavailable` if another process holds the directory or the address, or any error from opening the realm.
     pub fn start(config: Config) -> BoxFuture<'static, Result<Self>> {
         Self::start_with(config, Vec::new())
     }
 
-    /// As [`start`](Self::start), and the node also offers the operations `more`.
+    /// Like [`start`](Self::start), but also registers the operations in `more`.
     pub fn start_with(config: Config, more: Vec<Operation>) -> BoxFuture<'static, Result<Self>> {
         // As an `async fn`, the whole server would be compiled in the caller's crate, which is hardly optimised.
         Box::pin(Self::open(config, more, None))
     }
 
-    /// As [`start`](Self::start), and clients may ask the node to install the packages of `catalog`. The caller does
-    /// that work in [`install_with`](Self::install_with).
+    /// Like [`start`](Self::start), but lets clients request packages from `catalog`. The caller installs them with
+    /// [`install_with`](Self::install_with).
     pub fn start_with_catalog(
         config: Config,
         catalog: Catalog,
@@ -101,7 +100,7 @@ impl Node {
         let key = secret.public();
         let callers = Callers::open(data_dir::callers(&dir))?;
         callers.renew_local()?;
-        // Before the realm is opened: a port that is taken should not cost a replay.
+        // Bind before opening the realm, so that a port conflict fails without waiting for log replay.
         let (listener, address) = bind(settings.http.listen, "http.listen").await?;
         let s3 = OptionFuture::from(settings.s3.listen.0.map(|listen| bind(listen, "s3.listen")));
         let (s3, s3_address) = s3.await.transpose()?.unzip();
@@ -141,17 +140,17 @@ impl Node {
         Ok(Self { address, s3_address, dir, host, running })
     }
 
-    /// Where it listens.
+    /// Returns the listen address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// `https://HOST:PORT` at which clients on other machines reach it; none while it listens on loopback.
+    /// Returns the `https://HOST:PORT` URL for remote clients, or `None` when listening on loopback.
     pub fn url(&self) -> Option<String> {
         self.host.reach.address.as_deref().map(|address| format!("https://{address}"))
     }
 
-    /// The port at which other machines reach the members of the realm, if they reach any.
+    /// Returns the port on which remote clients reach the realm's members, if any is reachable.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -159,12 +158,12 @@ impl Node {
         Ok(self.host.features.address.refresh().await?.port())
     }
 
-    /// Whether it serves its page.
+    /// Returns whether the node serves the dashboard.
     pub fn has_page(&self) -> bool {
         self.host.settings.has_page()
     }
 
-    /// The `cluster.hub_url` for its spokes, if it is a hub.
+    /// Returns the `cluster.hub_url` that spokes should use, if this node is a hub.
     pub fn push_url(&self) -> Option<String> {
         let elsewhere =
             self.host.reach.address.as_deref().map(|address| format!("http://{address}"));
@@ -172,7 +171,7 @@ impl Node {
         self.host.features.spokes.hub().map(|_| format!("{url}{}", althing_spokes::PUSH))
     }
 
-    /// The endpoint for clients of S3 on this machine; none without `s3.listen`.
+    /// Returns the S3 endpoint for local clients, or `None` if `s3.listen` is unset.
     pub fn s3_url(&self) -> Option<String> {
         self.s3_address.map(url_here)
     }
@@ -182,7 +181,7 @@ impl Node {
         self.host.node
     }
 
-    /// The realm it runs.
+    /// Returns the node's realm.
     pub fn realm(&self) -> &Arc<Realm> {
         &self.host.realm
     }
@@ -190,7 +189,7 @@ impl Node {
     /// Starts this node's worker, unless it is running. Returns the worker's key, which needs its own grants.
     ///
     /// # Errors
-    /// `invalid` on an observer, and those of the file system.
+    /// `invalid` on an observer, or a file system error.
     pub fn start_worker(&self) -> Result<PublicKey> {
         if let Some(Running { working: working @ None, .. }) = &mut *self.running.lock() {
             let mut settings = self.host.settings.clone();
@@ -201,8 +200,8 @@ impl Node {
         Ok(worker::key(&self.dir)?.public())
     }
 
-    /// Why the other members do not let this node in, if they do not: it was removed, perhaps while it was
-    /// off. Waits until one of them, or a leader, was heard, but not for long.
+    /// Returns the reason if other members reject this node because it was removed, possibly while offline. Waits
+    /// briefly for a rejection or a leader.
     pub async fn refusal(&self) -> Option<String> {
         const WAIT: Duration = Duration::from_secs(3);
         const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -217,8 +216,8 @@ impl Node {
         }
     }
 
-    /// The commands that give an older realm the grants for capsules, and for the readings of this node's
-    /// plugins. None if nothing is missing.
+    /// Returns the commands that add the grants an older realm lacks for capsules and for this node's plugin readings.
+    /// Empty if none are missing.
     pub fn missing_grants(&self) -> Vec<String> {
         let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.host.node);
         if self.host.features.drivers.is_some() || self.host.features.spokes.hub().is_some() {
@@ -246,7 +245,7 @@ impl Node {
     /// directory in this process.
     ///
     /// # Errors
-    /// When the last flush failed; nothing acknowledged is lost by that, the log has it.
+    /// If the final flush fails. Acknowledged writes are still safe in the log.
     pub async fn shutdown(&self) -> Result<()> {
         let Some(mut running) = self.running.lock().take() else { return Ok(()) };
         OptionFuture::from(running.working.map(Working::stop)).await;
@@ -264,7 +263,7 @@ impl Node {
 }
 
 impl Drop for Node {
-    /// Without a shutdown, at least stop serving. The log has every acknowledged write.
+    /// Stops serving even if `shutdown` was not called. All acknowledged writes are already in the log.
     fn drop(&mut self) {
         self.host.stopping.cancel();
         self.host.features.all.abandon();
@@ -277,7 +276,7 @@ impl std::fmt::Debug for Node {
     }
 }
 
-/// Opens the realm. If that needs an image that no node has, accepts uploads meanwhile.
+/// Opens the realm. If a required image is missing on every node, accepts image uploads while waiting.
 async fn open_realm(
     opening: Opening,
     listener: &TcpListener,
@@ -311,12 +310,12 @@ async fn bind(listen: SocketAddr, setting: &str) -> Result<(TcpListener, SocketA
     Ok((listener, address))
 }
 
-/// Notes where clients on this machine reach the node.
+/// Writes the address file that local clients use to find the node.
 fn write_address(dir: &Path, address: SocketAddr) -> Result<()> {
     data_dir::write_private(&data_dir::address(dir), format!("{}\n", url_here(address)).as_bytes())
 }
 
-/// Local clients reach a listener without TLS, at any of its addresses.
+/// Returns a listener's URL for local clients, which may use plain HTTP on any of its addresses.
 fn url_here(address: SocketAddr) -> String {
     let here = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
@@ -326,17 +325,17 @@ fn url_here(address: SocketAddr) -> String {
     format!("http://{}", SocketAddr::new(here, address.port()))
 }
 
-/// How the node in `dir` runs its realm. `https` is its address for clients on other machines.
+/// Builds the realm options for the node in `dir`. `https` is its address for remote clients.
 ///
 /// # Errors
-/// When its key cannot be read; `invalid` when nobody could reach it as the settings say.
+/// If the node key cannot be read, or `invalid` if the settings would make the node unreachable.
 pub(crate) fn realm_options(
     dir: &Path,
     settings: &config::Settings,
     https: Option<&str>,
 ) -> Result<Options> {
     let sandbox = &settings.sandbox;
-    // A node without this caller creates it at startup, and publishes its key at the next start.
+    // If the `local` caller is missing, the node creates it during startup and publishes its key on the next start.
     let callers = Keystore::open(data_dir::callers(dir));
     let local = callers.and_then(|keys| keys.show(crate::callers::LOCAL)).ok();
     let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;
@@ -376,8 +375,8 @@ pub(crate) fn realm_options(
     })
 }
 
-/// Most systems start a process with 1,024 open files at most. Connections alone can take these, and a log that
-/// cannot open a segment stops for good.
+/// Raises the open file limit. Connections alone can exhaust the usual default of 1,024, and the log stops permanently
+/// if it cannot open a segment.
 pub fn allow_many_files() {
     use rustix::process::{Resource::Nofile, Rlimit, getrlimit, setrlimit};
     let Rlimit { maximum, .. } = getrlimit(Nofile);

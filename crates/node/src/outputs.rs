@@ -1,4 +1,4 @@
-//! The output types of the operations of node and realm, for clients in Rust.
+//! Output types of node and realm operations, for Rust clients.
 //!
 //! Each type is declared beside its operation. A client may be newer than its node, so a new field
 //! is an `Option` or has `#[serde(default)]`. A client may be older too, so no type denies unknown

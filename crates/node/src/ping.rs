@@ -1,11 +1,11 @@
-//! The operation that does nothing: it shows a client its own key, the node's version, and the time that any call takes.
+//! A no-op operation that lets a client check its own key, the node's version and the round-trip time.
 
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant};
 use althing_protocol::Build;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A text to get back.
+/// Text to echo back.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Ping {
@@ -14,12 +14,12 @@ struct Ping {
     text: String,
 }
 
-/// The answer to a ping.
+/// The response to a ping.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Pong {
-    /// The text of the input.
+    /// The input text, echoed back.
     pub text: String,
-    /// The public key whose grants count for the caller.
+    /// The public key whose grants apply to the caller.
     pub key: String,
     /// The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out.
     #[serde(skip_serializing_if = "Option::is_none")]

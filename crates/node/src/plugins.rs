@@ -15,11 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The most cycles queued for the recorder. It buffers whatever the realm does not accept, so it rarely falls behind.
+/// Capacity of the recorder's queue, in cycles. The recorder buffers readings that the realm does not accept, so it
+/// rarely falls behind.
 const CYCLES_MAX: usize = 64;
 const PERMISSIONS: &str = "config/permission.toml";
 
-/// The plugins as a feature. A machine without a board has only their operations.
+/// The plugins feature. On a machine without a board, it only registers the operations.
 pub(crate) struct Plugins {
     drivers: Option<Arc<Drivers>>,
     member: u64,
@@ -73,7 +74,7 @@ impl Feature for Plugins {
         Box::pin(blocking(move || Ok(Problems { present: present(), ..Problems::default() })))
     }
 
-    /// No other machine has this one's hardware.
+    /// Reports running the plugins as a duty, because no other machine has this hardware.
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
         let has_plugins = self.drivers.as_deref().is_some_and(Drivers::has_plugins);
         let duty = has_plugins.then(|| {
@@ -92,7 +93,7 @@ impl Feature for Plugins {
     }
 }
 
-/// None if this machine runs no plugins.
+/// Builds the driver options, or returns `None` if this machine does not run plugins.
 async fn options(
     dir: &Path,
     settings: &Settings,
@@ -108,7 +109,7 @@ async fn options(
     // Wait until the member list shows this node's current address and labels to clients.
     realm.announced().await;
     let Some((board, simulated)) = settings.board.open()? else { return Ok(None) };
-    // The series begin with this name for good, whatever the machine is called later.
+    // This name permanently prefixes the series, even if the machine is renamed later.
     let wish = names::wish(&settings.node.labels);
     let node = althing_readings::node_name(realm, &secret.public(), &wish).await?;
     Ok(Some(Options {
@@ -148,19 +149,20 @@ pub fn allow_plugin(dir: &Path, denials: &[Denial]) -> Result<()> {
     data_dir::rewrite(&path, &text)
 }
 
-/// Records cycle by cycle, until the plugins end.
+/// Records each cycle's measurements until the plugins stop.
 async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement>>) {
     let mut was_told = None;
     let mut refused = Ok(());
     while let Some(cycle) = measured.recv().await {
-        // While the realm is unavailable, each `record` waits for seconds, and the channel would overflow.
+        // Only buffer if there is a backlog: while the realm is unavailable, each `record` takes seconds and the
+        // channel would overflow.
         if !measured.is_empty() {
             refused = refused.and(recorder.add(cycle).await);
             continue;
         }
         let recorded = recorder.record(cycle).await.and(std::mem::replace(&mut refused, Ok(())));
         let told = recorded.inspect_err(note_error).err().map(|error| error.message);
-        // The same refusal comes again with each cycle.
+        // Log only changes, because the same error recurs every cycle.
         if told != was_told {
             match &told {
                 Some(reason) => {

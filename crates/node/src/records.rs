@@ -12,9 +12,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// The most entries per chunk.
+/// Maximum entries per chunk.
 const PIECE_ENTRIES_MAX: u64 = 8_192;
-/// The most bytes per chunk.
+/// Maximum bytes per chunk.
 const PIECE_BYTES_MAX: usize = 1 << 20;
 /// After this long without an entry, an empty record is sent as a keep-alive. The reader's grant is checked at the same
 /// interval.
@@ -55,7 +55,7 @@ impl RecordFeed {
         })
     }
 
-    /// The next records, or None at the end. A following feed ends only when the node stops.
+    /// Returns the next records, or `None` at the end. In follow mode, the feed ends only on shutdown.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         self.host.allow_log(&self.caller)?;
         let realm = &self.host.realm;
@@ -79,7 +79,7 @@ impl RecordFeed {
         let stopping = self.host.stopping.clone();
         tokio::select! {
             () = stopping.cancelled() => Ok(None),
-            // An entry that is decided is applied a moment later.
+            // Waiting on the applied index is enough, because committed entries are applied almost immediately.
             news = timeout(KEEP_ALIVE, self.applied.wait_for(|applied| *applied >= next)) => match news {
                 Ok(Err(_)) => Ok(None),
                 Ok(Ok(_)) | Err(_) => Ok(Some(Bytes::from_static(&[0]))),

@@ -1,5 +1,5 @@
-//! Making a stopped member the whole realm. The new realm is built beside the old one, so a person sees the exact
-//! losses before anything changes, and a crash changes nothing.
+//! Recovers a stopped member as a single-member realm. The new realm is built next to the old one, so the user can
+//! review exactly what would be lost before committing, and a crash changes nothing.
 
 use crate::callers::LOCAL;
 use crate::config::Config;
@@ -15,17 +15,17 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Folders of a realm whose files never change. The new realm shares these files with the old one.
+/// Realm folders with immutable files, which the old and new realms share.
 const SHARED: [&str; 3] = ["blobs", "cache", "snapshots"];
-/// Folders of a realm that hold only work in progress.
+/// Realm folders that hold only temporary files and are not copied.
 const LEFT_OUT: [&str; 2] = ["transfer", "explain"];
 
-/// A recovered realm that has not replaced the old one yet. If it is dropped, nothing has changed.
+/// A recovered realm that has not yet replaced the old one. Dropping it cancels the recovery.
 #[derive(Debug)]
 pub struct Recovery {
     /// The new realm, and the entries that it lacks.
     pub survived: Survived,
-    /// Paths of the capsules of which this node lacks chunks.
+    /// Paths of capsules with chunks missing on this node.
     pub incomplete: Vec<String>,
     building: Building,
 }
@@ -58,7 +58,7 @@ impl Recovery {
     /// Replaces the old realm with the new one. Returns the folder that the old realm was moved to.
     ///
     /// # Errors
-    /// When the disk fails. The old realm is then still in its place.
+    /// On a disk error, in which case the old realm is left in place.
     pub fn commit(&self) -> Result<PathBuf> {
         swap(&self.building.data, &self.building.realm, "recover")
     }

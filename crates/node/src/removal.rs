@@ -1,5 +1,5 @@
-//! The guard around the end of a membership. It goes by the instructions, so it holds for every operation and for
-//! clients that sign for themselves.
+//! Safety checks for removing a member. They inspect the instructions, so they cover every operation as well as
+//! client-signed envelopes.
 
 use crate::salvage;
 use althing_capsules::Capsules;
@@ -8,11 +8,11 @@ use althing_realm::Freshness;
 
 pub(crate) const METHOD: &str = "member_remove";
 
-/// The removals among the instructions of one author.
+/// The member removals found in one author's instructions.
 pub(crate) struct Removals {
     author: PublicKey,
     members: Vec<u64>,
-    /// Those whose files the author has not given up.
+    /// Members whose files must be handed over first, because the author has not accepted losing them.
     guarded: Vec<u64>,
 }
 
@@ -26,7 +26,7 @@ impl Removals {
         (!members.is_empty()).then_some(Self { author, members, guarded })
     }
 
-    /// Has the files handed over, runs `submit`, and rotates the realm keys.
+    /// Hands over the members' files, runs `submit`, then rotates the realm keys.
     pub(crate) async fn around<T>(
         self,
         capsules: &Capsules,
@@ -42,7 +42,7 @@ impl Removals {
             salvage::remind(capsules, member).await?;
         }
         let outcomes = after_hand_over(capsules, &self.guarded, submit).await?;
-        // The removal stands in any case, and the remaining members keep trying.
+        // A failed rotation does not undo the removal, and the remaining members retry it.
         if !self.members.contains(&realm.me())
             && let Err(error) = capsules.rotate_after_removal().await
         {
@@ -60,7 +60,7 @@ pub(crate) async fn after_hand_over<T>(
 ) -> Result<T> {
     let members = capsules.realm().members()?;
     for &member in leaving {
-        // Otherwise the realm refuses, with a better reason.
+        // Skip the handover if the realm will reject the removal anyway, since its error is clearer.
         let can_go = members.iter().any(|it| it.id == member)
             && members.iter().any(|it| it.id != member && it.is_voter());
         if can_go {

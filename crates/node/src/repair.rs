@@ -1,4 +1,4 @@
-//! Giving a node that is stopped the state of another member.
+//! Replaces a stopped node's state with another member's.
 
 use crate::config::Config;
 use crate::data_dir::Lock;

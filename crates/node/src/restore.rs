@@ -16,7 +16,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// The name of the realm's folder until it is complete.
+/// Temporary name of the realm folder during a restore.
 const RESTORING: &str = "realm.restoring";
 
 /// What a restore is for.
@@ -31,12 +31,13 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// Blocks.
+    /// For a real restore, checks that the realm is no longer running. Blocks.
     fn check(self, members: &RollCall) -> Result<()> {
         if self == Self::Real { members.check_realm_is_lost() } else { Ok(()) }
     }
 
-    /// For the data directory `dir`, whose node knows the members better than the source does. Blocks.
+    /// Checks that the realm in `dir` may be replaced. Uses that node's member list, which is more current than the
+    /// source's. Blocks.
     fn check_replacing(self, dir: &Path) -> Result<()> {
         if self == Self::Drill {
             return Err(Error::conflict(format!(
@@ -51,23 +52,23 @@ impl Purpose {
 /// What a restore did, or would do.
 #[derive(Clone, Debug)]
 pub struct Restored {
-    /// What the snapshot holds: its state hash was recomputed from every pair.
+    /// Summary of the snapshot, with the state hash recomputed from every key-value pair.
     pub snapshot: RestoredSnapshot,
     /// Where the previous realm was moved. None for a dry run, or if there was none.
     pub previous: Option<PathBuf>,
-    /// Whether the snapshot was of another machine, whose place this one takes.
+    /// Whether the snapshot came from another machine, which this one replaces.
     pub is_elsewhere: bool,
-    /// Paths of the snapshot's capsules of which this node lacks chunks.
+    /// Paths of the snapshot's capsules with chunks missing on this node.
     pub incomplete: Vec<String>,
-    /// The other members of the snapshot. They must join anew.
+    /// The snapshot's other members, which must rejoin.
     pub former: Vec<FormerMember>,
 }
 
 /// Restores the snapshot in `file` as the state of the node in `dir`. The log starts after it. The old realm is moved
 /// aside, not removed. A dry run checks the whole snapshot and changes nothing.
 ///
-/// Callers, keys and configuration of `dir` stay. If the snapshot knows another machine, this one takes its
-/// place, and its caller `local` may do everything.
+/// The callers, keys and configuration in `dir` are kept. If the snapshot came from another machine, this one replaces
+/// it, and the `local` caller gets full access.
 ///
 /// # Errors
 /// `unavailable` while the node runs, `conflict` while other members keep the realm running, `invalid`
@@ -95,13 +96,13 @@ pub async fn restore(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restor
     .await
 }
 
-/// A directory for a dry run. It is private, because it holds keys.
+/// Creates a temporary directory for a dry run. It is owner-only because it holds keys.
 fn dry_run_dir(dir: &Path) -> Result<tempfile::TempDir> {
     let tried = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
     tried.map_err(data_dir::failed("create a dry-run directory for", dir))
 }
 
-/// Waits for the restore of the snapshot `file`, and looks for the chunks of its capsules on the node in `dir`.
+/// Awaits the restore of the snapshot `file`, then checks which of its capsules' chunks exist in `dir`.
 async fn with_capsules(
     dir: &Path,
     file: &Path,
@@ -115,7 +116,7 @@ async fn with_capsules(
     Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former })
 }
 
-/// Puts the realm of a snapshot in the place of the one in `dir`.
+/// Replaces the realm in `dir` with the one in the snapshot.
 async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> {
     let _lock = Lock::take(dir)?;
     let data = dir.to_owned();
@@ -138,7 +139,7 @@ async fn replace(dir: &Path, file: &Path, purpose: Purpose) -> Result<Restored> 
     restored.map(|restored| Restored { previous, ..restored })
 }
 
-/// Puts the realm in `building` in the place of the one in `dir`, which becomes `realm.before-WHY-N`.
+/// Swaps the realm in `building` into `dir`, moving the old one to `realm.before-WHY-N`.
 pub(crate) fn swap(dir: &Path, building: &Path, why: &str) -> Result<PathBuf> {
     let realm = data_dir::realm(dir);
     let previous = free_name(dir, why)?;
@@ -185,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_system_that_cannot_exchange_is_named_as_the_cause() {
+    fn error_explains_that_atomic_exchange_is_unsupported() {
         let refused = |error| not_replaced(Path::new("/data/realm"), error).message;
         for error in [Errno::INVAL, Errno::NOSYS, Errno::OPNOTSUPP] {
             assert!(refused(error).contains("cannot exchange two directories"), "{error}");

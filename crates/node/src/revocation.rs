@@ -1,5 +1,5 @@
-//! Revoking a grant must not open a private folder by accident. The node cannot add the reservation to instructions
-//! that a client has composed or signed, so it refuses them.
+//! Prevents a grant revocation from accidentally exposing a private folder. The node cannot add a reservation to
+//! instructions that a client composed or signed, so it rejects them.
 
 use althing_capsules::path::RESERVED;
 use althing_operations::text::shell_word;
@@ -23,7 +23,7 @@ pub(crate) fn is_for_reader(grant: &v1::Grant) -> bool {
 }
 
 /// # Errors
-/// `conflict` if `instructions` would open a folder, and do not show that this is meant.
+/// `conflict` if `instructions` would expose a private folder without explicitly intending to.
 pub(crate) async fn check(
     realm: &Arc<Realm>,
     author: &PublicKey,

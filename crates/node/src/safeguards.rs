@@ -1,5 +1,5 @@
-//! Steps that make an operation safe, and that its plan cannot take because they depend on the state. They run in the
-//! caller's name, so they give nobody a new right.
+//! Extra safety steps that an operation's plan cannot include because they depend on the state. They run as the caller,
+//! so they cannot escalate permissions.
 
 use crate::{revocation::is_for_reader, tokens};
 use althing_operations::{
@@ -11,19 +11,19 @@ use althing_realm::{Realm, blocking_with};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// The extra step of one call.
+/// The safety step that a call needs.
 #[derive(Clone, Copy)]
 pub(crate) enum Safeguard {
-    /// A private folder stays closed when this grant is revoked.
+    /// Keeps a folder private when this grant is revoked.
     Revocation(u64),
-    /// The same when the new grant expires.
+    /// Keeps a folder private when the new grant expires.
     Expiry,
-    /// An invitation with this key loses the grants that would have made its machine an owner.
+    /// Revokes the owner grants of the withdrawn invitation with this key.
     Withdrawal(PublicKey),
 }
 
 impl Safeguard {
-    /// None also for an input that the operation will refuse.
+    /// Returns the safeguard for a call, or `None` if it needs none or its input is invalid.
     pub(crate) fn of(operation: &str, input: &Value) -> Option<Self> {
         if operation == GRANT_REVOKE.name() {
             input["id"].as_u64().map(Self::Revocation)
@@ -45,7 +45,7 @@ impl Safeguard {
     ) -> Result<Value> {
         if let Self::Revocation(id) = self {
             let may = async |method| context.allow(&RequiredGrant::new(SYS, method)).await.is_ok();
-            // A caller that may only revoke must still be able to shut out a stolen key.
+            // A caller with only the revoke permission must still be able to lock out a stolen key.
             if may("revoke").await && may("grant").await {
                 keep_private(realm, context, id).await?;
             }
@@ -60,7 +60,7 @@ impl Safeguard {
     }
 }
 
-/// Reserves the folder that the grant `id` hides. Revoking the reservation itself is the way to open it.
+/// Reserves the folder that grant `id` makes private. Revoking the reservation makes the folder accessible again.
 async fn keep_private(realm: &Arc<Realm>, context: &Context, id: u64) -> Result<()> {
     let view = realm.view(Freshness::Linearizable).await?;
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;

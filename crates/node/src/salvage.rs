@@ -1,5 +1,5 @@
-//! Opens the data directory of a node that was on the other side of a fork. The work is done on a copy of its realm, so
-//! the directory stays as it is.
+//! Salvages writes from the data directory of a forked node. Works on a copy of its realm, leaving the original
+//! unchanged.
 
 use crate::{
     config::{Config, Overrides},
@@ -12,7 +12,7 @@ use althing_realm::{Replayed, View, blocking, kv};
 use futures::future::BoxFuture;
 use std::{ops::ControlFlow, path::PathBuf};
 
-/// If `member` is on the other side of a fork, has the realm remember its writes beyond its removal.
+/// If `member` has forked, stores a reminder about its writes that persists after its removal.
 pub(crate) async fn remind(capsules: &Capsules, member: u64) -> Result<()> {
     if capsules.realm().forks().iter().all(|fork| fork.theirs.member != member) {
         return Ok(());
@@ -20,21 +20,22 @@ pub(crate) async fn remind(capsules: &Capsules, member: u64) -> Result<()> {
     capsules.commit_as_node(Change::default().put(&Salvage::reminder_key(member), Vec::new())).await
 }
 
-/// The members with a reminder. Blocks.
+/// Lists the members with a pending salvage reminder. Blocks.
 pub(crate) fn reminders(view: &View) -> Result<Vec<u64>> {
     Ok(kv::below(view, UNSALVAGED)?.into_iter().filter_map(|(id, _)| id.parse().ok()).collect())
 }
 
-/// Everything that a stopped node has written.
+/// Read access to a stopped node's writes.
 pub struct Salvage {
-    /// Its state, with the last entries of its log.
+    /// The node's state after replaying the rest of its log.
     pub replayed: Replayed,
     dir: PathBuf,
     _copy: Building,
 }
 
 impl Salvage {
-    /// While this key exists, the realm reports that it lacks writes of the former `member`.
+    /// Returns the key that marks the former `member` as having unsalvaged writes. The realm reports a problem while it
+    /// exists.
     pub fn reminder_key(member: u64) -> String {
         format!("{UNSALVAGED}{member}")
     }
@@ -50,7 +51,7 @@ impl Salvage {
         })
     }
 
-    /// Hands each file and key that was written after the entry `shared` to `take`, apart from readings. Blocks.
+    /// Calls `take` for each file and key written after entry `shared`, except readings. Blocks.
     pub fn each(
         &self,
         shared: u64,
@@ -64,7 +65,7 @@ impl Salvage {
     }
 }
 
-/// An old reading or command would pass for a new one, and could switch a device.
+/// Returns whether `path` holds a reading or device command. If salvaged, it would look new and could switch a device.
 pub(crate) fn is_of_devices(path: &[u8]) -> bool {
     let mut grants = althing_readings::grants().into_iter().chain(althing_spokes::grants());
     grants.any(|grant| is_prefix(&grant.prefix, path))

@@ -1,4 +1,4 @@
-//! Connects hub, spoke and commands with this node's settings and board.
+//! Wires the hub, spoke and device commands to this node's settings and board.
 
 use crate::config::Settings;
 use crate::names;
@@ -9,7 +9,7 @@ use althing_spokes::{Command, Obey, Options, Spokes};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Starts the role that the settings give the node in `dir`.
+/// Starts the configured cluster role for the node in `dir`.
 ///
 /// # Errors
 /// `invalid` when `[cluster]` is inconsistent.

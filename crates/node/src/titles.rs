@@ -1,4 +1,4 @@
-//! The operations on titles: the names that people give to devices, series, automations and each other.
+//! Operations on titles: user-assigned display names for devices, series, automations and people.
 
 use crate::{api, names};
 use althing_context::records::check_name;
@@ -13,18 +13,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The names that people have given, by id.
+/// User-assigned display names, keyed by id.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Titles {
-    /// By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read.
+    /// Titles of devices, keyed by `NODE/PLUGIN`, and of series, keyed by `NODE/PLUGIN/NAME`. Includes only those the
+    /// caller may read.
     pub series: BTreeMap<String, String>,
-    /// By the name of the automation.
+    /// Automation titles, keyed by automation name.
     pub automations: BTreeMap<String, String>,
-    /// By the public key of the person's token, in hexadecimal.
+    /// People's titles, keyed by their token's public key in hexadecimal.
     pub people: BTreeMap<String, String>,
 }
 
-/// A name for one thing.
+/// The title to set, and what it applies to.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TitleInput {
@@ -32,7 +33,7 @@ pub struct TitleInput {
     pub kind: TitleKind,
     /// `NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token.
     pub id: String,
-    /// Up to 80 characters in any script. The empty text removes the title.
+    /// Up to 80 characters in any script. An empty string removes the title.
     pub title: String,
     /// Leave an existing title as it is.
     #[serde(default)]

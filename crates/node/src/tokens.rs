@@ -1,4 +1,4 @@
-//! Tokens: the node's own, and those that every node accepts. The caller signs each change to the realm.
+//! Operations on node-local and realm-wide tokens. Changes to the realm are signed by the caller.
 
 use crate::{api, callers::Callers, visitors};
 use althing_capsules::share::{Link, Positions};
@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// The program name that grants use for the node's own operations.
 pub(crate) const PROGRAM: &str = "node";
 
-/// Names a token.
+/// Identifies a token.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TokenInput {
@@ -23,31 +23,32 @@ pub struct TokenInput {
     pub name: String,
 }
 
-/// A token for every node.
+/// A request for a token that is valid on every node.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IssueInput {
     /// The caller's name.
     pub name: String,
-    /// Its role.
+    /// The role to give the token.
     pub role: String,
-    /// Only at this path and below it.
+    /// Restricts access to this path and below.
     pub prefix: Option<String>,
     /// The token expires after this time.
     pub ttl_seconds: Option<u32>,
 }
 
-/// A token for every node.
-// Released programs build `IssueInput` field by field, so only this type gets new fields.
+/// A request for a token that is valid on every node.
+// Add new fields only here, because released programs construct `IssueInput` with struct literals.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "IssueInput")]
 struct IssueRequest {
     /// The caller's name.
     name: String,
-    /// Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read.
+    /// The token's role. A `guest` can read the current data under `prefix`, which the token's creator must be able to
+    /// read.
     role: String,
-    /// Only at this path and below it. A star is a part of the name.
+    /// Restricts access to this path and below. `*` is literal, not a wildcard.
     prefix: Option<String>,
     /// The token expires after this time.
     ttl_seconds: Option<u32>,
@@ -62,9 +63,9 @@ struct IssueRequest {
 pub struct Shown {
     /// The caller's name.
     pub name: String,
-    /// Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`.
+    /// The caller's public key, in hexadecimal. Use `key:KEY` as the subject of its grants.
     pub key: String,
-    /// The token. It is shown this once.
+    /// The token. It is shown only once.
     pub token: String,
 }
 
@@ -89,16 +90,16 @@ pub struct Listed {
     pub name: String,
     /// Its public key, in hexadecimal.
     pub key: String,
-    /// When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
-    /// is not recorded.
+    /// Creation time in microseconds since the Unix epoch. 0 for realm-wide tokens, whose creation time is not
+    /// recorded.
     pub created_us: u64,
     /// Whether every node of the realm accepts the token. Otherwise only this one does.
     #[serde(default)] // An older node lacks the field.
     pub is_everywhere: bool,
-    /// When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
-    /// do nothing.
+    /// Expiry time of the token, or else of its last grant, in microseconds since the Unix epoch. 0 means never. Null
+    /// means that the token has no permissions.
     pub ends_us: Option<u64>,
-    /// Whether every node used to accept the token, and none does now.
+    /// Whether this is a realm-wide token that is no longer valid.
     #[serde(default)] // An older node lacks the field.
     pub has_ended: bool,
 }
@@ -210,7 +211,7 @@ async fn guest_grants(
     })
 }
 
-/// Takes all grants and roles from `key`. Its private folders stay closed.
+/// Revokes all grants and roles of `key`. Its private folders stay private.
 pub(crate) async fn end(realm: &Arc<Realm>, context: &Context, key: &PublicKey) -> Result<()> {
     let view = realm.view(Freshness::Linearizable).await?;
     let grants = blocking_with(realm, move |realm| realm.grant_list(&view)).await?;

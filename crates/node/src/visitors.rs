@@ -1,7 +1,7 @@
-//! Callers whose token every node accepts.
+//! Authenticates callers with realm-wide tokens.
 //!
-//! No node stores such a token. Each node derives the caller's key from the token's secret, and the realm holds the
-//! key's grants. So a token is valid as long as the realm knows its key, and ends everywhere at once.
+//! These tokens are not stored. Each node derives the caller's key from the token's secret, and the realm holds the
+//! key's grants. A token is therefore valid while its key is in the grant table, and is revoked on all nodes at once.
 
 use althing_operations::Caller;
 use althing_protocol::{
@@ -28,13 +28,14 @@ pub(crate) fn by_name(caller: &Caller, refusal: Error) -> Error {
     }
 }
 
-/// The names and keys of all such tokens.
+/// Lists the names and keys of all realm-wide tokens.
 pub(crate) fn named(grants: &GrantTable) -> Vec<(String, PublicKey)> {
     let roles = grants.with_role(TOKEN_ROLE).into_iter();
     roles.filter_map(|(role, key)| Some((name_in(role)?.to_owned(), key))).collect()
 }
 
-/// No caller of the node, no extension and no automation has this name together with this key.
+/// Returns the caller name for `key`. The name and key pair never collides with a node-local caller, extension or
+/// automation.
 fn caller_name(grants: &GrantTable, key: &PublicKey) -> String {
     let role = grants.roles(key).find(|role| name_in(role).is_some());
     role.map_or_else(|| format!("key:{key}"), str::to_owned)
@@ -54,7 +55,7 @@ struct Keys {
 }
 
 impl Visitors {
-    /// The caller that sends `secret`, if the realm knows its key.
+    /// Returns the caller for `secret`, if its derived key is in the grant table.
     pub(crate) fn authenticate(&self, realm: &Realm, secret: &str) -> Option<Caller> {
         if !secret.starts_with(BEARER_PREFIX) {
             return None;
@@ -70,7 +71,8 @@ impl Visitors {
         if let Some(secret) = fresh {
             let mut keys = self.0.lock();
             if keys.secrets.len() >= KEYS_MAX {
-                // That is more tokens than a realm has grants for. Those in use will be cached again.
+                // Clear the full cache. It holds more tokens than a realm can have grants for, and active ones will be
+                // cached again.
                 *keys = Keys::default();
             }
             keys.by_secret.insert(hash, key);
@@ -79,16 +81,16 @@ impl Visitors {
         Some(Caller { key, name: caller_name(&grants, &key) })
     }
 
-    /// Whether `caller` has such a token, and the realm knows its key still.
+    /// Returns whether `caller` has a realm-wide token that is still valid.
     pub(crate) fn knows(&self, realm: &Realm, caller: &Caller) -> bool {
         let is_here = self.0.lock().secrets.contains_key(&caller.key);
         let Ok((grants, now_us)) = realm.grants() else { return false };
-        // The caller of a download address may have shown its token only to another member.
+        // A download URL may have been issued by another member, so this node may never have seen the token.
         let has_token = is_here || caller.name == caller_name(&grants, &caller.key);
         has_token && grants.names(&caller.key, now_us)
     }
 
-    /// The key that signs for `caller`.
+    /// Returns the signing key for `caller`.
     pub(crate) fn secret(&self, caller: &Caller) -> Option<SecretKey> {
         self.0.lock().secrets.get(&caller.key).cloned()
     }

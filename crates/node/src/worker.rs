@@ -1,7 +1,7 @@
-//! The worker of a node with `[worker]`: a client of its own node, with a key of its own.
+//! The built-in worker enabled by `[worker]`. It runs as a client of its node, with a separate key.
 //!
-//! The key comes from a token, as the key of any other client does. So the worker may do nothing until the owner
-//! gives it grants, and never has the rights of the node or of `local`.
+//! Its key is derived from a token, like any other client's. So it has no permissions until the owner grants some, and
+//! never inherits those of the node or `local`.
 
 use crate::{callers, config::Settings, data_dir, labels, names};
 use althing_client::{Endpoint, Token};
@@ -18,13 +18,13 @@ use zeroize::Zeroizing;
 const DIR: &str = "worker";
 const LABELS_CHECK_EVERY: Duration = Duration::from_secs(2);
 
-/// A worker that runs.
+/// Handle to a running worker.
 pub(crate) struct Working {
     stop: CancellationToken,
     stopped: oneshot::Receiver<()>,
 }
 
-/// The key of the worker in the data directory `dir`. The first call makes it.
+/// Loads the worker's key from the data directory `dir`, creating it on first use.
 pub(crate) fn key(dir: &Path) -> Result<SecretKey> {
     Ok(AccessToken::key_of(token(dir)?.expose()))
 }
@@ -44,7 +44,7 @@ fn token(dir: &Path) -> Result<Token> {
     Ok(Token::new(&text))
 }
 
-/// The worker that `settings` ask for, as a client of the node at `url`.
+/// Builds the worker configured in `settings`, if any, as a client of the node at `url`.
 pub(crate) fn prepare(dir: &Path, settings: &Settings, url: &str) -> Result<Option<Worker>> {
     let Some(mut own) = settings.worker.clone() else { return Ok(None) };
     if data_dir::observed(dir).exists() {
@@ -81,7 +81,7 @@ impl Working {
         Self { stop, stopped }
     }
 
-    /// Releases the worker's jobs, so the node must still be serving.
+    /// Stops the worker and releases its jobs. The node must still be serving.
     pub(crate) async fn stop(self) {
         self.stop.cancel();
         if self.stopped.await.is_err() {
@@ -96,7 +96,7 @@ async fn report_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey
     note_state(&told.to_string());
     while standing.changed().await.is_ok() {
         let now = match standing.borrow_and_update().clone() {
-            // Before its first grant, the realm does not even know this token.
+            // The realm rejects the worker's token until it has its first grant.
             WorkerState::Waits(cause) if cause.kind == Kind::Denied => {
                 WorkerState::without_role(&key)
             }
@@ -118,11 +118,11 @@ async fn report_state(mut standing: watch::Receiver<WorkerState>, key: PublicKey
     }
 }
 
-/// The owner may give a member other labels at any time.
+/// Keeps the worker's labels in sync with the member's, which can change at any time.
 async fn follow_labels(realm: &Arc<Realm>, node: &str, labels: &watch::Sender<Labels>) {
     let mut known = None;
     loop {
-        // This read is local, while the list with names asks the leader.
+        // Detect changes with a local read, because the list with names requires a request to the leader.
         let members = realm.members().ok();
         if members != known
             && let Some(now) = labels_of(realm, node).await

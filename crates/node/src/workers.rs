@@ -1,4 +1,4 @@
-//! The job types that depend on this machine: its own worker runs them, or an `althing worker` beside the node.
+//! Reports the job types that depend on this machine's built-in worker or on an `althing worker` running on it.
 
 use crate::labels::{HOST, MEMBER_ID};
 use althing_context::{Duty, Feature, NodeContext};
@@ -8,7 +8,7 @@ use althing_realm::Freshness;
 use futures::future::BoxFuture;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The workers of the realm, as a feature.
+/// The feature that reports workers' job types as duties.
 pub(crate) struct Workers(pub(crate) NodeContext);
 
 impl Feature for Workers {
@@ -35,7 +35,7 @@ impl Feature for Workers {
                     here.extend(duties_of(offer).map(|duty| (duty.id.clone(), duty)));
                 }
             }
-            // A worker on a machine that is no member outlives every member.
+            // Workers outside the cluster keep running when a member fails.
             Ok(here.into_values().filter(|duty| !outside.contains(duty)).collect())
         })
     }

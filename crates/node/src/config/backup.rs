@@ -16,15 +16,15 @@ section! {
     Backup {
         /// A folder, or `s3://BUCKET/FOLDER`; empty for no schedule.
         to: String = String::new(),
-        /// The time from one backup to the next.
+        /// Interval between backups.
         interval: String = "24h".into(),
-        /// The time of day of the backups, like `03:00`; empty for any time.
+        /// Time of day to run backups, like `03:00`; empty for any time.
         at: String = String::new(),
         /// The time zone of `at`; empty for the zone of this machine.
         zone: String = String::new(),
-        /// The stored webhook that is called after each good backup; empty for none.
+        /// Stored webhook to call after each successful backup; empty for none.
         heartbeat: String = String::new(),
-        /// Whether the backups hold the bytes of capsules.
+        /// Whether backups include capsule contents.
         capsules: bool = true,
         /// How many of the newest backups to keep.
         keep_last: u32 = 3,
@@ -32,25 +32,25 @@ section! {
         keep_daily: u32 = 7,
         /// For how many weeks to keep each week's last backup.
         keep_weekly: u32 = 8,
-        /// The server of the bucket, like `https://s3.example.org`.
+        /// S3 endpoint, like `https://s3.example.org`.
         endpoint: String = String::new(),
         /// The region of the bucket.
         region: String = "us-east-1".into(),
-        /// The public half of the credentials.
+        /// S3 access key id.
         access_key: String = String::new(),
-        /// The secret half.
+        /// S3 secret access key.
         secret_key: String = String::new(),
     }
 }
 
 impl Backup {
-    /// The server and the credentials for places that begin with `s3://`.
+    /// Returns the endpoint and credentials for `s3://` destinations.
     pub fn s3(&self) -> S3 {
         let Self { endpoint, region, access_key, secret_key, .. } = self.clone();
         S3 { endpoint, region, access_key, secret_key }
     }
 
-    /// The schedule, if the section has one.
+    /// Returns the backup schedule, if one is configured.
     pub(crate) fn schedule(&self) -> Result<Option<Options>> {
         let Self { to, interval, .. } = self;
         let parsed = humantime::parse_duration(interval).ok();
@@ -73,7 +73,7 @@ impl Backup {
         if to.is_empty() {
             return Ok(None);
         }
-        // A service has another working directory than the person who wrote the path.
+        // Reject relative paths, because the service's working directory differs from the user's.
         if !to.starts_with('/') && !to.contains("://") {
             return Err(Error::invalid(format!(
                 "backup.to {to:?}: is not an absolute path; write it like \"/mnt/disk/althing\" or \
@@ -81,7 +81,7 @@ impl Backup {
             )));
         }
         let place = match Place::parse(to, &self.s3())? {
-            // The first backup makes the folder.
+            // The folder may not exist until the first backup creates it.
             Place::File(path) => Place::Folder(path),
             place => place,
         };

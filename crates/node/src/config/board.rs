@@ -1,4 +1,4 @@
-//! `[board]`: the hardware that plugins reach.
+//! `[board]`: the hardware available to plugins.
 
 use althing_board::linux::{self, Buses, LedChip, Strip, Wiring};
 use althing_board::{Linux, Machine, Simulated, check};
@@ -9,42 +9,42 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// With a slower clock, a transfer would hold the bus for seconds.
+/// Allowed SPI clock rates. Below the minimum, a transfer would block the bus for seconds.
 const SPI_HZ: RangeInclusive<u32> = 10_000..=250_000_000;
 const SPI_MODES: RangeInclusive<u32> = 0..=3;
 
 section! {
-    /// `[board]`: sensors and lights of this machine. Only the kind `linux` uses the other keys.
+    /// `[board]`: this machine's sensors and lights. Keys other than `kind` apply only to `linux` boards.
     Board {
-        /// What hardware there is.
+        /// The type of board.
         kind: BoardKind = BoardKind::None,
-        /// The I²C bus of a plugin that names no bus.
+        /// Default I²C bus, for plugins that do not specify one.
         i2c: PathBuf = Buses::default().i2c,
-        /// Its SPI bus.
+        /// Default SPI bus.
         spi: PathBuf = Buses::default().spi,
-        /// The clock of that bus.
+        /// SPI clock rate.
         spi_hz: u32 = Buses::default().spi_hz,
-        /// Polarity and phase of that clock.
+        /// SPI clock polarity and phase.
         spi_mode: u8 = Buses::default().spi_mode,
-        /// Its serial line.
+        /// Default serial port.
         uart: PathBuf = Buses::default().uart,
-        /// The speed of that line, until a plugin sets another speed.
+        /// Serial baud rate, until a plugin changes it.
         baud: u32 = Buses::default().baud,
-        /// More buses, by name.
+        /// Additional named buses.
         buses: BTreeMap<String, Bus> = BTreeMap::new(),
         /// The GPIO chip.
         gpio: PathBuf = Wiring::default().gpio,
-        /// For each pin with hardware PWM, the folder of its channel.
+        /// Maps each hardware PWM pin to its channel directory.
         pwm: BTreeMap<String, PathBuf> = BTreeMap::new(),
-        /// The chip in the LEDs of the strip.
+        /// The LED strip's controller chip.
         leds: Leds = Leds::None,
-        /// LEDs of the strip.
+        /// Number of LEDs on the strip.
         led_count: u32 = 8,
-        /// The SPI bus of the strip.
+        /// The LED strip's SPI bus.
         led_spi: PathBuf = Buses::default().spi,
-        /// The pin of the buzzer.
+        /// The buzzer's GPIO pin.
         buzzer: Pin = Pin(None),
-        /// The pin of the fan.
+        /// The fan's GPIO pin.
         fan: Pin = Pin(None),
     }
 }
@@ -52,26 +52,26 @@ section! {
 section! {
     /// `[board.buses.NAME]`: each key overrides the same key of `[board]`.
     Bus {
-        /// As `board.i2c`.
+        /// Overrides `board.i2c`.
         i2c: Option<PathBuf> = None,
-        /// As `board.spi`.
+        /// Overrides `board.spi`.
         spi: Option<PathBuf> = None,
-        /// As `board.spi_hz`.
+        /// Overrides `board.spi_hz`.
         spi_hz: Option<u32> = None,
-        /// As `board.spi_mode`.
+        /// Overrides `board.spi_mode`.
         spi_mode: Option<u8> = None,
-        /// As `board.uart`.
+        /// Overrides `board.uart`.
         uart: Option<PathBuf> = None,
-        /// As `board.baud`.
+        /// Overrides `board.baud`.
         baud: Option<u32> = None,
     }
 }
 
-/// `board.kind`: the hardware that plugins reach.
+/// `board.kind`: the hardware available to plugins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BoardKind {
-    /// None: no plugin runs.
+    /// No board. Plugins do not run.
     None,
     /// The computer itself: its temperature, load and memory.
     Machine,
@@ -81,20 +81,20 @@ pub enum BoardKind {
     Linux,
 }
 
-/// `board.leds`: the chip in the LEDs of the strip.
+/// `board.leds`: the LED strip's controller chip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Leds {
-    /// The board has no strip.
+    /// No LED strip.
     None,
-    /// One wire.
+    /// LEDs with a single data line.
     #[serde(alias = "ws2812b")]
     Ws2812,
-    /// Clock and data.
+    /// LEDs with separate clock and data lines.
     Apa102,
 }
 
-/// The number of a pin, or `"none"`.
+/// A pin number, or `"none"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "toml::Value", into = "toml::Value")]
 pub struct Pin(pub Option<u8>);
@@ -118,11 +118,11 @@ impl From<Pin> for toml::Value {
     }
 }
 
-/// A board, and the same board again if it is simulated.
+/// An open board, plus a concrete handle to it if it is simulated.
 type Opened = (Arc<dyn althing_board::Board>, Option<Arc<Simulated>>);
 
 impl Board {
-    /// The board of this machine, unless its kind is `none`. A device that is missing is no error here.
+    /// Opens this machine's board, unless its kind is `none`. A missing device is not an error at this point.
     pub(crate) fn open(&self) -> Result<Option<Opened>> {
         Ok(Some(match self.kind {
             BoardKind::None => return Ok(None),
@@ -161,7 +161,7 @@ impl Board {
         })
     }
 
-    /// The keys of `bus`, and those of `[board]` for the rest.
+    /// Resolves the settings of `bus`, falling back to `[board]` for unset keys.
     fn buses(&self, section: &str, bus: &Bus) -> Result<Buses> {
         let key = |name| format!("{section}.{name}");
         let buses = Buses {

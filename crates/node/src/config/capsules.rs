@@ -1,4 +1,4 @@
-//! `[capsules]` and `[bucket]`: the files that this node keeps.
+//! `[capsules]` and `[bucket]`: file storage on this node.
 
 use super::Settings;
 use crate::data_dir;
@@ -11,50 +11,50 @@ use std::time::Duration;
 section! {
     /// `[capsules]`: files in the realm.
     Capsules {
-        /// Whether this node offers to keep a copy.
+        /// Whether this node offers to store copies of files.
         keep: bool = true,
-        /// Free bytes that capsules leave above twice the disk's low-water mark.
+        /// Disk space that capsules must leave free, on top of twice the low-water mark.
         reserve_bytes: u64 = 512 << 20,
-        /// Results of transforms that stay on disk.
+        /// Size of the on-disk cache of transform results.
         cache_bytes: u64 = 2 << 30,
-        /// Chains of transforms that run at once for reads, and as many for puts.
+        /// Maximum number of concurrent transform chains. Applies separately to reads and puts.
         chains_max: usize = 4,
-        /// The speed of repairs, moves and scrubs; 0 for no limit.
+        /// Rate limit for repairs, moves and scrubs; 0 for no limit.
         background_bytes_per_second: u64 = 32 << 20,
-        /// Seconds of silence after which other members take the place of a member.
+        /// Seconds that a member can be offline before others take over its data.
         gone_seconds: u32 = 600,
-        /// Seconds for which a placement program must give the same answer before data moves.
+        /// Seconds that a placement program's result must be stable before data is moved.
         steady_seconds: u32 = 86_400,
-        /// Hours between two collections; 0 for never.
+        /// Hours between garbage collections; 0 to disable.
         gc_hours: u32 = 24,
-        /// Hours between two scrubs; 0 for never.
+        /// Hours between scrubs; 0 to disable.
         scrub_hours: u32 = 720,
     }
 }
 
 section! {
-    /// `[bucket]`: a bucket of S3 for this node's chunks.
+    /// `[bucket]`: an S3 bucket that stores this node's chunks.
     Bucket {
-        /// `https://HOST/BUCKET`; empty for the disk.
+        /// `https://HOST/BUCKET`; empty to use the local disk.
         url: String = String::new(),
         /// The region of the bucket.
         region: String = "us-east-1".into(),
-        /// The public half of the credentials.
+        /// S3 access key id.
         access_key: String = String::new(),
-        /// The secret half.
+        /// S3 secret access key.
         secret_key: String = String::new(),
     }
 }
 
 impl Settings {
-    /// How the node in `dir` keeps capsules.
+    /// Builds the capsule storage options for the node in `dir`.
     pub(crate) fn for_capsules(&self, dir: &Path) -> Result<Options> {
         let dir = std::path::absolute(dir).map_err(data_dir::failed("find", dir))?;
         let Bucket { url, region, access_key, secret_key } = self.bucket.clone();
         let bucket = BucketOptions { url, region, access_key, secret_key };
         let every = |hours: u32| (hours > 0).then(|| Duration::from_hours(hours.into()));
         let own = &self.capsules;
-        // At twice the mark, the realm begins to cut its log short.
+        // The realm starts trimming its log when free space falls to twice the low-water mark.
         let for_log = self.data.disk_low_water_bytes.saturating_mul(2);
         Ok(Options {
             dir: data_dir::capsules(&dir),

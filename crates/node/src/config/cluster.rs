@@ -1,4 +1,4 @@
-//! `[cluster]`: this node's role among the machines of a house.
+//! `[cluster]`: whether this node is a voter, hub or spoke.
 
 use super::{Plugin, Settings};
 use althing_protocol::{Error, PublicKey, Result, limits};
@@ -6,9 +6,9 @@ use althing_spokes::{HubOptions, Role};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// The plugin whose section also switches the node's page.
+/// The plugin whose config section also enables or disables the node's web UI.
 pub(crate) const DASHBOARD: &str = "dashboard";
-/// In the data directory of a spoke: the address and the key of its hub.
+/// File in a spoke's data directory that pins its hub's address and key.
 const PIN_FILE: &str = "hub.pin";
 
 section! {
@@ -18,9 +18,9 @@ section! {
         role: ClusterRole = ClusterRole::Voter,
         /// Where a spoke pushes its readings; empty for other roles.
         hub_url: String = String::new(),
-        /// The public key of the hub's node; empty for the key that answers first.
+        /// The hub node's public key; empty to trust on first use.
         hub_key: String = String::new(),
-        /// The name of this machine; empty for the label `name`, else the host name.
+        /// This machine's name. Defaults to the `name` label, then the host name.
         node_id: String = String::new(),
     }
 }
@@ -29,11 +29,11 @@ section! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterRole {
-    /// A member of its realm, which records its own readings there.
+    /// A regular member that records its readings in its own realm.
     Voter,
-    /// It also takes the readings of spokes.
+    /// A member that also accepts readings from spokes.
     Hub,
-    /// It also pushes its readings to a hub.
+    /// A member that also pushes its readings to a hub.
     Spoke,
 }
 
@@ -41,7 +41,7 @@ impl Cluster {
     /// The role of the node in the data directory `dir`.
     ///
     /// # Errors
-    /// `invalid`, naming the key that does not fit the role.
+    /// `invalid` if a setting conflicts with the role. The message includes its key.
     pub(crate) fn role(&self, dir: &Path) -> Result<Role> {
         let url = self.hub_url.trim();
         let key = self.hub_key.trim();
@@ -77,7 +77,7 @@ impl Cluster {
 }
 
 impl Settings {
-    /// Adds the settings that follow from `[cluster]`. `given` has the keys that the owner has set.
+    /// Applies the settings implied by `[cluster]`. `given` holds the explicitly set keys.
     pub(super) fn implied(mut self, given: &toml::Table) -> Self {
         let listen = &mut self.http.listen;
         if given.get("http").and_then(|http| http.get("listen")).is_none() {
@@ -94,7 +94,7 @@ impl Settings {
         self
     }
 
-    /// Whether the node serves its page.
+    /// Returns whether the dashboard is enabled.
     pub(crate) fn has_page(&self) -> bool {
         self.plugins.get(DASHBOARD).is_none_or(Plugin::is_enabled)
     }
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn the_role_chooses_the_address_unless_the_owner_does() {
+    fn role_determines_the_default_listen_address() {
         for (text, listen) in [
             ("[cluster]\nrole = \"hub\"\nhub_url = \"\"\n", "0.0.0.0:3000"),
             ("[cluster]\nrole = \"hub\"\n[http]\nlisten = \"127.0.0.1:3000\"\n", "127.0.0.1:3000"),
@@ -126,13 +126,13 @@ mod tests {
     }
 
     #[test]
-    fn the_node_id_names_the_machine() {
+    fn node_id_sets_the_machine_name() {
         let settings = load("[cluster]\nnode_id = \"pi4-node-1\"\n").unwrap();
         assert_eq!(crate::machine_name(&settings.node.labels), "pi4-node-1");
     }
 
     #[test]
-    fn a_key_that_does_not_fit_the_role_is_named() {
+    fn error_identifies_the_key_that_conflicts_with_the_role() {
         for (text, said) in [
             ("[cluster]\nrole = \"spoke\"\n".to_owned(), "cluster.hub_url"),
             (SPOKE.replace("spoke", "hub"), "only a spoke"),

@@ -1,10 +1,10 @@
-//! Changes one line of a TOML file that people edit too. All other lines and comments stay.
+//! Edits one line of a hand-maintained TOML file, preserving all other lines and comments.
 
 use super::{DEFAULT_FILE, section_off};
 use althing_protocol::{Error, Result, parser_words};
 use toml::de::DeTable;
 
-/// `text` with `line` in place of the key that `line` names. A line like `# key = 1` takes the key out.
+/// Returns `text` with the matching key in `section` replaced by `line`. A comment like `# key = 1` unsets the key.
 pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String> {
     let (name, _) = line.trim_start_matches("# ").split_once(" = ").unwrap_or_default();
     let root = DeTable::parse(text).map_err(|error| Error::invalid(parser_words(text, error)))?;
@@ -20,7 +20,7 @@ pub(crate) fn with_line(text: &str, section: &str, line: &str) -> Result<String>
     if DeTable::parse(&changed).is_ok() { Ok(changed) } else { Err(Error::invalid(refusal)) }
 }
 
-/// The line replaces the commented-out default, so that it stays next to its explanation.
+/// Adds a key in place of its commented-out default, to keep it next to its documentation.
 fn with_new_key(text: &str, section: &str, name: &str, line: &str) -> String {
     let header = format!("[{section}]");
     let comment = format!("# {name} = ");

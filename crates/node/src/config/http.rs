@@ -1,4 +1,4 @@
-//! `[http]`: where clients reach this node.
+//! `[http]`: settings for client connections.
 
 use althing_protocol::{Error, Result, check_address};
 use serde::{Deserialize, Serialize};
@@ -6,25 +6,25 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 section! {
-    /// `[http]`: the one listener, for HTTP and gRPC.
+    /// `[http]`: the listener shared by HTTP and gRPC.
     Http {
-        /// Where it listens. Beyond loopback, connections are encrypted.
+        /// Listen address. Non-loopback connections are encrypted.
         listen: SocketAddr = SocketAddr::from((Ipv4Addr::LOCALHOST, 3000)),
-        /// Names under which clients reach this node, in addition to those that it detects.
+        /// Host names that clients use for this node, in addition to the auto-detected ones.
         names: Names = Names::default(),
-        /// Whether the node answers for the realm's name by mDNS, if it listens beyond loopback.
+        /// Whether to announce the realm's name over mDNS when listening on a non-loopback address.
         announce: bool = true,
         /// The owner's certificate followed by its chain, in PEM. If empty, the node generates one.
         certificate: PathBuf = PathBuf::new(),
         /// The certificate's secret key, in PEM.
         certificate_key: PathBuf = PathBuf::new(),
-        /// Connections held open at once.
+        /// Maximum number of open connections.
         connections_max: usize = 1_024,
-        /// How long a client may take for the head of a request.
+        /// Timeout for reading request headers.
         head_timeout_ms: u64 = 10_000,
-        /// How long a client may take for the body of a request.
+        /// Timeout for reading a request body.
         body_timeout_ms: u64 = 30_000,
-        /// How long a stop waits for requests under way.
+        /// How long shutdown waits for in-flight requests.
         shutdown_timeout_ms: u64 = 5_000,
     }
 }
@@ -34,12 +34,12 @@ section! {
 #[serde(try_from = "OneOrMany", into = "Vec<String>")]
 pub struct Names(pub Vec<Name>);
 
-/// A name or an address of this node, and the port at which others reach it there.
+/// A host name or IP address of this node, with an optional external port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
-    /// In lower case; an IPv6 address has no brackets.
+    /// Lower-case host. IPv6 addresses are stored without brackets.
     pub host: String,
-    /// None for the port on which the node listens.
+    /// External port, or `None` to use the listen port.
     pub port: Option<u16>,
 }
 
@@ -76,7 +76,7 @@ impl Name {
                  pi.example.org:8443"
             )
         };
-        // People copy it out of a browser.
+        // Accept URLs pasted from a browser.
         let bare = text.trim().trim_end_matches('/');
         let bare = bare.strip_prefix("https://").unwrap_or(bare).to_ascii_lowercase();
         if bare.parse::<IpAddr>().is_ok() {
@@ -90,7 +90,7 @@ impl Name {
         Ok(Self { host, port: port.parse().ok().filter(|_| has_port) })
     }
 
-    /// `HOST:PORT`, for a node that listens on `port`.
+    /// Formats the name as `HOST:PORT`, defaulting to the listen port `port`.
     pub(crate) fn address(&self, port: u16) -> String {
         let port = self.port.unwrap_or(port);
         match self.host.contains(':') {
@@ -110,7 +110,7 @@ impl std::fmt::Display for Name {
 }
 
 impl Http {
-    /// Whether connections are encrypted; then plain ones are for this machine only.
+    /// Returns whether TLS is enabled. If so, plaintext connections are accepted only from this machine.
     pub(crate) fn is_encrypted(&self) -> bool {
         !self.listen.ip().is_loopback() || !self.certificate.as_os_str().is_empty()
     }

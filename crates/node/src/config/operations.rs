@@ -1,4 +1,4 @@
-//! Shows and changes single settings: for a stopped node, and as operations of a running one.
+//! Gets and sets individual settings, directly on a stopped node or through operations on a running one.
 
 use super::{
     Backup, Config, Overrides, default_of, flat, read, split_entry, variable, with_setting,
@@ -13,10 +13,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{net::SocketAddr, path::Path, sync::Arc};
 
-/// Each attempt to announce a new address waits a second.
+/// Maximum attempts to announce a new address. Each waits one second.
 const ANNOUNCE_TRIES: usize = 10;
 
-/// Names a setting.
+/// The setting to read.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfigGetInput {
@@ -30,16 +30,16 @@ pub struct ConfigGetInput {
 pub struct ConfigSetInput {
     /// A key like `backup.to`.
     pub key: String,
-    /// A TOML value, or a text without quotes. Null gives the key its default.
+    /// A TOML value or an unquoted string. Null resets the key to its default.
     pub value: Option<String>,
 }
 
 /// A setting of one node, as it will be at the next start.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Setting {
-    /// Its section, a dot, and its name.
+    /// The key, as `section.name`.
     pub key: String,
-    /// A text without quotes, or a TOML value. A secret is `(hidden)`.
+    /// An unquoted string or a TOML value. Secrets are shown as `(hidden)`.
     pub value: String,
     /// Whether the node uses a different value until it is restarted.
     pub needs_restart: bool,
@@ -48,15 +48,16 @@ pub struct Setting {
 }
 
 impl ConfigSetInput {
-    /// Whether the node would run the value. A token must not be enough for that, so the operation refuses it.
+    /// Returns whether the node would execute the value as a program. The operation rejects such settings, because a
+    /// token must not allow code execution.
     pub fn names_program(&self) -> bool {
         self.key == "ai.program"
     }
 }
 
 impl Config {
-    /// The setting `key` as the file has it now. `self` is the running configuration. For an entry of a map, returns
-    /// the whole map.
+    /// Reads the setting `key` from the config file. `self` is the running configuration. For a map entry, returns the
+    /// whole map.
     pub fn get(&self, ConfigGetInput { key }: ConfigGetInput) -> Result<Setting> {
         let next = Self::load(&self.dir, &self.overrides)?.settings;
         let key = split_entry(&key).0.to_owned();
@@ -73,12 +74,12 @@ impl Config {
         Ok(Setting { key, value, needs_restart, overridden_by: flag.or(variable) })
     }
 
-    /// Writes `input` into the file, unless a node would refuse the new file.
+    /// Writes the setting to the config file, unless the result would be invalid.
     pub fn set(&self, ConfigSetInput { key, value }: ConfigSetInput) -> Result<Setting> {
         let path = self.overrides.path(&self.dir);
         let mut overrides = self.overrides.clone();
         let text = with_setting(&read(&path, overrides.file.is_some())?, &key, value.as_deref())?;
-        // A node that has such a place already must still start, so `check` lets it pass.
+        // Checked here and not in `check`, because a node already configured this way must still start.
         if key == "backup.to" && value.as_deref().is_some_and(|to| is_inside(to, &self.dir)) {
             return Err(Error::invalid(
                 "backup.to: is inside the data directory, and would be lost with it; name a folder on another disk",
@@ -92,19 +93,19 @@ impl Config {
     }
 }
 
-/// Follows links. The folder `to` need not exist, and may be in TOML quotes.
+/// Returns whether `to` is inside `dir`, following symlinks. `to` need not exist and may be TOML-quoted.
 fn is_inside(to: &str, dir: &Path) -> bool {
     let to = Path::new(to.trim_matches(['"', '\'']));
     let existing = to.ancestors().find_map(|folder| folder.canonicalize().ok());
     existing.zip(dir.canonicalize().ok()).is_some_and(|(to, dir)| to.starts_with(dir))
 }
 
-/// The configuration of a running node. Only two changes need no restart: the schedule, and a first
-/// `peers.listen` on all addresses.
+/// A running node's configuration. Only two changes apply without a restart: the backup schedule, and first setting
+/// `peers.listen` to a wildcard address.
 pub(crate) struct Live {
     pub(crate) realm: Arc<Realm>,
     pub(crate) schedule: Arc<Schedule>,
-    /// The lock also keeps two changes of the file apart.
+    /// The mutex also serialises edits to the config file.
     pub(crate) config: Mutex<Config>,
 }
 
@@ -134,7 +135,8 @@ impl Live {
         ]
     }
 
-    /// Settings name folders and ports of the machine, so no grant gives access to them.
+    /// Locks the config, for the `local` caller only. Settings expose the machine's folders and ports, so access cannot
+    /// be granted to others.
     fn open(&self, context: &Context) -> Result<MutexGuard<'_, Config>> {
         let refusal = "settings: only the caller local may see or change them; on the node's machine, run \
                        `althing config` without a token file, or open the address that `althing page` prints";
@@ -145,7 +147,7 @@ impl Live {
         let listens = self.open(&context)?.settings.peers.listen.0.is_some();
         let address = input.value.as_deref().and_then(|value| value.parse::<SocketAddr>().ok());
         let is_first = input.key == "peers.listen" && !listens && !self.realm.observes();
-        // The port comes first: with a port that is taken, the file would keep the node from starting.
+        // Bind before saving, because saving a port that is in use would prevent the node from starting.
         if let Some(address) = address.filter(|address| is_first && address.ip().is_unspecified()) {
             self.realm.listen_for_members(address).await?;
             self.config.lock().settings.peers.listen.0 = Some(address);

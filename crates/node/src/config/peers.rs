@@ -1,4 +1,4 @@
-//! `[peers]`: where other nodes reach this one.
+//! `[peers]`: settings for connections from other nodes.
 
 use althing_protocol::{Error, Result, check_address};
 use serde::{Deserialize, Serialize};
@@ -7,14 +7,14 @@ use std::net::SocketAddr;
 section! {
     /// `[peers]`: the other nodes of the realm.
     Peers {
-        /// Where it listens for them; empty for a node that does not.
+        /// Listen address for peer connections; empty to disable.
         listen: Listen = Listen(None),
-        /// `HOST:PORT` at which they reach it; empty for the address that it listens on.
+        /// `HOST:PORT` advertised to peers; empty to use the listen address.
         advertise: String = String::new(),
     }
 }
 
-/// `peers.listen` and `s3.listen`: an address, or an empty text for none.
+/// `peers.listen` and `s3.listen`: a socket address, or an empty string to disable the listener.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Listen(pub Option<SocketAddr>);
@@ -39,11 +39,11 @@ impl From<Listen> for String {
 }
 
 impl Peers {
-    /// `HOST:PORT` at which other nodes reach this one; empty when they cannot. Port 0 stands for the
-    /// one that it gets, and `0.0.0.0` for the present address of the machine.
+    /// Returns the `HOST:PORT` to advertise to peers, or an empty string if not listening. Port 0 stands for the
+    /// OS-assigned port, and `0.0.0.0` for the machine's current address.
     ///
     /// # Errors
-    /// `invalid` when that is no address, or nobody listens there.
+    /// `invalid` if the advertised address is malformed, or is set without `peers.listen`.
     pub(crate) fn address(&self) -> Result<String> {
         match (self.listen.0, self.advertise.as_str()) {
             (None, "") => Ok(String::new()),

@@ -18,7 +18,7 @@ fn refusal(text: &str, environment: &[(&str, &str)], flags: &[(&str, &str)]) -> 
 }
 
 #[test]
-fn the_commented_file_shows_the_defaults() {
+fn default_file_documents_the_actual_defaults() {
     assert_eq!(load(DEFAULT_FILE, &[], &[]).unwrap(), Settings::default());
     let uncommented: String = DEFAULT_FILE
         .lines()
@@ -34,7 +34,7 @@ fn the_commented_file_shows_the_defaults() {
 }
 
 #[test]
-fn an_unknown_key_is_named_with_its_line() {
+fn unknown_key_is_reported_with_its_line() {
     let message = refusal("[http]\nlistne = \"127.0.0.1:1\"\n", &[], &[]);
     assert!(message.contains("listne") && message.contains("line 2"), "{message}");
     let message = refusal("[cloud]\nx = 1\n", &[], &[]);
@@ -56,7 +56,7 @@ fn flags_override_the_environment_which_overrides_the_file() {
 }
 
 #[test]
-fn an_override_that_is_not_known_or_not_understood_is_named() {
+fn unknown_or_malformed_override_is_reported() {
     let typo = refusal("", &[("ALTHING_HTTP_LISTNE", "x")], &[]);
     assert!(typo.contains("ALTHING_HTTP_LISTNE"), "{typo}");
     let wrong = refusal("", &[("ALTHING_LIMITS_BURST", "many")], &[]);
@@ -152,7 +152,7 @@ fn an_explicit_config_file_must_exist() {
 }
 
 #[test]
-fn text_from_a_web_page_is_refused_with_its_character() {
+fn error_identifies_the_bad_character_in_pasted_text() {
     let space = refusal("[http]\nlisten\u{a0}= \"127.0.0.1:0\"\n", &[], &[]);
     assert!(space.contains("line 2 has a no-break space, U+00A0"), "{space}");
     let quotes = refusal("[http]\nlisten = “127.0.0.1:0”\n", &[], &[]);
@@ -160,7 +160,7 @@ fn text_from_a_web_page_is_refused_with_its_character() {
 }
 
 #[test]
-fn sections_of_plugins_are_read_and_checked() {
+fn plugin_sections_are_parsed_and_validated() {
     let text =
         "[plugins.cellar]\nplugin = 'bmp280'\naddress = 0x77\n[plugins.dashboard]\nenabled = false";
     let plugins = load(text, &[], &[]).unwrap().plugins;
@@ -183,14 +183,14 @@ fn each_key_can_be_set_to_its_default_and_unset_again() {
         assert_eq!(set.lines().count(), DEFAULT_FILE.lines().count(), "{key}");
         let (section, name) = key.split_once('.').unwrap();
         assert_eq!(toml::from_str::<toml::Table>(&set).unwrap()[section][name], default, "{key}");
-        // A section that was off stays on.
+        // Unsetting the key does not comment its section header out again.
         let on = DEFAULT_FILE.replace(&format!("# [{section}]\n"), &format!("[{section}]\n"));
         assert_eq!(with_setting(&set, &key, None).unwrap(), on, "{key}");
     }
 }
 
 #[test]
-fn a_change_keeps_the_owners_lines() {
+fn changing_a_setting_preserves_user_edits() {
     for (before, key, value, after) in [
         ("", "backup.at", Some("03:00"), "\n[backup]\nat = \"03:00\"\n"),
         ("[backup]", "backup.secret_key", Some("12"), "[backup]\nsecret_key = \"12\""),
@@ -213,7 +213,7 @@ fn a_change_keeps_the_owners_lines() {
 }
 
 #[test]
-fn a_value_adds_no_other_key() {
+fn value_cannot_inject_another_key() {
     let value = "x\"\nprogram = \"/other\"\n[worker]";
     let settings = load(&with_setting(DEFAULT_FILE, "ai.model", Some(value)).unwrap(), &[], &[]);
     let ai = althing_ai::Settings { model: value.into(), ..Default::default() };

@@ -1,22 +1,22 @@
-//! `[timings]`: how long a node waits before it acts.
+//! `[timings]`: election, handover and lease timeouts.
 
 use althing_protocol::{Result, limits::within};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 const SECONDS_MAX: u32 = 3_600;
-/// The holder renews a lease three times within its time, and each renewal is a write.
+/// Minimum lease TTL. A lease is renewed three times per TTL, and each renewal is a write.
 const LEASE_SECONDS_MIN: u32 = 3;
 const ELECTION_MS: std::ops::RangeInclusive<u32> = 100..=5_000;
 
 section! {
-    /// `[timings]`: how long this node waits before it acts.
+    /// `[timings]`: election, handover and lease timeouts.
     Timings {
         /// The election timeout. Slow machines need a longer one.
         election_ms: u32 = 250,
         /// How long a voter of higher priority must be healthy before this node hands it the leadership.
         handover_seconds: u32 = 10,
-        /// If this node dies, another one takes over its single instances of extensions after at most this long.
+        /// Maximum time before another node takes over this node's single-instance extensions if it fails.
         extension_lease_seconds: u32 = 10,
     }
 }

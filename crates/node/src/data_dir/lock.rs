@@ -1,7 +1,7 @@
-//! Only one process at a time uses a data directory.
+//! Exclusive locking of the data directory.
 //!
-//! A second process is refused, unless the first one is `althing doctor`. People and monitors run that command at any
-//! moment, also while the node is starting, so the node waits for it to finish.
+//! A second process fails to lock, unless the holder is `althing doctor`. Users and monitoring tools may run that
+//! command at any time, even during node startup, so the node waits for it to finish.
 
 use super::{capsules, failed, realm};
 use althing_protocol::{Error, Result};
@@ -18,25 +18,26 @@ const LOCK_RETRY: Duration = Duration::from_millis(20);
 pub(crate) struct Lock {
     /// `DATA/lock`. It is dropped first, so that the next process in the queue finds it free.
     _file: File,
-    /// The directory itself, on whose lock other processes queue.
+    /// Lock on the directory itself, which other processes wait for.
     _turn: Option<File>,
 }
 
 impl Lock {
-    /// Other processes are refused while this lock is held. Blocks.
+    /// Takes the lock. Other processes fail while it is held. Blocks.
     pub(crate) fn take(dir: &Path) -> Result<Self> {
         let _turn = wait_for_turn(dir);
         Ok(Self { _file: lock_file(dir)?, _turn: None })
     }
 
-    /// Other processes wait while this lock is held. Blocks.
+    /// Takes the lock. Other processes wait while it is held. Blocks.
     pub(crate) fn take_briefly(dir: &Path) -> Result<Self> {
         let turn = wait_for_turn(dir);
         Ok(Self { _file: lock_file(dir)?, _turn: turn })
     }
 }
 
-/// None if the file system cannot lock a directory. `DATA/lock` still keeps the processes apart.
+/// Waits for the directory lock. Returns `None` if the file system cannot lock directories; `DATA/lock` still ensures
+/// mutual exclusion.
 fn wait_for_turn(dir: &Path) -> Option<File> {
     let turn = File::open(dir).ok()?;
     if let Err(TryLockError::WouldBlock) = turn.try_lock() {
@@ -90,7 +91,7 @@ mod tests {
     use althing_protocol::Kind;
     use std::{fs, os::unix::fs::MetadataExt, thread};
 
-    /// The kernel marks a process that waits for a lock with an arrow.
+    /// Returns whether a process is waiting to lock `dir`, which `/proc/locks` marks with `->`.
     fn has_waiter(dir: &Path) -> bool {
         let inode = format!(":{} ", dir.metadata().unwrap().ino());
         let locks = fs::read_to_string("/proc/locks").unwrap();
@@ -98,7 +99,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_waits_for_the_doctor_but_nobody_waits_for_a_node() {
+    async fn locking_waits_for_the_doctor_but_fails_if_a_node_holds_the_lock() {
         let home = tempfile::tempdir().unwrap();
         let dir = home.path();
         fs::create_dir(realm(dir)).unwrap();

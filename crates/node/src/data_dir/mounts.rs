@@ -8,10 +8,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// For people who keep plain folders below `/mnt`.
+/// Environment variable that disables the check, for users with ordinary folders under `/mnt`.
 const OVERRIDE: &str = "ALTHING_ALLOW_UNMOUNTED";
 
-/// Checks the absolute path `dir`, which is about to be made or filled. Blocks.
+/// Checks that the disk for the absolute path `dir` is mounted, before `dir` is created or written to. Blocks.
 ///
 /// # Errors
 /// `unavailable` if it is under a usual mount directory or a mount point of `/etc/fstab`, and nothing is mounted there.
@@ -26,7 +26,7 @@ pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
     let mounted = read("/proc/self/mounts");
     let wanted = mount_point(&wanted, &existing);
     let mounted = mount_point(&mounted, &existing);
-    // A bind mount, as in a container, has no device of its own to show.
+    // Also check the mount table, because a bind mount (as in a container) does not have its own device id.
     let is_in_empty_bay = lacks_disk(&existing) && !mounted.as_deref().is_some_and(lacks_disk);
     if !is_in_empty_bay && (mounted.is_none() || wanted <= mounted) {
         return Ok(());
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_innermost_mount_point_counts() {
+    fn finds_the_innermost_mount_point() {
         let table = " #UUID=0 /srv/old ext4\n\nUUID=1\t/srv/my\\040disk/ ext4 nofail\r\n/dev/a / ext4\n/swap none swap";
         for (dir, point) in
             [("/srv/my disk/althing", "/srv/my disk"), ("/srv/my disk2", "/"), ("/srv/old", "/")]

@@ -1,4 +1,4 @@
-//! The last good backup.
+//! Checks the last successful backup.
 
 use super::{as_sentence, date, diagnosis::Notes, span};
 use althing_backup::{
@@ -8,8 +8,8 @@ use althing_backup::{
 use althing_protocol::Result;
 use std::path::Path;
 
-/// A realm without a schedule has no finding: its owner may take backups by hand. `files` is the realm's file count,
-/// and `to` is this node's setting. Blocks.
+/// Checks the backup status. Having no schedule is not a finding, because backups may be manual. `files` is the realm's
+/// file count, and `to` is this node's `backup.to`. Blocks.
 pub(super) fn check(
     status: Result<Status>,
     files: u64,
@@ -66,7 +66,7 @@ pub(super) fn check(
     } else {
         notes.see("No backups are scheduled. Set backup.to to schedule them.");
     }
-    // The house of a running node has these problems, and knows faults that the state lacks.
+    // A running node already reports these problems in its cluster status, along with faults not recorded in the state.
     if !is_running {
         problems(&status, now_us).present.iter().for_each(|problem| notes.add_problem(problem));
     }

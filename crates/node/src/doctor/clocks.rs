@@ -1,30 +1,30 @@
-//! The clocks of this machine, of the members and of the log.
+//! Checks the local, member and log clocks.
 
 use super::{date, diagnosis::Notes, last_run, members::Members, span};
 use althing_realm::{CLOCK_US_MIN, Lead, MemberShown};
 
-/// The difference at which a leader hands over.
+/// Clock skew at which a leader transfers leadership.
 pub(super) const DIFFERENCE_US_MAX: u64 = 5_000_000;
 
 const SET: &str = "Turn on network time on that machine.";
 const SET_COMMAND: Option<&str> = Some("timedatectl set-ntp true");
 const ACCEPT_COMMAND: Option<&str> = Some("althing doctor --accept-clock");
 
-/// The facts of the three kinds of clock.
+/// Inputs to the check: the local, member and log clocks.
 #[derive(Default)]
 pub(super) struct Clocks<'a> {
     pub(super) now_us: u64,
-    /// Only for a stopped node.
+    /// When the node last ran. Set only if it is stopped.
     pub(super) last_run_us: Option<u64>,
     pub(super) lead: Lead,
-    /// Only for a running node.
+    /// Cluster membership, or `None` if the node is not running.
     pub(super) members: Option<&'a Members>,
 }
 
 pub(super) fn check(clocks: &Clocks<'_>) -> Notes {
     let mut notes = Notes::new(format!("This machine shows {}.", date(clocks.now_us)));
     if clocks.now_us < CLOCK_US_MIN {
-        // Each other difference follows from this one.
+        // An unset clock explains any other skew, so report only this.
         let finding = "This machine's clock is not set. The node records no readings.";
         notes.find("clock-unset", finding, SET, SET_COMMAND);
         return notes;

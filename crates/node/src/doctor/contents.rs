@@ -1,10 +1,10 @@
-//! Images and capsules.
+//! Checks the stored images and capsules.
 
 use super::{counted, diagnosis::Notes, words::size};
 use althing_capsules::{Inventory, Report};
 use althing_realm::Examined;
 
-/// Paths that a finding names.
+/// Maximum number of paths listed in a finding.
 const NAMED_MAX: usize = 3;
 
 pub(super) fn images(examined: &Examined) -> Notes {
@@ -26,7 +26,7 @@ pub(super) fn images(examined: &Examined) -> Notes {
     notes
 }
 
-/// The problems of the house name the capsules that are degraded, damaged or lost.
+/// Summarises the capsule report. Degraded, damaged and lost capsules are reported separately, as cluster problems.
 pub(super) fn capsules(report: &Report) -> Notes {
     if report.needs_import {
         return Notes::new("The capsules cannot be counted without the realm keys.");
@@ -41,7 +41,8 @@ pub(super) fn capsules(report: &Report) -> Notes {
     notes
 }
 
-/// Only the realm keys tell which member should have a capsule. But an only member should have all of them.
+/// Checks a stopped node's capsules. Their placement is unknown without the realm keys, but a sole member should store
+/// all of them.
 pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes {
     let mut notes = Notes::default();
     let Inventory { capsules, incomplete: paths } = found;

@@ -4,10 +4,10 @@ use althing_context::{Problem, TaskStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The result of all checks of one node.
+/// The results of a node's health checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Diagnosis {
-    /// Whether the node answered. If not, the command has read the node's data directory.
+    /// Whether the node responded. If not, the results come from its data directory.
     pub is_running: bool,
     /// Each check, with or without findings.
     pub checks: Vec<Checked>,
@@ -18,14 +18,14 @@ pub struct Diagnosis {
     pub tasks: Vec<TaskStatus>,
 }
 
-/// One check.
+/// The summary of one health check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "DoctorCheck")]
 pub struct Checked {
     /// `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
     /// `backup` or `house`.
     pub check: String,
-    /// The facts that the check has seen, in a few sentences.
+    /// What the check observed, in a few sentences.
     pub seen: String,
 }
 
@@ -35,18 +35,18 @@ pub struct Checked {
 pub struct Finding {
     /// The check that found the problem.
     pub check: String,
-    /// Stays the same for as long as the problem lasts. A problem from the house's status keeps its id.
+    /// An id that is stable while the problem lasts. Problems from the realm's status keep their original id.
     pub id: String,
-    /// The problem and its consequence, in whole sentences.
+    /// The problem and its consequence, in full sentences.
     pub finding: String,
-    /// The remedy, in whole sentences.
+    /// How to fix the problem, in full sentences.
     pub remedy: String,
-    /// A command that applies the remedy or shows more.
+    /// A command that fixes the problem or shows details.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
 }
 
-/// The notes of one check while it runs.
+/// Collects a check's observations and findings.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Notes {
     seen: Vec<String>,
@@ -54,17 +54,17 @@ pub(super) struct Notes {
 }
 
 impl Notes {
-    /// Begins a check with its first fact.
+    /// Creates the notes with an initial observation.
     pub(super) fn new(fact: impl Into<String>) -> Self {
         Self { seen: vec![fact.into()], findings: Vec::new() }
     }
 
-    /// Notes a fact that needs no remedy.
+    /// Records an informational observation.
     pub(super) fn see(&mut self, fact: impl Into<String>) {
         self.seen.push(fact.into());
     }
 
-    /// Replaces the facts. The problems stay.
+    /// Replaces all observations, keeping the findings.
     pub(super) fn see_only(&mut self, fact: &str) {
         self.seen = vec![fact.to_owned()];
     }

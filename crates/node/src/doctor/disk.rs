@@ -1,4 +1,4 @@
-//! Free space, and the time that a flush takes.
+//! Checks free space and flush latency.
 
 use super::{diagnosis::Notes, words::size};
 use std::{
@@ -7,16 +7,17 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A disk is slow if even its fastest flush takes longer. Other programs delay single flushes of any disk.
+/// A disk is slow if its fastest flush exceeds this. Other programs can delay individual flushes on any disk.
 pub(super) const FLUSH_MAX: Duration = Duration::from_millis(250);
-/// A probe ends after this many flushes, or with the first flush that ends after `PROBE_TIME`.
+/// Maximum flushes per probe. The probe stops early once `PROBE_TIME` has elapsed.
 const FLUSHES: usize = 9;
 const PROBE_TIME: Duration = Duration::from_secs(3);
 
-/// The times of some flushes, the shortest first; or the reason why the disk takes no write.
+/// Flush latencies in ascending order, or the write error.
 pub(super) type Probe = Result<Vec<Duration>, String>;
 
-/// Appends pages to a file in `dir` and flushes each one, as the log does. The file has no name. Blocks.
+/// Measures flush latency by appending and flushing pages, as the log does. Uses an unnamed temporary file in `dir`.
+/// Blocks.
 pub(super) fn probe(dir: &Path) -> Probe {
     let measure = || -> io::Result<Vec<Duration>> {
         let mut file = tempfile::tempfile_in(dir)?;

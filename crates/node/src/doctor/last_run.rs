@@ -1,8 +1,8 @@
-//! Keeps a node from starting with a clock that has leapt ahead.
+//! Prevents a node from starting after its clock has jumped forward.
 //!
-//! A single such start does permanent damage. The log's time never goes back, so grants, tokens and leases expire at
-//! once, and old readings and finished jobs are deleted. A node cannot tell such a leap from a long downtime, so it
-//! asks a person.
+//! Even one such start does permanent damage. The log's time is monotonic, so grants, tokens and leases expire
+//! immediately, and old readings and finished jobs are deleted. A jump is indistinguishable from long downtime, so the
+//! node requires confirmation.
 
 use super::{DAY_US, date, span};
 use crate::data_dir;
@@ -14,15 +14,15 @@ use std::{fs, path::Path, time::Duration};
 use tokio_util::task::AbortOnDropHandle;
 
 const FILE: &str = "last-run";
-/// A wrong year is caught, and a house that is empty for a winter is not.
+/// Longest plausible downtime. Catches a wrong year, but allows a node to be off for a winter.
 pub(super) const DOWNTIME_US_MAX: u64 = 270 * DAY_US;
-/// How often a running node notes the time.
+/// How often a running node records the current time.
 const NOTE_EVERY: Duration = Duration::from_hours(24);
 
-/// Notes the time of a running node in `DATA/last-run`, until the result is dropped.
+/// Periodically records the time in `DATA/last-run` until the returned handle is dropped.
 ///
 /// # Errors
-/// `conflict` when the clock has leapt ahead since the node in `dir` ran.
+/// `conflict` if the clock has jumped forward since the node in `dir` last ran.
 pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
     let last_us = read(dir);
     let now_us = now_us();
@@ -34,7 +34,8 @@ pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
             shell_word(&dir.to_string_lossy())
         )));
     }
-    // A board without a battery starts in the past. Its next start must not look like a leap.
+    // Never record an earlier time. A board without a clock battery boots in the past, and its next start would look
+    // like a jump.
     if last_us < Some(now_us) {
         note(dir);
     }
@@ -49,24 +50,24 @@ pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
     Ok(AbortOnDropHandle::new(daily))
 }
 
-/// The leap in words, if the clock has leapt.
+/// Describes the forward clock jump, if there was one.
 pub(super) fn leap(last_us: Option<u64>, now_us: u64) -> Option<String> {
     let rest_us = now_us.saturating_sub(last_us.filter(|us| *us >= CLOCK_US_MIN)?);
     (rest_us > DOWNTIME_US_MAX)
         .then(|| format!("shows {}, {} after the node's last run", date(now_us), span(rest_us)))
 }
 
-/// None if the file is missing or holds no number: a damaged guard file must not prevent startup.
+/// Reads the last run time. Returns `None` if the file is missing or corrupt, which must not prevent startup.
 pub(super) fn read(dir: &Path) -> Option<u64> {
     fs::read_to_string(dir.join(FILE)).ok()?.trim().parse().ok()
 }
 
-/// Makes the next start accept any clock.
+/// Deletes the last run time, so that the next start skips the clock check.
 pub(super) fn forget(dir: &Path) -> Result<()> {
     data_dir::remove(&dir.join(FILE))
 }
 
-/// A node with a full disk must start, so a failure is only logged.
+/// Records the current time. Errors are only logged, because a node must be able to start with a full disk.
 fn note(dir: &Path) {
     let text = format!("{}\n", now_us());
     if let Err(error) = data_dir::write_private(&dir.join(FILE), text.as_bytes()) {

@@ -1,4 +1,4 @@
-//! The margin of the quorum, and the versions of the members.
+//! Checks the quorum margin and member versions.
 
 use super::{counted, diagnosis::Notes};
 use crate::{
@@ -9,9 +9,9 @@ use althing_protocol::{Build, SEMANTICS};
 use althing_realm::{Comparison, Fork, MemberShown, now_us};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The members, with their display names. A stopped node does not know their status.
+/// The members and their display names. Live status is unavailable on a stopped node.
 pub(super) struct Members {
-    /// This node's number. 0 for an observer and for a stopped node.
+    /// This node's member id, or 0 for an observer or a stopped node.
     pub(super) me: u64,
     pub(super) all: Vec<MemberShown>,
     names: BTreeMap<u64, String>,
@@ -26,13 +26,13 @@ impl Members {
         self.names.get(&id).map_or("a former member", String::as_str)
     }
 
-    /// Skips silent members, whose last report may be stale.
+    /// Iterates over the responding members. Reports from offline members may be stale.
     pub(super) fn answering(&self) -> impl Iterator<Item = &MemberShown> {
         self.all.iter().filter(|it| it.live.as_ref().is_some_and(|live| live.silent_ms.is_none()))
     }
 }
 
-/// The problems of the house name the members that are away.
+/// Checks the quorum. Offline members are reported separately, as cluster problems.
 pub(super) fn quorum(house: &House, members: &Members) -> Notes {
     let House { voters, answering, spare, .. } = *house;
     let mut notes = Notes::new(format!(
@@ -45,7 +45,7 @@ pub(super) fn quorum(house: &House, members: &Members) -> Notes {
             |it: &MemberShown| it.live.as_ref().map(|live| live.history).unwrap_or_default();
         let found = members.all.iter().filter(|it| history(it) == wanted);
         let names = Vec::from_iter(found.map(|it| members.name(it.id)));
-        // The reporting member is always the same as itself.
+        // The reporting member always matches itself, so list `Same` only if it includes others.
         if names.len() > usize::from(wanted == Comparison::Same) {
             notes.see(format!("{title}: {}.", names.join(", ")));
         }
@@ -69,7 +69,7 @@ pub(super) fn quorum_at_rest(members: &Members, forks: &[Fork]) -> Notes {
     notes
 }
 
-/// One voter is a choice. Two voters stop twice as often as one.
+/// Warns about having exactly two voters, which lose quorum twice as often as one. A single voter is a valid choice.
 fn two_voters(notes: &mut Notes, voters: u64) {
     if voters == 2 {
         notes.find(
@@ -98,7 +98,7 @@ impl Binary {
 }
 
 pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
-    // A running node checks itself, and may have another binary than the command line.
+    // A running node runs this check itself, and its binary may differ from the CLI's.
     let binary = if members.me == 0 { "This binary" } else { "The node's binary" };
     let mut notes = Notes::new(format!(
         "{binary} is version {}. The realm runs semantics {semantics}.",
@@ -118,7 +118,7 @@ pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
             unoptimised.join(", ")
         ));
     }
-    // The profile changes only the speed.
+    // Ignore the build profile, which affects only speed.
     let sources = binaries.iter().map(|it| (it.build.version, &it.build.commit, it.semantics));
     if BTreeSet::from_iter(sources).len() > 1 {
         let each = binaries.iter().map(|Binary { member, build, semantics }| {
@@ -136,7 +136,7 @@ pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
     notes
 }
 
-/// A realm of the first release lacks the grants that capsules need.
+/// Reports missing capsule grants, which realms created by the first release lack.
 pub(super) fn grants(notes: &mut Notes, commands: &[String]) {
     if !commands.is_empty() {
         notes.find(

@@ -1,13 +1,13 @@
 //! The checks of `althing doctor`.
 //!
 //! ```text
-//!   running, stopped    collect the facts: of a node that answers, of a data directory
-//!   clocks, disk, ports, members, contents, backup    turn facts into findings
-//!   last_run            keeps a node from starting with a clock that has leapt ahead
+//!   running, stopped    collect data from a running node, or from a data directory
+//!   clocks, disk, ports, members, contents, backup    turn that data into findings
+//!   last_run            prevents startup after the clock has jumped forward
 //! ```
 //!
-//! A finding is a problem, and has a remedy. A check only notes all other facts as seen. The house shows the same
-//! findings as its problems and warnings, so that all clients give one verdict.
+//! A finding is a problem with a remedy. Everything else that a check observes is informational. The cluster status
+//! shows the same findings as problems and warnings, so all clients report the same verdict.
 
 mod backup;
 mod clocks;
@@ -30,7 +30,7 @@ use althing_context::words;
 const SECOND_US: u64 = 1_000_000;
 const DAY_US: u64 = 86_400 * SECOND_US;
 
-/// A length of time, rounded to a unit of which it has at least two.
+/// Formats a duration, rounded to the largest unit that fits at least twice.
 fn span(us: u64) -> String {
     let units = [(DAY_US, "day"), (3_600 * SECOND_US, "hour"), (60 * SECOND_US, "minute")];
     let fitting = units.into_iter().find(|(unit_us, _)| us / unit_us >= 2);
@@ -47,9 +47,9 @@ fn counted(count: u64, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }
 
-/// An error as a sentence. Its first word may be a path or a setting, so it keeps its case.
+/// Formats an error as a sentence. The first word is not capitalised, because it may be a path or a setting.
 fn as_sentence(error: &althing_protocol::Error) -> String {
-    // An error of TOML draws the faulty line, which would be unreadable on one line.
+    // Drop the source snippet from TOML errors, which would be unreadable on one line.
     let is_drawing = |line: &&str| {
         line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit()).starts_with('|')
     };

@@ -1,4 +1,4 @@
-//! Ports and certificates.
+//! Checks ports and TLS certificates.
 
 use super::{DAY_US, SECOND_US, as_sentence, date, diagnosis::Notes, members::Members, span};
 use crate::{config::Settings, reach::Validity};
@@ -8,12 +8,13 @@ use futures::future::join_all;
 use std::{io::ErrorKind, net::TcpListener, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
 
-/// How long a member's port may take to accept a connection.
+/// Timeout for connecting to a member's port.
 const DIAL_WAIT: Duration = Duration::from_secs(5);
-/// Let's Encrypt renews 30 days before the end, and so does the node. Less time shows that a renewal has failed.
+/// Minimum remaining certificate validity. Let's Encrypt and the node both renew 30 days before expiry, so less than
+/// this means that renewal failed.
 pub(super) const LEFT_US_MIN: u64 = 14 * DAY_US;
 
-/// Whether a stopped node could listen where its configuration says.
+/// Checks that a stopped node could bind its configured addresses.
 pub(super) fn at_rest(settings: &Settings) -> Notes {
     let mut notes = Notes::default();
     let wanted = [
@@ -21,7 +22,7 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
         ("peers.listen", settings.peers.listen.0),
         ("s3.listen", settings.s3.listen.0),
     ];
-    // All stay bound to the end, so two settings with one port are found.
+    // Keep all listeners open, to detect two settings that use the same port.
     let mut bound = Vec::new();
     for (setting, address) in wanted {
         let Some(address) = address else { continue };
@@ -49,8 +50,8 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
     notes
 }
 
-/// Dials each member that answers, this one too. A member with a closed port still answers over the connections
-/// that it has made itself, so nothing else shows the closed port.
+/// Dials every responding member, including this one. Nothing else reveals a closed port, because the member still
+/// responds over its outbound connections.
 pub(super) async fn running(port: u16, members: &Members) -> Notes {
     let mut notes = Notes::new(format!("The node listens for clients on port {port}."));
     let dials = members.answering().filter_map(|member| {
@@ -86,7 +87,7 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
     notes
 }
 
-/// Adds whether this node answers for the realm's name. A house works without the name, so its lack is no finding.
+/// Records whether this node announces the realm's mDNS name. The name is optional, so this is never a finding.
 pub(super) fn name(notes: &mut Notes, address: &Address) {
     let name = address.directory().names.local.clone();
     match address.standing() {

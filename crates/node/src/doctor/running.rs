@@ -1,4 +1,4 @@
-//! The checks of a running node, as operations.
+//! Operations that run health checks on a running node.
 
 use super::{
     Diagnosis, Finding, as_sentence, backup,
@@ -33,26 +33,26 @@ use tokio::sync::Mutex;
 const ACCEPT: &str = "clock_accept";
 /// A disk probe is cached this long for all callers, so that a read-only caller cannot wear out the disk.
 const PROBE_CACHE_TTL: Duration = Duration::from_secs(10);
-/// While the house shows the findings of a thorough run, the run is repeated this often.
+/// How often the thorough checks are repeated while their findings appear in the cluster status.
 const RECHECK: Duration = Duration::from_secs(60);
 
-/// A clock that a person has accepted.
+/// The result of confirming this machine's clock.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ClockAccepted {
     /// How far the log's clock is ahead of this machine's clock, in microseconds.
     pub lead_us: u64,
 }
 
-/// How much a run of the checks may cost.
+/// How thoroughly to run the checks.
 #[derive(Clone, Copy, PartialEq)]
 enum Depth {
-    /// For each reading of the house.
+    /// Cheap checks, run on every cluster status request.
     Quick,
-    /// Also writes to the disk, hashes images, dials ports and looks at the place of the backups.
+    /// Also writes to the disk, hashes images, dials ports and checks the backup destination.
     Thorough,
 }
 
-/// The findings of the last thorough run that a quick one cannot see.
+/// Cached findings from the last thorough run that quick checks cannot detect.
 struct Hidden {
     findings: Vec<Finding>,
     since: Instant,
@@ -67,7 +67,7 @@ pub(crate) struct Doctor {
     node: PublicKey,
     port: u16,
     tls: Option<Arc<Tls>>,
-    /// The last probe. Its lock lets one examination read the disk at a time.
+    /// The cached disk probe. The mutex also serialises disk examinations.
     probed: Arc<Mutex<Option<(Instant, Probe)>>>,
     hidden: parking_lot::Mutex<Hidden>,
 }
@@ -114,7 +114,7 @@ impl Doctor {
         })
     }
 
-    /// The findings that are not among the problems of `house`.
+    /// Returns the findings that `house` does not already list as problems.
     pub(crate) async fn warnings(
         self: &Arc<Self>,
         house: &House,
@@ -147,7 +147,7 @@ impl Doctor {
             let errors = tasks.iter_mut().filter_map(|task| task.last_error.as_mut());
             errors.for_each(|error| error.message = None);
         }
-        // Read again, because the verdict now includes these checks.
+        // Reload the status, because its verdict now reflects these checks.
         Ok(Diagnosis { tasks, ..with_problems(checks, &house.now().await?) })
     }
 
@@ -234,7 +234,7 @@ impl Doctor {
     }
 
     async fn examine(&self) -> Result<(Examined, Probe)> {
-        // The thread holds the lock, so a caller that goes away starts no second thread beside it.
+        // The thread owns the lock, so cancelling a request cannot lead to two concurrent examinations.
         let mut probed = Arc::clone(&self.probed).lock_owned().await;
         let realm = Arc::clone(&self.realm);
         blocking(move || {
@@ -263,12 +263,12 @@ fn unchecked(error: &Error) -> Checks {
     vec![("node", notes)]
 }
 
-/// The id under which a check finds the same thing.
+/// Maps a problem to the id of the equivalent finding.
 fn finding_id<'a>(house: &House, problem: &'a Problem) -> &'a str {
     if problem.id == format!("member-{}-disk", house.member) { "disk-full" } else { &problem.id }
 }
 
-/// Adds each problem of the house to its check, unless that check has said the same.
+/// Adds each problem in `house` to the matching check, skipping duplicates.
 pub(super) fn with_problems(mut checks: Checks, house: &House) -> Diagnosis {
     let mut rest = Notes::new(format!("{} {}", house.sentence, house.rest));
     for problem in &house.needs {

@@ -1,4 +1,4 @@
-//! The checks of a data directory whose node is stopped.
+//! Health checks for a stopped node's data directory.
 
 use super::{
     ClockAccepted, Diagnosis, as_sentence, backup,
@@ -25,7 +25,7 @@ struct StoredRealm {
     realm: AtRest,
     examined: Examined,
     members: Members,
-    /// The log has entries that the state lacks, as after a crash.
+    /// Whether the state lags behind the log, for example after a crash.
     is_behind: bool,
 }
 
@@ -70,7 +70,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
         for (check, mut notes) in
             [("capsules", capsules(dir, &settings, &found, inventory)), ("backup", backup)]
         {
-            // After a crash, an old "0 capsules" or "no backup" would read like a loss.
+            // After a crash, a stale "0 capsules" or "no backup" would look like data loss.
             if found.is_behind {
                 notes.see_only(
                     "The newest changes are only in the log. Run `althing up`, then check again.",
@@ -82,7 +82,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     Ok(diagnosis)
 }
 
-/// Notes that the clock of the stopped node's machine is right. Blocks.
+/// Confirms that the clock on a stopped node's machine is correct. Blocks.
 ///
 /// # Errors
 /// As [`diagnose`]; `conflict` when the clock is not set.
@@ -93,10 +93,10 @@ pub fn accept_clock(dir: &Path) -> Result<ClockAccepted> {
     Ok(ClockAccepted { lead_us })
 }
 
-/// Lets the node in `dir` fill a new disk with its capsules. The node may be running. Blocks.
+/// Allows the node in `dir` to store its capsules on a new disk. The node may be running. Blocks.
 ///
 /// # Errors
-/// When `dir` cannot be written, or its folder of capsules is a link to nothing.
+/// If `dir` is not writable, or its capsules folder is a dangling symlink.
 pub fn accept_disk(dir: &Path) -> Result<()> {
     std::fs::read_dir(dir).map_err(data_dir::failed("read", dir))?;
     althing_capsules::accept_disk(&data_dir::capsules(dir))

@@ -1,4 +1,4 @@
-//! The limits of the checks.
+//! Tests the health check thresholds.
 
 use super::{
     DAY_US, SECOND_US,
@@ -14,14 +14,14 @@ use std::time::Duration;
 
 const NOW_US: u64 = CLOCK_US_MIN + 1_000 * DAY_US;
 
-/// Members that answer; the first one is this node.
+/// Builds a set of responding members. The first is this node.
 fn answering(all: impl IntoIterator<Item = MemberNow>) -> Members {
     let shown = |(live, id)| MemberShown { live: Some(live), ..member(id, &[]) };
     Members::new(1, all.into_iter().zip(1..).map(shown).collect())
 }
 
 #[test]
-fn the_odd_clock_is_named_if_a_majority_shares_another() {
+fn clock_that_differs_from_the_majority_is_reported() {
     let limit = clocks::DIFFERENCE_US_MAX.cast_signed();
     for (clocks_us, expected) in [
         (&[0][..], &[][..]),
@@ -40,7 +40,7 @@ fn the_odd_clock_is_named_if_a_majority_shares_another() {
 }
 
 #[test]
-fn a_clock_that_is_not_set_explains_the_lead_of_the_log() {
+fn unset_clock_suppresses_the_log_skew_finding() {
     let lead = Lead { us: DAY_US, accepted_us: 0 };
     for (now_us, expected) in [(CLOCK_US_MIN - 1, "clock-unset"), (NOW_US, "log-clock-ahead")] {
         assert_eq!(clocks::check(&Clocks { now_us, lead, ..Clocks::default() }).ids(), [expected]);
@@ -48,7 +48,7 @@ fn a_clock_that_is_not_set_explains_the_lead_of_the_log() {
 }
 
 #[test]
-fn only_a_long_gap_after_a_valid_clock_counts_as_a_leap() {
+fn only_a_long_gap_after_a_valid_time_counts_as_a_clock_jump() {
     let rest = last_run::DOWNTIME_US_MAX;
     assert!(last_run::leap(Some(NOW_US - rest - 1), NOW_US).is_some());
     for last_us in [None, Some(7), Some(NOW_US - rest), Some(u64::MAX)] {
@@ -57,7 +57,7 @@ fn only_a_long_gap_after_a_valid_clock_counts_as_a_leap() {
 }
 
 #[test]
-fn a_disk_is_slow_only_if_each_flush_is() {
+fn disk_is_slow_only_if_all_flushes_are_slow() {
     let quick = disk::FLUSH_MAX;
     let slow = disk::FLUSH_MAX + Duration::from_millis(1);
     for (free_bytes, probe, expected) in [
@@ -103,7 +103,7 @@ fn a_different_commit_is_a_finding_but_a_different_profile_is_not() {
 }
 
 #[test]
-fn a_certificate_must_last_two_more_weeks() {
+fn certificate_expiring_within_two_weeks_is_reported() {
     let now_s = NOW_US / SECOND_US;
     let left_s = ports::LEFT_US_MIN / SECOND_US;
     for (from_s, until_s, expected) in [

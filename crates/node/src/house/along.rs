@@ -1,28 +1,29 @@
-//! The house as an observer shows it: a member's report, and how fresh it is.
+//! Cluster status on an observer: a member's report, plus its freshness.
 
 use super::{House, Problem, Reads, State};
 use althing_protocol::{Error, Kind};
 use std::time::Duration;
 
-/// A voter is polled every second, and a live node sends something every five seconds.
+/// Time without updates after which the status is stale. Voters are polled every second, and a live node sends a
+/// message every five seconds.
 const QUIET: Duration = Duration::from_secs(15);
 
 /// An observer's progress and connection status.
 pub(crate) struct ObserverStatus {
-    /// The last entry that ran here.
+    /// Index of the last entry applied locally.
     pub(crate) index: u64,
     /// A majority of the voters has signed the chains up to this entry.
     pub(crate) vouched_to: u64,
-    /// The time since any node last sent something. None before the first message.
+    /// Time since the last message from any node, or `None` before the first.
     pub(crate) silent: Option<Duration>,
-    /// The node that is read from.
+    /// The node that this observer replicates from.
     pub(crate) source: Option<String>,
-    /// Why there is no source.
+    /// The error that left the observer without a source node.
     pub(crate) trouble: Option<Error>,
 }
 
 impl House {
-    /// Adapts the house for an observer.
+    /// Adapts the cluster status for an observer.
     pub(crate) fn read_along(mut self, along: &ObserverStatus) -> Self {
         let ObserverStatus { index, vouched_to, silent, ref source, .. } = *along;
         (self.member, self.index) = (0, index);
@@ -38,7 +39,7 @@ impl House {
         self
     }
 
-    /// Without updates, each machine's last status may be out of date.
+    /// Marks all machines as offline, because their last status may be stale when updates stop.
     fn without_news(mut self, along: &ObserverStatus) -> Self {
         (self.answering, self.spare, self.may_fail) = (0, 0, 0);
         for machine in &mut self.machines {
@@ -79,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_and_silence_have_different_remedies() {
+    fn rejection_and_timeout_have_different_remedies() {
         let problem = |trouble: Error| {
             let trouble = Some(trouble);
             ObserverStatus { index: 9, vouched_to: 7, silent: None, source: None, trouble }

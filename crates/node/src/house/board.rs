@@ -1,17 +1,17 @@
-//! A machine that is meant to measure, and has no board. A node that only keeps files needs none.
+//! Detects a machine that is set up for sensors but has no board. Storage-only nodes do not need one.
 
 use super::Problem;
 use crate::config::{Board, BoardKind, ClusterRole, DASHBOARD, Polling, Settings};
 use crate::data_dir;
 use std::path::Path;
 
-/// The problem, if any, of the node in the data directory `dir`. Reads the folder of plugins.
+/// Returns a problem if the node in `dir` needs a board but has none. Reads the plugins folder.
 pub(crate) fn problem(dir: &Path, settings: &Settings) -> Option<Problem> {
     let Settings { board, cluster, plugins, polling, .. } = settings;
     if board.kind != BoardKind::None {
         return None;
     }
-    // The dashboard's section also switches the node's page, which needs no board.
+    // Skip the dashboard section, because it also controls the web UI, which works without a board.
     let section = plugins.iter().find(|(name, it)| it.is_enabled() && *name != DASHBOARD);
     let effect = althing_drivers::first_enabled(&data_dir::plugins(dir), plugins)
         .map(|name| format!("the plugin {name} does not run"))

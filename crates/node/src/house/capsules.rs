@@ -1,4 +1,4 @@
-//! Problems with capsules, and automatic repairs.
+//! Reports capsule problems and the progress of automatic repairs.
 
 use super::{Facts, House, Problem, counted};
 use althing_capsules::{Capsules, Presence, Report};
@@ -9,9 +9,9 @@ use std::{
 };
 use tokio::time::timeout;
 
-/// How long the members' answers are cached. An open page reads the house every second.
+/// Cache TTL for member responses. An open dashboard polls the status every second.
 const ANSWER_CACHE_TTL: Duration = Duration::from_secs(2);
-/// A member may wait a second for its checks before it answers.
+/// Response timeout. A member may wait up to a second for its own checks first.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 
 const PROGRESS: &str = "Nothing needs you. `althing file health` shows the progress.";
@@ -19,30 +19,30 @@ const PROGRESS: &str = "Nothing needs you. `althing file health` shows the progr
 /// Automatic background work on capsules.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Work {
-    /// Capsules that lack copies or shards until a member has fetched them.
+    /// Number of capsules with missing copies or shards that a member has yet to fetch.
     pub(super) repairing: u64,
-    /// Capsules whose last repair has failed. It is tried again.
+    /// Number of capsules whose last repair failed and will be retried.
     pub(super) stuck: u64,
     pub(super) moving: u64,
-    /// Capsules in which any member has found a chunk that no member has.
+    /// Number of capsules with a chunk that is missing on every member.
     pub(super) damaged: u64,
 }
 
-/// The last answers of the members. Only the member that fetches a part knows that the part is missing.
+/// Cached repair status from all members. A missing part is visible only to the member that is fetching it.
 #[derive(Default)]
 pub(super) struct Repairs(Option<(Instant, Work)>);
 
 impl Repairs {
-    /// Adds the damage that other members have found to `facts`.
+    /// Returns the current background work, and adds damage found by other members to `facts`.
     pub(super) async fn work(&mut self, capsules: &Arc<Capsules>, facts: &mut Facts) -> Work {
         let here = Work { moving: facts.capsules.moving, ..Work::default() };
-        // A silent member would cost each reader a wait, and it is a problem already.
+        // Skip the query if a member is offline: it would delay every request, and that member is already reported.
         let is_silent = facts.members.iter().any(|member| member.silent_since_us.is_some());
         if facts.capsules.paths == 0 || facts.members.len() < 2 || is_silent {
             return here;
         }
         if self.0.is_none_or(|(at, _)| at.elapsed() >= ANSWER_CACHE_TTL) {
-            // If a member is too busy to answer, its repair still goes on.
+            // Fall back to the cached result, because a member that is too busy to respond is still repairing.
             let work = ask(capsules).await.or(self.0.map(|(_, work)| work)).unwrap_or(here);
             self.0 = Some((Instant::now(), work));
         }
@@ -57,7 +57,7 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
     let answers = |state| matches!(state, Presence::Answers | Presence::Leaving);
     health.members.iter().all(|member| answers(member.state)).then_some(Work {
         repairing: health.being_repaired.count,
-        // All members answer, so only a failed repair leaves a capsule degraded.
+        // All members are online, so a degraded capsule implies a failed repair.
         stuck: health.degraded.count,
         moving: health.moving,
         damaged: health.lost.count,
@@ -65,7 +65,8 @@ async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
 }
 
 impl Work {
-    /// Missing copies need no attention, but the house must not be reported as healthy.
+    /// Adds the background work to the summary. Missing copies need no user action, but must not be reported as
+    /// healthy.
     pub(super) fn add_to(self, mut house: House) -> House {
         let (count, how, then) = match (self.stuck, self.repairing) {
             (0, 0) => (self.moving, "being moved", PROGRESS),
@@ -93,7 +94,7 @@ pub(crate) fn other_disk() -> Problem {
     )
 }
 
-/// The problems in the report of this node, the most urgent first.
+/// Extracts the problems from this node's capsule report, most urgent first.
 pub(super) fn problems(report: &Report) -> impl Iterator<Item = Problem> {
     let locked = report.needs_import.then(|| {
         Problem::new(

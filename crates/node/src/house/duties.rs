@@ -1,4 +1,4 @@
-//! Each member writes its duties into the realm, so that the others can say what stops while it is off.
+//! Records each member's duties in the realm, so that other members can report what stops while it is offline.
 
 use althing_capsules::{Capsules, Change};
 use althing_context::{Duty, Feature, Features, NodeContext, RunningNode, note_error};
@@ -12,10 +12,10 @@ use std::{
     time::Duration,
 };
 
-/// Followed by the member id.
+/// Key prefix for duty records, followed by the member id.
 const PREFIX: &str = "/.althing/nodes/duties/";
 const VERSION: u32 = 1;
-/// Also lets the features find their duties after a start.
+/// Interval between updates. It also gives features time to discover their duties after startup.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Serialize, Deserialize)]
@@ -24,7 +24,7 @@ struct Record {
     duties: Vec<Duty>,
 }
 
-/// The duties by member. Blocks.
+/// Reads the recorded duties, keyed by member id. Blocks.
 pub(super) fn recorded(view: &View) -> Result<BTreeMap<u64, Vec<Duty>>> {
     let read = |(member, stored): (String, kv::Stored)| {
         let record: Record = serde_json::from_slice(&stored.value).ok()?;

@@ -1,4 +1,4 @@
-//! Members whose histories are not the same.
+//! Reports members whose histories have diverged.
 
 use super::{Facts, MemberFacts, Problem, words};
 use crate::Salvage;
@@ -26,7 +26,7 @@ pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
         .chain(clones)
 }
 
-/// An old copy may not know the `name` of the other member.
+/// Describes a fork as a problem. `name` may return `None`, because an old copy may predate the other member.
 pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: u64) -> Problem {
     let name = |id| name(id).unwrap_or_else(|| format!("member {id}"));
     let Fork { shared, ours, theirs } = *fork;
@@ -48,8 +48,8 @@ pub(crate) fn forked(fork: &Fork, name: impl Fn(u64) -> Option<String>, now_us: 
         .command("althing salvage --help")
 }
 
-/// A founder opens its port with the first invitation. A copy from before that looks offline, and cannot be told that
-/// there are other members.
+/// Suggests opening the founder's peer port. The first invitation opens it, so a copy made before then appears offline
+/// and cannot learn of other members.
 pub(super) fn closed_port_remedy(member: &MemberFacts) -> Option<String> {
     let address = member.shown.address.as_deref().filter(|_| member.shown.id == FOUNDER)?;
     let (_, port) = address.rsplit_once(':')?;

@@ -1,6 +1,6 @@
 //! Problems with jobs.
 //!
-//! A reader of the house may lack `sys/jobs.read`, so only the commands show names and paths.
+//! Status readers may lack `sys/jobs.read`, so job names and paths are shown only by the suggested commands.
 
 use super::{Problem, counted, words};
 use althing_realm_api::JobTroubles;

@@ -3,7 +3,7 @@
 use super::{Facts, Machine, MemberFacts, State, outlook};
 use althing_realm::Comparison;
 
-/// The lag that is not yet reported as catching up. Under load, some entries are always in flight.
+/// Maximum lag, in entries, before a member is shown as catching up. Under load, some entries are always in flight.
 pub(super) const BEHIND_MAX: u64 = 1_000;
 
 impl Machine {
@@ -23,7 +23,7 @@ impl Machine {
             here: facts.me == shown.id,
             state,
             says: says.to_owned(),
-            // Keep the timestamp fixed during a silence, or the house would appear to change every second.
+            // Keep the timestamp fixed while the member is offline, or the status would change every second.
             heard_us: member.silent_since_us.or(heard_us),
             behind: live.and_then(|live| live.behind),
             address: shown.address.clone(),
@@ -41,7 +41,7 @@ fn condition<'a>(facts: &Facts, member: &'a MemberFacts, leads: bool) -> (State,
     let is_new = is == "none" || (is == "learner" && member.is_voter());
     match member.unfit() {
         _ if member.fork().is_some() => (State::Unfit, "has different writes"),
-        // The duration is left to the timestamp, because in the text it would be stale a second later.
+        // Omit the duration from the text, where it would be stale within a second. The timestamp provides it.
         _ if member.silent_since_us.is_some() && member.is_often_off() => (State::Away, "off"),
         _ if member.silent_since_us.is_some() => (State::Away, "away"),
         _ if facts.me == member.shown.id && facts.stopped.is_some() => {

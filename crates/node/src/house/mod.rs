@@ -1,7 +1,7 @@
 //! A readable summary of the realm: its problems, what needs attention, and the state of each machine.
 //!
-//! `House::of` generates the text purely from facts, so the page, `althing status` and every other client say the same.
-//! [`read`] collects the facts, and [`outlook`] predicts the effects of a failure.
+//! `House::of` is a pure function of the collected facts, so the dashboard, `althing status` and all other clients show
+//! the same text. [`read`] collects the facts, and [`outlook`] predicts the effects of a failure.
 
 mod along;
 pub(crate) mod board;
@@ -44,14 +44,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The house at one moment. Times are absolute: a house in which nothing happens stays the same.
+/// The realm's status at one moment. Times are absolute, so the status of an idle realm does not change.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct House {
     /// Name of the realm.
     pub name: String,
     /// The realm's id.
     pub realm: String,
-    /// This node's number among the members.
+    /// This node's member id.
     pub member: u64,
     /// Index of the last entry applied here.
     pub index: u64,
@@ -61,46 +61,46 @@ pub struct House {
     pub rest: String,
     /// Problems that need attention, the most urgent first.
     pub needs: Vec<Problem>,
-    /// The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice.
+    /// Other findings from `althing doctor`. Nothing is broken yet, so they do not trigger notices.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Finding>,
-    /// Machines that vote.
+    /// Number of voters.
     pub voters: u64,
-    /// Those of them that are responding.
+    /// Number of voters that are responding.
     pub answering: u64,
-    /// Voters that may still fail before nothing can be written.
+    /// How many more voters can fail without stopping writes.
     pub spare: u64,
-    /// Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2.
+    /// How many more machines (any of them) can fail without affecting writes, files or puts: 0, 1 or 2.
     #[serde(default)]
     pub may_fail: u64,
-    /// All members, by number.
+    /// All members, ordered by id.
     pub machines: Vec<Machine>,
-    /// The room for more files. Absent if a machine that keeps files has not reported it.
+    /// Free space for files. Absent if a machine that stores files has not reported its free space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub room: Option<Room>,
-    /// If this node is an observer: how far it has read.
+    /// Replication progress, if this node is an observer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads: Option<Reads>,
-    /// The last good backup, if the realm has had one.
+    /// The last successful backup, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_backup: Option<althing_backup::schedule::LastBackup>,
 }
 
-/// How far an observer has read.
+/// An observer's replication progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reads {
-    /// The node that it reads from. Null if none is responding.
+    /// The node that the observer reads from. Null if none is responding.
     pub from: Option<String>,
-    /// The last entry that it has read.
+    /// Index of the last entry read.
     pub read_to: u64,
-    /// More than half of the voters have signed its chains up to this entry.
+    /// Index up to which a majority of voters has signed the observer's hash chains.
     pub vouched_to: u64,
 }
 
 /// A machine of the realm.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Machine {
-    /// Its number among the members.
+    /// The member id.
     pub id: u64,
     /// Its display name.
     pub name: String,
@@ -108,28 +108,28 @@ pub struct Machine {
     pub key: String,
     /// `voter` or `learner`.
     pub role: String,
-    /// Whether it leads.
+    /// Whether this machine is the leader.
     pub leads: bool,
-    /// Whether it is the machine that gives this report.
+    /// Whether this machine produced the report.
     pub here: bool,
     /// `well`, `catching-up`, `away` or `unfit`.
     pub state: State,
     /// Its current role in the realm, in a few words.
     pub says: String,
-    /// When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
-    /// it began to lead, that time.
+    /// When the leader last heard from this machine, in microseconds since the Unix epoch. If it has not since becoming
+    /// leader, the time it became leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heard_us: Option<u64>,
-    /// Entries that the leader has and it has not.
+    /// Number of entries by which this machine lags behind the leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<u64>,
-    /// Where other members reach it.
+    /// The address that other members connect to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
     /// Version of its binary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// What would stop or be lost without it, the worst first. Absent if the node cannot tell.
+    /// What would stop or be lost if this machine failed, worst first. Absent if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without: Option<Vec<Effect>>,
 }
@@ -155,52 +155,52 @@ pub(crate) struct Facts {
     pub(crate) now_us: u64,
     /// Why the realm stopped on this node.
     pub(crate) stopped: Option<String>,
-    /// Whether it did because this node differs from the others.
+    /// Whether the realm stopped because this node diverged from the others.
     pub(crate) has_diverged: bool,
-    /// The error message with which the other members refuse this node.
+    /// The error message, if the other members reject this node.
     pub(crate) refusal: Option<String>,
     pub(crate) elections: althing_realm::Elections,
-    /// The thing that this node waits for.
+    /// What this node is blocked on, if anything.
     pub(crate) waits_for: Option<String>,
     pub(crate) disk_free_bytes: Option<u64>,
     pub(crate) is_disk_low: bool,
-    /// Messages of actors that could not be delivered.
+    /// Number of undeliverable actor messages.
     pub(crate) letters: u64,
     pub(crate) newest_letter_us: Option<u64>,
-    /// Plugins that give no readings any more.
+    /// Plugins that have stopped producing readings.
     pub(crate) silences: Vec<Silence>,
-    /// For private plugins, only the start time of each silence.
+    /// When each private plugin stopped producing readings. Other details are withheld.
     pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) redundancy: althing_capsules::Redundancy,
     pub(crate) jobs: althing_realm_api::JobTroubles,
-    /// The spokes of this realm, if a sensor is silent.
+    /// The realm's spokes. Loaded only if a sensor has stopped reporting.
     pub(crate) spokes: Vec<althing_spokes::SpokeShown>,
     pub(crate) last_backup: Option<althing_backup::schedule::LastBackup>,
     pub(crate) schedule: Option<althing_backup::schedule::Scheduled>,
     pub(crate) has_recovery_key: bool,
     pub(crate) of_features: Vec<(Urgency, Problems)>,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
-    /// At most one for each member.
+    /// Detected forks, at most one per member.
     pub(crate) forks: Vec<Fork>,
-    /// Members of which a second copy is running.
+    /// Members that have a duplicate instance running.
     pub(crate) cloned: Vec<u64>,
-    /// Members that have set aside their last writes before a power cut.
+    /// Members whose last writes before a power cut were superseded and set aside.
     pub(crate) with_replaced_writes: Vec<u64>,
-    /// Former members whose side of a fork has not been copied yet.
+    /// Former members whose forked writes have not been salvaged yet.
     pub(crate) unsalvaged: Vec<u64>,
     pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,
-    /// By member, as far as the members have answered.
+    /// Reports from the members that responded, keyed by member id.
     pub(crate) reports: BTreeMap<u64, survey::MemberReport>,
     /// The duties that each member last recorded. Used while the member is unreachable.
     pub(crate) recorded_duties: BTreeMap<u64, Vec<Duty>>,
 }
 
 impl Facts {
-    /// If false, the facts are stale and say nothing about the house.
+    /// Returns `false` if this node has stopped or been rejected, in which case the facts are stale.
     fn is_in_touch(&self) -> bool {
         self.stopped.is_none() && self.refusal.is_none()
     }
@@ -210,31 +210,31 @@ impl Facts {
     }
 }
 
-/// The facts of one member.
+/// Status data for one member.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberFacts {
     pub(crate) shown: MemberShown,
     pub(crate) name: String,
-    /// When it stopped responding.
+    /// When the member stopped responding.
     pub(crate) silent_since_us: Option<u64>,
-    /// When it began to report that it cannot lead.
+    /// When the member first reported that it cannot lead.
     pub(crate) unfit_since_us: Option<u64>,
-    /// Whether its caller `local` may grant.
+    /// Whether the member's `local` caller may add grants.
     pub(crate) is_owner: bool,
 }
 
-/// The beginning of a sentence, like "Two jobs have". None for a count of 0.
+/// Formats a sentence opening like "Two jobs have". Returns `None` if `count` is 0.
 fn counted(count: u64, one: &str, many: &str) -> Option<String> {
     let number = words::capital(&words::count(count));
     (count > 0).then(|| format!("{number} {}", if count == 1 { one } else { many }))
 }
 
-/// How many voters answer.
+/// Total, responding and required voter counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Quorum {
     voters: u64,
     answering: u64,
-    /// Voters that must answer for anything to be written.
+    /// Number of voters required to commit writes.
     needed: u64,
 }
 
@@ -316,7 +316,7 @@ impl House {
         self.warnings = warnings;
     }
 
-    /// The house without the numbers that change all the time and tell a person nothing.
+    /// Returns a copy for change detection, without the constantly changing numbers that do not matter to users.
     pub(crate) fn noticeable(&self) -> Self {
         let mut house = self.clone();
         house.index = 0;

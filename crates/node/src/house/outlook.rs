@@ -1,4 +1,4 @@
-//! What would stop, and what would be lost, without some machines. Each claim of safety comes from here.
+//! Predicts what would stop or be lost if some machines failed. All fault tolerance claims are derived here.
 //!
 //! A missing fact is never assumed to be safe: the effect is then `unknown`.
 
@@ -13,22 +13,23 @@ use std::collections::{BTreeMap, BTreeSet};
 /// With more members than this, only single failures are simulated.
 const PAIRS_MEMBERS_MAX: usize = 16;
 
-/// One consequence of the loss of machines.
+/// One consequence of losing machines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "HouseEffect")]
 pub struct Effect {
     /// `lost`, `at-risk` (it may be lost), `stops` or `unknown`.
     pub kind: EffectKind,
-    /// The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`.
+    /// What is affected: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or
+    /// `jobs/TYPE`.
     pub part: String,
-    /// A clause for people, like "12 files are lost".
+    /// A human-readable clause, like "12 files are lost".
     pub text: String,
-    /// The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number.
+    /// Number of affected files, including those in the trash. An upper bound for `at-risk`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub files: Option<u64>,
 }
 
-/// The kind of an effect. The worst comes first.
+/// The severity of an effect, ordered worst first.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -62,13 +63,14 @@ impl Effect {
         self.part == Self::FILES && self.kind <= EffectKind::AtRisk
     }
 
-    /// Whether this effect means that the machines cannot safely fail. A stopped duty is only mentioned.
+    /// Returns whether this effect makes the failure unsafe. A stopped duty is only informational.
     pub(super) fn is_vital(&self) -> bool {
         [Self::WRITES, Self::FILES, Self::PUTS, Self::MEMBERS].contains(&self.part.as_str())
     }
 }
 
-/// The effects if the `absent` members never came back, the worst first. Members that are away stay away.
+/// Returns the effects of permanently losing the `absent` members, worst first. Offline members are assumed to stay
+/// offline.
 pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     if facts.members.iter().all(|member| absent.contains(&member.shown.id)) {
         let text = "everything that is not in a backup is lost";
@@ -88,7 +90,7 @@ pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     effects
 }
 
-/// How many of the machines that answer may fail, whichever they are: at most two.
+/// Returns how many arbitrary online machines can fail safely, capped at two.
 pub(super) fn may_fail(facts: &Facts) -> u64 {
     let ids = Vec::from_iter(facts.answering().map(|member| member.shown.id));
     let is_harmless = |absent: BTreeSet<u64>| !without(facts, &absent).iter().any(Effect::is_vital);
@@ -104,7 +106,7 @@ pub(super) fn exposure(facts: &Facts, absent: &BTreeSet<u64>) -> Exposure {
     facts.redundancy.without(absent, &holdings(facts))
 }
 
-/// The responding members, each with the report on its store if it has sent one.
+/// Maps each responding member to its storage report, if it sent one.
 pub(super) fn holdings(facts: &Facts) -> BTreeMap<u64, Option<Holding>> {
     let holding = |member: &MemberFacts| {
         let id = member.shown.id;
@@ -193,14 +195,15 @@ fn duties(facts: &Facts, absent: &BTreeSet<u64>, left: &[&MemberFacts]) -> Vec<E
     ending.map(|(id, loss)| Effect::new(EffectKind::Stops, id, loss)).collect()
 }
 
-/// Writes may go on through a third voter, but files travel directly.
+/// Reports remaining members that cannot reach each other. Writes can go through a third voter, but file transfers need
+/// a direct connection.
 fn apart(left: &[&MemberFacts]) -> Option<Effect> {
     let [one, other] = super::votes::apart(left).next()?;
     let text = format!("{} and {} may fail to get each other's files", one.name, other.name);
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
 }
 
-/// Only the other side of a fork has its writes.
+/// Reports the loss of a forked member's writes, which no other member has.
 fn forks(facts: &Facts, absent: &BTreeSet<u64>) -> Option<Effect> {
     let fork = facts
         .members

@@ -1,4 +1,4 @@
-//! All readers of the house get the same text, so it must not name private series.
+//! Hides the names of private series, because all readers see the same status text.
 
 use super::{Facts, Problem};
 use althing_protocol::Result;
@@ -14,7 +14,7 @@ pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
     Ok(())
 }
 
-/// The problem of the private plugins that have given no values for `silence_us_max`.
+/// Reports private plugins that have not produced a value for `silence_us_max`.
 pub(super) fn problem(facts: &Facts, silence_us_max: u64) -> Option<Problem> {
     let since_us = facts.private_silences.iter().min()?;
     (facts.now_us.saturating_sub(*since_us) >= silence_us_max).then(|| {

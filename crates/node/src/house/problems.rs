@@ -1,4 +1,4 @@
-//! Problems that need attention. A fault that ends by itself is not on this list.
+//! Problems that need attention. Faults that resolve on their own are not reported.
 
 use super::{
     Facts, MemberFacts, Problem, Quorum, capsules, counted, history, jobs, outlook, room, safety,
@@ -11,16 +11,16 @@ use althing_readings::Silence;
 use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
-/// An election takes a second or two, and nobody has to do anything about it.
+/// Grace period for elections, which take a second or two and need no user action.
 const ELECTION_US_MAX: u64 = 5_000_000;
-/// An image is fetched within this time, or something is wrong.
+/// Fetching an image for longer than this is reported as a problem.
 const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
-/// A small board compiles for minutes, and a restart would make it begin again.
+/// Grace period for compilation. A small board takes minutes, and a restart would lose the progress.
 const COMPILING_US_MAX: u64 = 3_600_000_000;
-/// A restarted node resumes measuring within this time.
+/// Grace period for missing sensor readings, long enough for a node restart.
 const SENSOR_SILENCE_US_MAX: u64 = 120_000_000;
-/// The realm keeps dead letters until newer ones need the space. Without this limit, a single letter would be reported
-/// for ever.
+/// How long a dead letter is reported. Dead letters are kept until evicted by newer ones, so a single one would
+/// otherwise be reported forever.
 const LETTERS_NOTICE_US: u64 = 86_400_000_000;
 
 /// All problems, the most urgent first.
@@ -30,7 +30,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
         return vec![stopped(facts, reason)];
     }
     if let Some(words) = &facts.refusal {
-        // The others only seem to be away.
+        // The other members appear offline only because they reject this node.
         return vec![refused(words)];
     }
     let of_features = |wanted| {
@@ -44,13 +44,13 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     problems.extend(of_features(Urgency::Requested));
     problems.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
     problems.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
-    // The roster gives up on a silent member only after minutes, but its files cannot be read now.
+    // The roster takes minutes to mark an offline member as gone, but its files are already unreadable.
     let now = outlook::exposure(facts, &BTreeSet::new());
     let lost = facts.capsules.lost.max(now.unreadable - now.damaged);
     problems.extend(capsules::problems(&Report { lost, ..facts.capsules.clone() }));
     problems.extend(room::problem(facts));
     problems.extend(of_other_machines(facts));
-    // Usually one of the problems above is the cause, and has the better remedy.
+    // Report this only as a last resort: a problem above is usually the cause and has a better remedy.
     problems.extend((now.refuses_puts && problems.is_empty()).then(no_room));
     problems.extend(safety::problems(facts));
     problems.extend(of_features(Urgency::Data));
@@ -61,7 +61,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Problem> {
     problems.extend(by_node.filter_map(|silences| silent(facts, silences)));
     problems.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));
     problems.extend(super::private::problem(facts, SENSOR_SILENCE_US_MAX));
-    // Without the realm keys, many facts are unknown. The problem about the keys has the remedy.
+    // Without the realm keys many facts are unknown, but the missing-keys problem already covers that.
     problems.extend(facts.unknown.problem().filter(|_| !facts.capsules.needs_import));
     problems
 }
@@ -74,7 +74,7 @@ fn stopped(facts: &Facts, reason: &str) -> Problem {
         return problem(format!("{here} differs from the others"), remedy)
             .command("althing repair");
     }
-    // Suggest no command: if the data directory is not the default one, `althing up` would create a new realm.
+    // Do not suggest a command: with a non-default data directory, `althing up` would create a new realm.
     problem(format!("{here} has stopped"), "Fix the cause, then start its node as before.")
 }
 
@@ -92,7 +92,7 @@ fn refused(words: &str) -> Problem {
     Problem::new("refused", "The other machines refuse this one", reason, remedy)
 }
 
-/// The problems that only another machine can see, with the name of that machine.
+/// Returns the local problems reported by other machines, labelled with the machine's name.
 fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
     let others = facts.reports.iter().filter(|(id, _)| **id != facts.me);
     others.flat_map(move |(member, report)| {
@@ -106,7 +106,7 @@ fn of_other_machines(facts: &Facts) -> impl Iterator<Item = Problem> {
 }
 
 fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
-    // The usual remedy, a recovery, would discard the other side.
+    // Do not suggest the usual recovery during a fork, because it would discard the other side's writes.
     if !facts.forks.is_empty() {
         return None;
     }
@@ -137,7 +137,8 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Problem> {
     Some(problem.since(since_us).command("althing members"))
 }
 
-/// Nobody can tell a dead machine from one that is off, so the problem offers no removal.
+/// Reports an offline member. Does not suggest removal, because a dead machine is indistinguishable from one that is
+/// switched off.
 fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> {
     let since_us =
         member.silent_since_us.filter(|_| !member.is_often_off() && member.fork().is_none())?;
@@ -150,7 +151,7 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Problem> 
     if !member.is_voter() {
         remedy.push_str(" If it is often off, set node.often_off there.");
     } else if quorum.voters == 4 {
-        // A fourth vote survives no more failures than three do.
+        // Four voters tolerate no more failures than three.
         remedy.push_str(&format!(" If it is often off, run `althing demote {}`.", member.shown.id));
     }
     remedy.extend(history::closed_port_remedy(member));
@@ -213,7 +214,7 @@ fn letters(facts: &Facts) -> Option<Problem> {
     Some(Problem::new("dead-letters", title, reason, remedy).command("althing actor letters"))
 }
 
-/// The silent plugins of one node. If its machine is away, that is the thing to fix.
+/// Reports one node's plugins that stopped producing readings, unless the cause is that the machine is offline.
 fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
     let is_away = |silence: &Silence| {
         let mut away = facts.members.iter().filter(|member| member.silent_since_us.is_some());
@@ -243,12 +244,12 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Problem> {
     let remedy =
         "Check the sensor. If it is gone for good, delete its readings; their history stays.";
     let problem = Problem::new(format!("silent-{below}"), title, reason, remedy).since(since_us);
-    // The machine's folder may have the readings of sensors that work.
+    // Delete per plugin, because the machine's folder may also hold readings from working sensors.
     let delete = |plugin| format!("althing kv del --prefix /readings/{node}/{plugin}/");
     Some(problem.command(plugins.iter().map(delete).collect::<Vec<_>>().join("; ")))
 }
 
-/// A plugin that keeps reporting that it has no value.
+/// Reports a plugin that persistently fails to produce a value.
 fn failing(facts: &Facts, silence: &Silence) -> Option<Problem> {
     let Silence { node, plugin, since_us, reason, .. } = silence;
     let reason = reason.as_ref().filter(|_| has_lasted(facts, silence))?;

@@ -1,4 +1,4 @@
-//! Collects the facts of the house, once for all readers.
+//! Collects the cluster status and shares it between all readers.
 
 use super::survey::{self, Reporter, Survey};
 use super::{
@@ -21,19 +21,19 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::{sync::Mutex, time::timeout};
 
-/// How long the house is cached for all streams.
+/// TTL of the cached status shared by all streams.
 const SHARED: Duration = Duration::from_millis(900);
-/// Start times this close count as the same. They vary with network latency, and because clocks are read twice.
+/// Tolerance for comparing start times, which jitter because of network latency and separate clock reads.
 const SAME_US: u64 = 2_000_000;
 /// A condition is assumed not to end and restart between two polls this close together.
 const UNSEEN_US_MAX: u64 = 4_000_000;
-/// Within this time after its start, a node has tried its connections and its extensions.
+/// Startup grace period, within which a node has attempted its connections and extensions.
 const START: Duration = Duration::from_secs(30);
 
 /// The timeout for catching up with the realm's latest entry.
 const LATEST_WAIT: Duration = Duration::from_secs(2);
 
-/// The grant that seeing the house requires: the one for the realm's status.
+/// Returns the grant needed to read the cluster status, which is `sys/status`.
 pub(crate) fn required_grant() -> RequiredGrant {
     RequiredGrant::new(SYS, names::METHOD)
 }
@@ -58,20 +58,20 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
     ]
 }
 
-/// Reads the house.
+/// Builds and caches the cluster status.
 pub(crate) struct Reader {
     realm: Arc<Realm>,
     features: NodeFeatures,
     doctor: Arc<Doctor>,
-    /// An observer knows the machines only from the members' reports.
+    /// Set on an observer, which gets machine status only from the members' reports.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
     started: Instant,
-    /// The realm holds it only weakly.
+    /// Keeps the reporter alive, because the realm holds only a weak reference.
     _reporter: Arc<Reporter>,
 }
 
-/// The last reading.
+/// State cached from the previous status read.
 #[derive(Default)]
 struct Last {
     seen: Option<(Instant, HouseRevision)>,
@@ -80,15 +80,15 @@ struct Last {
     sensors: Silences,
     repairs: super::capsules::Repairs,
     survey: Survey,
-    /// When each plugin began to say that it has no value: each of its readings has a new time.
+    /// When each plugin started failing. Tracked here because every failed reading has a new timestamp.
     failures: BTreeMap<(String, String), u64>,
 }
 
-/// A house with a revision number for detecting changes.
+/// A status with a revision number for change detection.
 #[derive(Clone)]
 pub(crate) struct HouseRevision {
     pub(crate) house: Arc<House>,
-    /// Changes whenever a person would notice a difference.
+    /// Changes on every user-visible change.
     pub(crate) revision: u64,
 }
 
@@ -110,8 +110,8 @@ impl Reader {
         self.read(&mut last).await.map(|seen| (*seen.house).clone())
     }
 
-    /// The house, less than a second old. The first caller refreshes it for all others, so many streams cost as much as
-    /// one, and without streams there is no cost.
+    /// Returns a cached status less than a second old. It is refreshed on demand and shared, so many streams cost the
+    /// same as one, and an idle node pays nothing.
     pub(crate) async fn lately(&self) -> Result<HouseRevision> {
         let mut last = self.last.lock().await;
         match &last.seen {
@@ -120,17 +120,18 @@ impl Reader {
         }
     }
 
-    /// Uses no cached member reports, because a person may be about to remove a member.
+    /// Predicts the effect of losing machines. Bypasses the report cache, because the user may be about to remove a
+    /// member.
     async fn without(&self, input: &WithoutInput) -> Result<Outlook> {
         if self.realm.observes() {
             return Err(Error::conflict(
                 "this node is an observer, and cannot query the members; try a member",
             ));
         }
-        // Without a majority, this node's own state is the best there is.
+        // Without a quorum, fall back to the local state.
         let _ = timeout(LATEST_WAIT, self.realm.view(Freshness::Linearizable)).await;
         let index = *self.realm.applied().borrow();
-        // The layouts must be those of this entry. If that fails, so does this node's report, and the outlook says so.
+        // Bring the layouts up to date with `index`. On failure, this node's report fails too, which the outlook shows.
         let _ = self.features.capsules.holding(index).await;
         let members = self.realm.members_now().await?;
         let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
@@ -167,7 +168,7 @@ impl Reader {
 
     async fn facts(&self, last: &mut Last, members: MemberList) -> Result<Facts> {
         let realm = Arc::clone(&self.realm);
-        // A status may have to be read from the disk.
+        // Reading the status may block on disk I/O.
         let read = blocking(move || Ok((realm.status()?, realm.newest_letter_us())));
         let (status, newest_letter_us) = read.await?;
         let mut unknown = Unknown::default();
@@ -199,11 +200,11 @@ impl Reader {
             let problems = feature.problems(now_us()).await;
             of_features.push((kinds.urgency, unknown.unless(feature.name(), problems, kinds.ids)));
         }
-        // If the status cannot be read, the problems of the backups are unknown too, and say so.
+        // Ignore errors here. They also make the backup problems unknown, which is reported.
         let backups = live.schedule.status(local).await.unwrap_or_default();
         let histories = self.realm.other_histories();
-        // After a recovery, a refusal is reported as a separate problem. If this node has a leader, the other node is
-        // the one that is wrong.
+        // A rejection after a recovery is reported as a separate problem. If this node has a leader, the rejecting node
+        // is at fault.
         let refusal = self.realm.refusal().or_else(|| self.realm.refusal_as_copy());
         let refusal = refusal.filter(|_| histories.is_empty() && members.leader.is_none());
         let mut facts = Facts {
@@ -246,15 +247,15 @@ impl Reader {
         Ok(facts)
     }
 
-    /// The problems that this node sees. Fails if this node cannot judge the house now.
+    /// Returns the problems visible to this node. Fails if it cannot currently assess the cluster.
     pub(crate) async fn report(&self) -> Result<ProblemReport> {
         let members = self.realm.members_now().await?;
-        // Only the leader hears all members.
+        // Only the leader is in contact with all members.
         if members.leader.is_none() || members.seen_by != members.leader {
             return Err(Error::unavailable("the leader is not responding; try again"));
         }
         let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
-        // The other members report their own problems, so only their stores count here.
+        // Other members report their own problems, so use only their storage reports here.
         facts.reports = self.last.lock().await.survey.lately(&self.realm, &facts).await;
         facts.reports.values_mut().for_each(|report| report.needs.clear());
         if self.started.elapsed() < START {
@@ -267,7 +268,7 @@ impl Reader {
 }
 
 impl Last {
-    /// Gives failures the time at which they were first seen.
+    /// Stamps each plugin failure with the time it was first seen.
     fn date(&mut self, silences: &mut [Silence]) {
         let mut failures = BTreeMap::new();
         for silence in silences.iter_mut().filter(|silence| silence.reason.is_some()) {
@@ -286,7 +287,7 @@ impl Last {
             let live = shown.live.as_ref();
             let silent_us = live.and_then(|live| live.silent_ms).map(ago);
             let was_heard = live.is_some_and(|live| live.heard_ms_ago.is_some());
-            // A new leader cannot tell yet. A silence goes on until the member is heard.
+            // A new leader has no liveness data yet, so keep a member marked offline until it responds.
             let silent_us =
                 silent_us.or_else(|| self.silences.known(shown.id, now_us).filter(|_| !was_heard));
             let unfit_us = live.and_then(|live| live.unfit.as_ref()).map(|_| now_us);
@@ -317,7 +318,7 @@ impl Last {
     }
 }
 
-/// The start time of a condition, by member. 0 stands for the realm.
+/// When a condition began, keyed by member id. Id 0 is the realm as a whole.
 #[derive(Default)]
 struct StartTimes(BTreeMap<u64, StartTime>);
 
@@ -328,14 +329,14 @@ struct StartTime {
 }
 
 impl StartTimes {
-    /// The start time of the condition, if it still held a moment ago.
+    /// Returns the condition's start time, if the condition was observed recently.
     fn known(&self, id: u64, now_us: u64) -> Option<u64> {
         let known = self.0.get(&id)?;
         (now_us.saturating_sub(known.polled_us) <= UNSEEN_US_MAX).then_some(known.at_us)
     }
 
-    /// The start time of the condition. It stays fixed while the condition lasts, even if a new leader only knows a
-    /// later time.
+    /// Records and returns the condition's start time. It stays fixed while the condition lasts, even if a new leader
+    /// reports a later one.
     fn settle(&mut self, id: u64, began_us: Option<u64>, now_us: u64) -> Option<u64> {
         let Some(began_us) = began_us else {
             self.0.remove(&id);
@@ -355,13 +356,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_start_time_of_a_silence_is_stable() {
+    fn offline_start_time_is_stable() {
         const S: u64 = 1_000_000;
         let mut silences = StartTimes::default();
         let mut settle = |began: Option<u64>, now: u64| silences.settle(3, began, now);
         assert_eq!(settle(Some(50 * S), 60 * S), Some(50 * S));
         assert_eq!(settle(Some(50 * S + 40_000), 61 * S), Some(50 * S));
-        // Another member leads, and has just started polling.
+        // A new leader has just started polling.
         assert_eq!(settle(Some(58 * S), 62 * S), Some(50 * S));
         // There was no poll for a while, so the member may have been online.
         assert_eq!(settle(Some(90 * S), 100 * S), Some(90 * S));

@@ -1,4 +1,4 @@
-//! A machine that goes on with another history of the realm, since a recovery or a restore.
+//! Reports a machine that is on a different history after a recovery or restore.
 
 use super::{Problem, words};
 use althing_realm::OtherHistory;

@@ -1,13 +1,13 @@
-//! This node's problems for the leader, which sends them to people. The leader must be able to tell a problem that has
-//! ended from one that this node cannot see now.
+//! Builds this node's problem report for the leader, which notifies users. The report distinguishes resolved problems
+//! from those that this node cannot currently check.
 
 use super::{Facts, Problem, Quorum, Room, problems};
 use althing_context::{ProblemReport, ReportedProblem};
 
-/// Each machine can have these problems independently, and their text names no machine.
+/// Per-machine problems whose text does not identify the machine.
 pub(super) const OF_ONE_MACHINE: [&str; 5] =
     ["backup-paused", "board", "capsules-disk", "capsules-full", "hub"];
-/// A node keeps these problems in its memory, and finds them again a while after its start.
+/// Problems tracked only in memory, which take a while to be rediscovered after a restart.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 
 pub(super) fn of(facts: &Facts) -> ProblemReport {
@@ -22,14 +22,14 @@ fn reported(facts: &Facts, problem: Problem) -> ReportedProblem {
         id = format!("{id}@{}", facts.me);
         title = format!("{title} ({})", problems::name(facts, facts.me));
     } else if id.starts_with("silent-") {
-        // The id names a plugin only while no other plugin of the node is silent.
+        // Strip the plugin from the id, because it is only present while a single plugin on the node is silent.
         id.truncate(id.find('/').unwrap_or(id.len()));
     }
     ReportedProblem { id, title, reason, remedy, command }
 }
 
-/// The problems whose state is unknown: those with unread facts, those hidden by another problem, and faults whose
-/// grace period may have restarted.
+/// Returns the ids of problems whose state is unknown because their data could not be read, another problem masks them,
+/// or their grace period may have restarted.
 fn unknown(facts: &Facts) -> Vec<String> {
     let mut ids: Vec<String> = facts.unknown.problem_ids.iter().map(|&id| id.into()).collect();
     for member in &facts.members {
@@ -45,7 +45,7 @@ fn unknown(facts: &Facts) -> Vec<String> {
                 "clocks-differ".into(),
             ]);
         } else if member.unfit().is_some() {
-            // A member names only one of its faults.
+            // A member reports only one fault at a time, so the others are unknown.
             ids.extend(
                 ["disk", "clock", "unfit", "went-back"].map(|fault| format!("member-{id}-{fault}")),
             );

@@ -5,23 +5,23 @@ use althing_capsules::Capacity;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The room for files with the default placement, on the machines that are responding.
+/// File storage capacity of the responding machines, assuming the default placement.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "HouseRoom")]
 pub struct Room {
-    /// The size of the files, with the trash, before compression and dedupe.
+    /// Total size of all files, including the trash, before compression and deduplication.
     pub stored_bytes: u64,
-    /// The size of the further files that would get all their copies. Absent if buckets set no bound.
+    /// How many more bytes can be stored with full replication. Absent if buckets make the capacity unlimited.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub free_bytes: Option<u64>,
-    /// The copies that a file should get.
+    /// Target number of copies per file.
     pub copies: u64,
-    /// The same in words.
+    /// A human-readable summary of the capacity.
     pub text: String,
 }
 
 impl Room {
-    /// None if a keeper has not reported its room.
+    /// Computes the capacity. Returns `None` if a keeper has not reported its free space.
     pub(super) fn of(facts: &Facts) -> Option<Self> {
         let capacity = capacity(facts)?;
         Some(Self {
@@ -33,7 +33,7 @@ impl Room {
         })
     }
 
-    /// Other programs change the free space all the time.
+    /// Coarsens the numbers for change detection, because other programs constantly change the free space.
     pub(super) fn noticeable(self) -> Self {
         let free_bytes = self.free_bytes.map(|bytes| bytes.min(1));
         Self { stored_bytes: self.stored_bytes >> 20, free_bytes, text: String::new(), ..self }
@@ -67,12 +67,12 @@ fn text(capacity: &Capacity) -> String {
     )
 }
 
-/// The warning comes when a fifth of the room is left. A machine that is off is a problem of its own.
+/// Warns when only a fifth of the capacity is left. Offline machines are reported separately.
 pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let capacity = capacity(facts)?;
     let is_complete =
         facts.members.iter().all(|it| it.silent_since_us.is_none() || it.is_often_off());
-    // During a move, files take room in both places.
+    // Files that are being moved take up space at both source and destination.
     if !is_complete
         || facts.capsules.moving > 0
         || !capacity.is_low(capacity.balanced_bytes.max(capacity.free_bytes))

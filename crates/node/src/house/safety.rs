@@ -1,14 +1,15 @@
-//! Problems of a house that works now, and that the next failure would hurt.
+//! Problems that leave a working cluster vulnerable to the next failure.
 
 use super::{Facts, MemberFacts, Problem, Quorum, problems::name, votes, words};
 use althing_backup::schedule::{DUTY, SCHEDULE};
 use althing_realm::Elections;
 
-/// A healthy realm elects a leader when one stops, and seldom otherwise.
+/// Election count that indicates instability. A healthy realm rarely holds one unless its leader stops.
 const ELECTIONS_MAX: u64 = 20;
-/// Smaller differences end no token and no timer noticeably early. `althing doctor` names them too.
+/// Clock skew threshold. Less skew does not make tokens or timers expire noticeably early, though `althing doctor`
+/// still reports it.
 const CLOCKS_APART_US_MAX: u64 = 60_000_000;
-/// A snapshot for a small realm arrives within this time.
+/// Grace period for stalled replication, long enough to transfer a small realm's snapshot.
 const STALL_MS_MAX: u64 = 30_000;
 
 pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
@@ -16,7 +17,7 @@ pub(super) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
     apart(facts).into_iter().chain(stalled(facts)).chain(single.into_iter().flatten())
 }
 
-/// One problem for all pairs, because they usually have one cause.
+/// Reports members that cannot reach each other. All pairs share one problem, because they usually share a cause.
 fn apart(facts: &Facts) -> Option<Problem> {
     let answering = Vec::from_iter(facts.answering());
     let [one, other] = votes::apart(&answering).next()?;
@@ -28,7 +29,7 @@ fn apart(facts: &Facts) -> Option<Problem> {
     Some(problem.command("althing config set peers.listen 0.0.0.0:3001"))
 }
 
-/// A member that says why it waits has another problem.
+/// Reports members whose replication has stalled. Members that give a reason are covered by another problem.
 fn stalled(facts: &Facts) -> impl Iterator<Item = Problem> {
     facts.answering().filter(|member| member.unfit().is_none()).filter_map(|member| {
         member.shown.live.as_ref()?.stalled_ms.filter(|ms| *ms >= STALL_MS_MAX)?;
@@ -70,7 +71,7 @@ fn elections(facts: &Facts) -> Option<Problem> {
     (count > ELECTIONS_MAX).then(|| problem.command(command))
 }
 
-/// A leader with a wrong clock says so itself, and has that problem. No other voter checks its own clock.
+/// Reports clock skew between voters. Only the leader checks its own clock, which is reported as a separate problem.
 fn clocks(facts: &Facts) -> Option<Problem> {
     let voters = || facts.answering().filter(|member| member.is_voter());
     if voters().any(|voter| voter.unfit().is_some()) {
@@ -110,7 +111,7 @@ fn wrong_clock(member: &MemberFacts, direction: &str) -> Problem {
     )
 }
 
-/// The record of a schedule outlives the machine that ran it.
+/// Reports a backup schedule that is still recorded although the member that ran it has left.
 fn schedule(facts: &Facts) -> Option<Problem> {
     let schedule = facts.schedule.as_ref()?;
     let may_run_it = |id| {
@@ -118,7 +119,7 @@ fn schedule(facts: &Facts) -> Option<Problem> {
         duties.is_none_or(|duties| duties.iter().any(|it| it.id == DUTY))
     };
     let is_still_member = facts.members.iter().any(|member| member.shown.id == schedule.member);
-    // A machine that is off takes no backups, whatever its settings say.
+    // Count only online members, because an offline one cannot take backups even if configured to.
     if is_still_member || facts.answering().any(|member| may_run_it(member.shown.id)) {
         return None;
     }

@@ -1,4 +1,4 @@
-//! Grants and policies with a star, which their authors probably took for a wildcard.
+//! Detects grants and policies with a `*` that was probably meant as a wildcard.
 
 use super::{Problem, Problems};
 use althing_protocol::{Result, SYS, capsules::POLICIES, prefix::has_star};
@@ -7,7 +7,7 @@ use std::ops::Bound;
 
 pub(super) const ID: &str = "prefix-star";
 
-/// All readers of the house get the same text, so the problem names no path.
+/// Reports prefixes with a literal `*`. Paths are omitted, because all readers see the same status text.
 pub(super) async fn problems(realm: &Realm) -> Result<Problems> {
     let (view, (table, now_us)) = (realm.view(Freshness::Local).await?, realm.grants()?);
     let found = blocking(move || {
@@ -16,7 +16,7 @@ pub(super) async fn problems(realm: &Realm) -> Result<Problems> {
         let of_grants = grants.filter_map(|grant| str::from_utf8(&grant.prefix).ok());
         let policies = kv::below(&view, POLICIES)?;
         let mut prefixes = of_grants.chain(policies.iter().map(|(prefix, _)| prefix.as_str()));
-        // If a key has such a name, the star is meant.
+        // If an existing key matches the prefix, the literal `*` is intentional.
         let is_unused = |prefix: &str| {
             let page = view.scan(SYS, Bound::Unbounded, prefix.as_bytes(), 1, usize::MAX);
             page.is_ok_and(|page| page.pairs.is_empty())

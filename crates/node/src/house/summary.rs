@@ -1,4 +1,4 @@
-//! The two sentences at the top of the house.
+//! Generates the two-sentence summary of the cluster status.
 
 use super::{EffectKind, Facts, Machine, Quorum, counted, outlook};
 use crate::doctor::Finding;
@@ -6,8 +6,8 @@ use althing_context::words::{capital, count};
 use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
-/// Says whether anything needs attention. Some conditions are not problems, but still mean that the house is not
-/// healthy.
+/// Builds the headline on whether anything needs attention. Some conditions are not problems, but still rule out
+/// reporting the cluster as healthy.
 pub(super) fn sentence(
     problems: usize,
     warnings: &[Finding],
@@ -33,7 +33,7 @@ pub(super) fn sentence(
     }
 }
 
-/// How many machines agree, and what the next failure would cost.
+/// Describes how many machines agree, and the impact of one more failure.
 pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail: u64) -> String {
     let Quorum { voters, answering, needed } = quorum;
     if !facts.is_in_touch() {
@@ -83,7 +83,7 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
     }
 }
 
-/// Only a machine whose history was compared counts as agreeing.
+/// Describes how many voters agree, counting only those whose history was compared.
 fn agreement(facts: &Facts, voters: u64) -> String {
     let with = |wanted| facts.answering().filter(move |member| member.history() == wanted);
     let agreeing = with(Comparison::Same).filter(|member| member.is_voter()).count() as u64;
@@ -105,7 +105,7 @@ struct Worst {
     is_only_of_writes: bool,
 }
 
-/// The worst that the failure of one more machine would do.
+/// Returns the worst effect of one more machine failing.
 fn worst(facts: &Facts, machines: &[Machine]) -> Option<Worst> {
     let answers = |machine: &&Machine| facts.answering().any(|it| it.shown.id == machine.id);
     let firsts = machines

@@ -1,4 +1,4 @@
-//! Asks each member for the facts that only it knows: its store, its duties, and the problems of its own machine.
+//! Queries each member for its local status: storage, duties and machine-specific problems.
 
 use super::{Facts, Problem, capsules, duties, report::OF_ONE_MACHINE, votes};
 use crate::features::NodeFeatures;
@@ -18,11 +18,11 @@ use tokio::time::timeout;
 
 /// The request is a log index, and the response a [`MemberReport`]. Both are JSON.
 const TOPIC: &str = "house";
-/// How long the answers are cached. An open page reads the house every second.
+/// Cache TTL for member reports. An open dashboard polls the status every second.
 const ANSWER_CACHE_TTL: Duration = Duration::from_secs(2);
-/// If a member is too busy to answer, its last answer stays valid this long.
+/// How long a member's last report stays valid while it is too busy to respond.
 const ANSWERS_KEPT: Duration = Duration::from_secs(10);
-/// A member may wait a second for its checks before it answers.
+/// Response timeout. A member may wait up to a second for its own checks first.
 const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
 const ANSWER_WAIT_PATIENT: Duration = Duration::from_secs(10);
 
@@ -35,7 +35,7 @@ pub(crate) struct MemberReport {
     pub(super) needs: Vec<Problem>,
 }
 
-/// Answers the question of a member.
+/// Handles report requests from members.
 pub(super) struct Reporter(NodeFeatures);
 
 impl Reporter {
@@ -70,7 +70,7 @@ impl PeerService for Reporter {
     }
 }
 
-/// The last answers of the members.
+/// Cache of the latest member reports.
 #[derive(Default)]
 pub(super) struct Survey {
     asked: Option<Instant>,
@@ -78,7 +78,7 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// The reports of the members that answer, as they were a moment ago.
+    /// Returns recent, possibly cached reports from the responding members.
     pub(super) async fn lately(
         &mut self,
         realm: &Realm,
@@ -95,13 +95,13 @@ impl Survey {
     }
 }
 
-/// Fresh reports from the responding members, for a person who is about to act on them.
+/// Fetches uncached reports from the responding members, for when a user is about to act on them.
 pub(super) async fn now(realm: &Realm, facts: &Facts) -> BTreeMap<u64, MemberReport> {
     ask(realm, facts, ANSWER_WAIT_PATIENT).await
 }
 
 async fn ask(realm: &Realm, facts: &Facts, wait: Duration) -> BTreeMap<u64, MemberReport> {
-    // A single machine has no other to take over from. A member that is far behind would make every reader wait.
+    // A single-member realm has no failover to assess. Skip lagging members, which would delay every request.
     let members =
         facts.answering().filter(|it| facts.members.len() > 1 && votes::takes_entries(it));
     let ids = Vec::from_iter(members.map(|member| member.shown.id));

@@ -1,4 +1,4 @@
-//! Facts that this node could not read. The house is not well while one is unknown.
+//! Tracks status data that this node failed to read. The cluster is not reported as healthy while any is missing.
 
 use super::{Problem, words};
 use althing_protocol::Result;
@@ -7,12 +7,12 @@ use althing_protocol::Result;
 pub(crate) struct Unknown {
     /// The problems that depend on these facts, as in [`althing_context::ProblemReport::unknown`].
     pub(super) problem_ids: Vec<&'static str>,
-    /// The parts of the house, each with its error.
+    /// Each subsystem that could not be read, with its error.
     parts: Vec<(&'static str, String)>,
 }
 
 impl Unknown {
-    /// If `read` failed, records that for the `part` and its `problem_ids`, and returns empty facts.
+    /// Unwraps `read`. On error, marks `part` and its `problem_ids` as unknown and returns the default.
     pub(super) fn unless<T: Default>(
         &mut self,
         part: &'static str,
@@ -30,7 +30,7 @@ impl Unknown {
         self.parts.is_empty()
     }
 
-    /// One problem for all parts, because they usually fail for one reason.
+    /// Combines all read failures into one problem, because they usually share a cause.
     pub(super) fn problem(&self) -> Option<Problem> {
         let (_, reason) = self.parts.first()?;
         let parts: Vec<_> = self.parts.iter().map(|(part, _)| *part).collect();

@@ -1,11 +1,11 @@
-//! Whether the voters can still decide without some of them. An answer alone is no vote: a voter must also take
-//! entries, and reach the one that would lead.
+//! Determines whether a quorum survives the loss of some voters. Responding is not enough: a voter must also replicate
+//! entries and be able to reach the prospective leader.
 
 use super::{Facts, MemberFacts, machines::BEHIND_MAX};
 use althing_realm::Comparison;
 use std::collections::BTreeSet;
 
-/// The members that vote in the log. A member that is to vote counts only once it has caught up.
+/// The current voters. A member being promoted counts only once it has caught up.
 pub(super) struct Votes<'a> {
     facts: &'a Facts,
     voters: Vec<&'a MemberFacts>,
@@ -24,12 +24,13 @@ impl<'a> Votes<'a> {
         self.voters.len() / 2 + 1
     }
 
-    /// Whether a write may have been acknowledged with no other voter having it.
+    /// Returns whether `members` form a majority, and so may hold acknowledged writes that no other voter has.
     pub(super) fn are_a_majority(&self, members: &BTreeSet<u64>) -> bool {
         self.voters.iter().filter(|it| members.contains(&it.shown.id)).count() >= self.majority()
     }
 
-    /// Whether writes go on without the `absent` members. None if that depends on a connection that nobody has tried.
+    /// Returns whether writes can continue without the `absent` members, or `None` if that depends on an untested
+    /// connection.
     pub(super) fn go_on_without(&self, absent: &BTreeSet<u64>) -> Option<bool> {
         let mut left = self.voters.clone();
         left.retain(|voter| !absent.contains(&voter.shown.id) && takes_entries(voter));
@@ -44,9 +45,9 @@ impl<'a> Votes<'a> {
         (surely == perhaps).then_some(surely)
     }
 
-    /// How many voters may fail, whichever they are, before writes stop.
+    /// Returns how many arbitrary voters can fail without stopping writes.
     pub(super) fn spare(&self) -> u64 {
-        // A realm has few voters, so each set of them is tried, as the bits of a number.
+        // There are few voters, so enumerate all subsets as bitmasks.
         let absent = |bits: &u32| {
             let chosen = self.voters.iter().enumerate().filter(|(at, _)| bits >> at & 1 == 1);
             chosen.map(|(_, voter)| voter.shown.id).collect()
@@ -56,7 +57,7 @@ impl<'a> Votes<'a> {
         fatal.map(u32::count_ones).min().unwrap_or(0).saturating_sub(1).into()
     }
 
-    /// Whether two members that answer have a connection. Either one may have made it.
+    /// Returns whether two online members are connected, in either direction.
     fn meet(&self, one: &MemberFacts, other: &MemberFacts) -> Option<bool> {
         let ids = [one.shown.id, other.shown.id];
         let reaches = |from: &MemberFacts, to| {
@@ -71,7 +72,7 @@ impl<'a> Votes<'a> {
     }
 }
 
-/// The pairs of `members` that have tried to reach each other, and have both failed.
+/// Returns the pairs of `members` that failed to connect in both directions.
 pub(super) fn apart<'a>(members: &[&'a MemberFacts]) -> impl Iterator<Item = [&'a MemberFacts; 2]> {
     let pairs = members
         .iter()

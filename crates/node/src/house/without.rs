@@ -7,21 +7,21 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The machines to leave out.
+/// The machines whose failure to simulate.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WithoutInput {
-    /// Each by its name or its number.
+    /// Machine names or member ids.
     pub machines: Vec<String>,
 }
 
-/// The house without some machines. Machines that are offline now are assumed to stay offline.
+/// The predicted effect of losing some machines. Offline machines are assumed to stay offline.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "HouseOutlook")]
 pub struct Outlook {
-    /// The numbers of the machines that are left out.
+    /// Member ids of the machines assumed to fail.
     pub members: Vec<u64>,
-    /// Their names.
+    /// Names of the machines assumed to fail.
     pub names: Vec<String>,
     /// What would stop or be lost, the worst first. Empty if everything keeps working.
     pub effects: Vec<Effect>,

@@ -1,4 +1,4 @@
-//! The chunks, keys and results that an observer needs for its entries.
+//! Fetches the chunks, keys and results that an observer needs to apply entries.
 
 use super::{Observer, follow::Records};
 use althing_capsules::{GET_KEYS, Outside, limits::CHUNK_BYTES_MAX};
@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 /// The timeout for one node's response.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
-/// A stored chunk is a little larger than its plaintext.
+/// Response size limit. A stored chunk is slightly larger than its plaintext.
 const ANSWER_BYTES_MAX: usize = 2 * CHUNK_BYTES_MAX;
 
 impl Outside for Observer {
@@ -31,13 +31,13 @@ impl Outside for Observer {
 }
 
 impl Observer {
-    /// Some records with their results, from the entry `from` on.
+    /// Fetches a batch of log records with their results, starting at index `from`.
     pub(super) async fn results(&self, from: u64) -> Result<Vec<v1::LogRecord>> {
         self.first_answer(|node| results(node, from)).await
     }
 
-    /// Asks each node in turn. Returns `denied` only if a node reports that the grant for the keys is missing: that
-    /// error ends apply's wait permanently, which a revoked token must not do.
+    /// Tries each node in turn. Returns `denied` only if a node reports a missing grant for the realm keys. That error
+    /// makes apply give up permanently, which must not happen for a revoked token.
     async fn first_answer<'a, T, F: Future<Output = Result<T>>>(
         &'a self,
         ask: impl Fn(&'a Endpoint) -> F,
@@ -76,7 +76,7 @@ async fn results(node: &Endpoint, from: u64) -> Result<Vec<v1::LogRecord>> {
     Err(Error::unavailable(format!("entry {from}: the node has not run it yet")))
 }
 
-/// No other node would answer differently.
+/// Returns whether `error` reports a missing grant for the realm keys. Retrying on another node would not help.
 fn lacks_grant_for_keys(error: &Error) -> bool {
     released::missing_grant(error).is_some_and(|grant| grant.name == format!("{SYS}/{GET_KEYS}"))
 }

@@ -10,19 +10,19 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// A node that is silent this long is considered gone, because it sends something every five seconds.
+/// Read timeout. A live node sends data at least every five seconds.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// The delay before trying the next node.
 const PAUSE: Duration = Duration::from_millis(500);
-/// The most entries per append to the log.
+/// Maximum entries per log append.
 const BATCH_ENTRIES: usize = 1_024;
-/// The most entries on disk that have not run yet. Their signatures are checked in batches before they run, which is
-/// twice as fast as checking each alone.
+/// Maximum entries stored but not yet applied. Reading ahead allows batch signature verification, which is twice as
+/// fast.
 const AHEAD_MAX: u64 = 3 * BATCH_ENTRIES as u64;
 /// The maximum record size: the largest entry plus its surrounding fields.
 const RECORD_BYTES_MAX: u64 = 5 << 20;
 
-/// Reads until the realm stops.
+/// Replicates entries until the realm stops.
 pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
     for at in (0..observer.nodes.len()).cycle() {
         let (node, _) = &observer.nodes[at];
@@ -49,7 +49,7 @@ impl Observer {
     }
 }
 
-/// Reads from one node until it ends.
+/// Replicates entries from one node until its stream ends.
 async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) -> Result<()> {
     let has_results = realm.keeps().is_some();
     let mut body = match open(realm, node, has_results).await {
@@ -68,7 +68,7 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
     loop {
         let piece = timeout(SILENCE_MAX, body.next()).await;
         let piece = piece.map_err(|_| Error::unavailable("it has stopped sending"))??;
-        // An observer that has gone light asks anew, for the results too.
+        // After switching to light mode, reconnect to request the results too.
         let Some(piece) = piece.filter(|_| has_results == realm.keeps().is_some()) else {
             return Ok(());
         };
@@ -102,7 +102,7 @@ impl Records {
         let mut rest = &self.0[..];
         loop {
             let mut behind = rest;
-            // A length has ten bytes at most; with fewer, the rest of it may still come.
+            // A varint is at most ten bytes long, so a shorter buffer may just be incomplete.
             let length = match decode_varint(&mut behind) {
                 Ok(length) => length,
                 Err(_) if rest.len() < 10 => break,

@@ -1,4 +1,4 @@
-//! A directory for an observer.
+//! Creates an observer's data directory.
 
 use super::Observer;
 use crate::config::{Config, Overrides};
@@ -13,24 +13,24 @@ use std::path::PathBuf;
 /// The maximum size of a genesis, in bytes.
 const GENESIS_BYTES_MAX: usize = 1 << 20;
 
-/// How a machine begins to observe.
+/// Options for setting up an observer.
 #[derive(Debug)]
 pub struct ObserveOptions {
-    /// The data directory. It must be vacant, or belong to an observer of the same realm.
+    /// The data directory. It must be empty, missing, or belong to an observer of the same realm.
     pub dir: PathBuf,
-    /// Names the realm and its nodes, and gives access to them.
+    /// Access token, which also identifies the realm and its nodes.
     pub token: Token,
-    /// Settings, as `section.key` and a value. A directory that is made now keeps them.
+    /// Settings as `section.key` and value pairs. They are saved if the directory is newly created.
     pub settings: Vec<(String, String)>,
     /// Further overrides of the directory's config file.
     pub overrides: Overrides,
 }
 
-/// Makes this machine an observer of the token's realm, or gives an observer that is there a new token. Returns
-/// the configuration of its node.
+/// Sets this machine up as an observer of the token's realm, or replaces an existing observer's token. Returns the
+/// node's configuration.
 ///
 /// # Errors
-/// `conflict` when the directory holds something else; `unavailable` when no node of the token answers.
+/// `conflict` if the directory holds other data; `unavailable` if none of the token's nodes responds.
 pub async fn observe(options: ObserveOptions) -> Result<Config> {
     let ObserveOptions { dir, token, settings, mut overrides } = options;
     let access = token.read()?;

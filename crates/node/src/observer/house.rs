@@ -10,12 +10,12 @@ use tokio::time::{sleep, timeout};
 
 /// The delay before trying the next node.
 const PAUSE: Duration = Duration::from_secs(1);
-/// A node sends at least a comment every fifteen seconds.
+/// Read timeout. Nodes send a keep-alive comment at least every fifteen seconds.
 const SILENCE_MAX: Duration = Duration::from_secs(40);
 /// The maximum size of an event, in bytes.
 const EVENT_BYTES_MAX: usize = 4 << 20;
 
-/// Listens to one node after the other.
+/// Subscribes to status events, failing over from node to node.
 pub(super) async fn run(observer: Arc<Observer>) {
     loop {
         for (node, _) in observer.nodes_to_ask() {
@@ -47,7 +47,7 @@ async fn listen(observer: &Observer, node: &Endpoint) -> Result<()> {
     }
 }
 
-/// The house, if an event carries one.
+/// Parses the cluster status from a server-sent event, if present.
 fn house_in(event: &[u8]) -> Result<Option<House>> {
     let text = std::str::from_utf8(event).map_err(|error| Error::invalid(error.to_string()))?;
     let field = |name: &str| {
@@ -60,7 +60,7 @@ fn house_in(event: &[u8]) -> Result<Option<House>> {
 }
 
 impl Observer {
-    /// The house as a member reports it, with this observer's progress. None before the first report.
+    /// Returns the status last reported by a member, plus this observer's progress, or `None` before the first report.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
         let told = self.told.lock();
         Some(told.house.clone()?.read_along(&ObserverStatus {

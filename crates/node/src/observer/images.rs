@@ -1,11 +1,11 @@
-//! Fetches the images that entries run.
+//! Fetches the program images needed to apply entries.
 
 use super::Observer;
 use althing_protocol::{Error, Hash, Result, limits};
 use axum::body::Bytes;
 
 impl Observer {
-    /// A part of an image from `offset` on, and the image's size, from the first node that has it.
+    /// Fetches an image's size and the part starting at `offset`, from the first node that has it.
     pub(super) async fn image(&self, hash: &Hash, offset: u64) -> Result<(u64, Bytes)> {
         let part = self.ask_in_turn(move |node, _| async move {
             let mut body = node.get_from(&format!("/v1/images/{hash}"), offset).await?;

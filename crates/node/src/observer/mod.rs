@@ -7,8 +7,8 @@
 //!   contents chunks and keys that entries need
 //! ```
 //!
-//! The token names the realm, where its nodes are, and the keys that count. The node that is read from is not
-//! trusted: authors sign their instructions, and voters sign the results.
+//! The token specifies the realm, its nodes' addresses and the trusted keys. The source node is untrusted: authors sign
+//! their instructions, and voters sign the results.
 
 mod contents;
 mod follow;
@@ -40,24 +40,24 @@ const JSON_BYTES_MAX: usize = 64 << 10;
 
 /// The nodes that this observer reads from, and their latest reports.
 pub(crate) struct Observer {
-    /// In the order in which to ask them.
+    /// Upstream nodes, in order of preference.
     nodes: Vec<(Endpoint, Contact)>,
     told: Mutex<Upstream>,
 }
 
 #[derive(Default)]
 struct Upstream {
-    /// The index of the node that entries come from.
+    /// Index into `nodes` of the current replication source.
     source: Option<usize>,
     /// When a node last sent anything.
     heard: Option<Instant>,
-    /// Why the last try failed.
+    /// The error from the last failed attempt.
     trouble: Option<Error>,
     house: Option<House>,
     vouchers: Vouchers,
 }
 
-/// The answer of `GET /v1/head`.
+/// Response body of `GET /v1/head`.
 #[derive(Deserialize)]
 struct SignedHead {
     index: u64,
@@ -77,7 +77,7 @@ impl Observer {
     fn of(token: &Token) -> Result<Self> {
         let contacts = token.read()?.nodes().to_vec();
         let mut nodes: Vec<_> = Endpoint::of_token(token)?.into_iter().zip(contacts).collect();
-        // Each node's signature counts once, and the realm's own address is no further node.
+        // Drop the realm-wide address. It is not a separate node, and each node's signature must count only once.
         nodes.retain(|(_, contact)| !althing_client::is_authority_id(&contact.key));
         if nodes.is_empty() {
             return Err(Error::invalid(
@@ -87,7 +87,7 @@ impl Observer {
         Ok(Self { nodes, told: Mutex::default() })
     }
 
-    /// Gives an opening realm its sources of read indices, images and results.
+    /// Registers this observer as the realm's source of read indices, images and results.
     pub(crate) fn guide(self: &Arc<Self>, opening: &Opening) {
         let guide = Arc::clone(self);
         let images = Arc::clone(self);
@@ -108,7 +108,7 @@ impl Observer {
         );
     }
 
-    /// Reads until the returned set is dropped.
+    /// Spawns the observer's tasks, which run until the returned set is dropped.
     pub(crate) fn start(self: &Arc<Self>, realm: &Arc<Realm>) -> JoinSet<()> {
         let mut tasks = JoinSet::new();
         tasks.spawn(follow::run(Arc::clone(self), Arc::clone(realm)));
@@ -117,7 +117,7 @@ impl Observer {
         tasks
     }
 
-    /// The last entry that a node knows to be acknowledged.
+    /// Fetches the index of the latest acknowledged entry.
     async fn newest(&self) -> Result<u64> {
         let head = self.ask_in_turn(|node, contact| head(node, contact, "read=linearizable")).await;
         head.map(|head| head.index).map_err(|error| {
@@ -128,7 +128,7 @@ impl Observer {
         })
     }
 
-    /// The answer of the first node that has one, or else the error of the last node.
+    /// Tries each node in turn. Returns the first success, or the last error.
     async fn ask_in_turn<'a, T, F: Future<Output = Result<T>>>(
         &'a self,
         ask: impl Fn(&'a Endpoint, &'a Contact) -> F,
@@ -143,14 +143,14 @@ impl Observer {
         Err(failure)
     }
 
-    /// All nodes, the one that entries come from first.
+    /// Iterates over all nodes, starting with the current replication source.
     fn nodes_to_ask(&self) -> impl Iterator<Item = &(Endpoint, Contact)> {
         let first = self.told.lock().source.unwrap_or(0);
         self.nodes.iter().cycle().skip(first).take(self.nodes.len())
     }
 }
 
-/// The chains that a node signs at an entry.
+/// Fetches a node's signed chain hashes at an entry.
 async fn head(node: &Endpoint, contact: &Contact, asked: &str) -> Result<Head> {
     let told: SignedHead = json(node, &format!("/v1/head?{asked}")).await?;
     let head = Head {

@@ -1,4 +1,4 @@
-//! Fetches the whole state when the log does not reach back far enough.
+//! Fetches a full state snapshot when the required log entries are no longer retained.
 
 use super::{Observer, head, json};
 use althing_protocol::{Error, Head, Result, limits, v1};
@@ -7,7 +7,7 @@ use althing_realm::{Realm, blocking};
 use data_encoding::BASE64;
 use serde::Deserialize;
 
-/// The answer of `GET /v1/state`.
+/// Response body of `GET /v1/state`.
 #[derive(Deserialize)]
 struct Offered {
     file: String,
@@ -50,8 +50,8 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
     realm.take_state(file).await
 }
 
-/// Asks the other voters whether they had the same chains there. Those that do not answer do not count: the
-/// chains that they sign from then on are compared in any case.
+/// Checks the offered state's chain hashes against the other voters. Unresponsive voters are ignored, because their
+/// later signed heads are compared anyway.
 async fn confirm(observer: &Observer, offer: &Offer, at: usize) -> Result<()> {
     let applied = &offer.applied;
     let mut same = 1;

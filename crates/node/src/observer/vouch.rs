@@ -1,4 +1,4 @@
-//! Compares the chains that voters sign with those of this node.
+//! Verifies this node's hash chains against the heads signed by voters.
 
 use super::{Observer, head};
 use althing_protocol::{Head, PublicKey};
@@ -12,21 +12,21 @@ use tokio::time::sleep;
 /// The interval at which each voter is polled.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The heads of each voter that were compared.
+/// Per-voter results of comparing signed heads.
 #[derive(Default)]
 pub(super) struct Vouchers(BTreeMap<PublicKey, Voucher>);
 
 #[derive(Default)]
 struct Voucher {
-    /// Up to this entry it has the chains of this node.
+    /// Index up to which the voter's chains match this node's.
     agrees_to: u64,
-    /// The first head with other chains.
+    /// Index of the first mismatching head.
     differs_at: Option<u64>,
     /// A head that this node has not reached yet.
     ahead: Option<Head>,
 }
 
-/// Compares until the realm stops, and stops it when more than half of the voters have other chains.
+/// Compares heads until the realm stops. Stops the realm if a majority of voters disagrees with this node.
 pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
     while realm.stopped().is_none() {
         let asked = observer
@@ -50,7 +50,7 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
     }
 }
 
-/// Compares a voter's head with the chains here, which may have to be read from the disk.
+/// Compares a voter's head with the local chains, which may require a disk read.
 async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head: Head) {
     let applied = *realm.applied().borrow();
     let Some(head) = observer.told.lock().vouchers.due(voter, head, applied) else { return };
@@ -62,7 +62,7 @@ async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head
 }
 
 impl Vouchers {
-    /// The head of a voter to compare now. One that this node has not `applied` yet is kept for later.
+    /// Returns the voter's next head to compare. A head beyond `applied` is deferred.
     fn due(&mut self, voter: PublicKey, head: Head, applied: u64) -> Option<Head> {
         let voucher = self.0.entry(voter).or_default();
         // Keep the older head. Otherwise a node that always lags a little would never compare anything.
@@ -84,14 +84,14 @@ impl Vouchers {
         }
     }
 
-    /// The entry up to which more than half of `voters` vouch.
+    /// Returns the highest index confirmed by a majority of `voters`.
     pub(super) fn vouched_to(&self, voters: usize) -> u64 {
         let mut agreed: Vec<u64> = self.0.values().map(|voucher| voucher.agrees_to).collect();
         agreed.sort_unstable_by(|a, b| b.cmp(a));
         agreed.get(voters / 2).copied().unwrap_or(0)
     }
 
-    /// The entry at which more than half of `voters` differ.
+    /// Returns the index at which a majority of `voters` disagrees with this node, if any.
     fn refuted(&self, voters: usize) -> Option<u64> {
         let mut differ: Vec<u64> =
             self.0.values().filter_map(|voucher| voucher.differs_at).collect();
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn vouching_and_refuting_need_a_majority_of_voters() {
+    fn confirming_or_rejecting_the_local_chain_needs_a_majority() {
         let mut vouchers = Vouchers::default();
         let mut tell = |voter: u8, head: Head, applied: u64| {
             let voter = PublicKey([voter; 32]);
@@ -119,20 +119,20 @@ mod tests {
             }
             (vouchers.vouched_to(3), vouchers.refuted(3))
         };
-        // Entries before the state with which this node began say nothing.
+        // Heads from before this node's initial state are ignored.
         assert_eq!(tell(1, head(3, 2), 10), (0, None));
         assert_eq!(tell(1, head(10, 1), 10), (0, None));
         assert_eq!(tell(2, head(8, 1), 10), (8, None));
-        // It is ahead, and compared once this node is there.
+        // A head from a voter that is ahead is compared once this node catches up.
         assert_eq!(tell(3, head(12, 1), 10), (8, None));
         assert_eq!(tell(3, head(15, 1), 12), (10, None));
-        // One voter may lie.
+        // A single disagreeing voter is not enough, because it may be lying.
         assert_eq!(tell(1, head(11, 2), 12), (10, None));
         assert_eq!(tell(2, head(12, 2), 12), (10, Some(12)));
     }
 
     #[test]
-    fn a_voter_alone_decides() {
+    fn sole_voter_is_a_majority() {
         let mut vouchers = Vouchers::default();
         vouchers.add(PublicKey([1; 32]), head(3, 2), Some(head(3, 1)));
         assert_eq!((vouchers.vouched_to(1), vouchers.refuted(1)), (0, Some(3)));

@@ -1,7 +1,7 @@
 //! The addresses at which clients reach this node, and how they verify its identity.
 //!
-//! One port takes plain and encrypted connections. Plain ones are for this machine alone: the node never
-//! reads a token that crossed a network in the clear. A hub's `/push` takes no token, so it is open to all.
+//! One port accepts both plaintext and TLS. Plaintext is for local clients only: the node never reads a token that
+//! crossed a network unencrypted. A hub's `/push` does not use a token, so it is exempt.
 
 mod own;
 mod realm;
@@ -23,29 +23,29 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio_util::task::AbortOnDropHandle;
 
-/// The addresses and names of this node for clients, and its certificate.
+/// This node's client-facing addresses, host names and certificate.
 pub(crate) struct Reach {
     pub(crate) port: u16,
-    /// Names that a request may call this node by, in lower case.
+    /// Host names accepted in requests, in lower case.
     pub(crate) names: BTreeSet<String>,
-    /// `HOST:PORT` at which other machines reach this node by HTTPS; none when only this one reaches it.
+    /// `HOST:PORT` for remote HTTPS clients, or `None` if the node is only reachable locally.
     pub(crate) address: Option<String>,
     pub(crate) tls: Option<Arc<Tls>>,
     _renewal: Option<AbortOnDropHandle<()>>,
 }
 
-/// How a request came here.
+/// Properties of the connection that a request arrived on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Way {
     pub(crate) is_encrypted: bool,
     /// Whether the client runs on this machine.
     pub(crate) is_from_here: bool,
-    /// The address of this machine that was dialled.
+    /// The local address that the client connected to.
     pub(crate) local: IpAddr,
 }
 
 impl Reach {
-    /// For a node that listens at `listening`.
+    /// Sets up the names and certificate for a node bound to `listening`.
     pub(crate) fn open(
         dir: &Path,
         settings: &Settings,
@@ -55,7 +55,7 @@ impl Reach {
         let http = &settings.http;
         let own = own_addresses(listening.ip());
         let s3 = settings.s3.listen.0.map(|listen| listen.ip());
-        // One certificate serves both ports.
+        // The HTTP and S3 ports share one certificate.
         let is_encrypted = http.is_encrypted() || s3.is_some_and(|ip| !ip.is_loopback());
         let host = labels::host_name().map(|name| name.to_ascii_lowercase());
         // On loopback, the machine's network names are not needed.
@@ -76,7 +76,7 @@ impl Reach {
         Ok(Self { port: listening.port(), names, address, tls, _renewal })
     }
 
-    /// This node as the other members know it. None if only this machine reaches it.
+    /// Returns the listener details published to other members, or `None` if the node is only reachable locally.
     pub(crate) fn listener(
         &self,
         settings: &Settings,
@@ -98,7 +98,7 @@ impl Reach {
         })
     }
 
-    /// A URL of this node for a client that came this way.
+    /// Returns a URL for this node that works for the client on this connection.
     pub(crate) fn url(&self, way: &Way) -> String {
         match (&self.address, way.is_from_here) {
             (Some(address), false) => format!("https://{address}"),
@@ -119,7 +119,7 @@ impl Reach {
     }
 }
 
-/// Host and port of a header; the host in lower case, an IPv6 address without brackets.
+/// Splits a `Host` header into host and port. Lower-cases the host and strips IPv6 brackets.
 pub(crate) fn split(host: &str, standard: u16) -> Option<(String, u16)> {
     let (name, port) = match host.rsplit_once(':') {
         Some((name, digits)) if !host.ends_with(']') => {
@@ -191,20 +191,20 @@ fn address(
 pub(crate) mod tests {
     use super::*;
 
-    /// A node called `pi`.
+    /// Builds a fixture for a node named `pi`.
     pub(crate) fn reach(port: u16) -> Reach {
         let given = [Name { host: "pi.example.org".into(), port: None }];
         let names = names(Some("pi.fritz.box"), &given);
         Reach { port, names, address: None, tls: None, _renewal: None }
     }
 
-    /// A connection to this address.
+    /// Builds a fixture for a connection to `local`.
     pub(crate) fn way(local: &str, is_encrypted: bool) -> Way {
         Way { is_encrypted, is_from_here: true, local: local.parse().unwrap() }
     }
 
     #[test]
-    fn hosts_of_a_node_on_loopback() {
+    fn host_check_on_a_loopback_node() {
         let reach = reach(3000);
         let way = way("127.0.0.1", false);
         for own in
@@ -240,7 +240,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn hosts_of_a_node_that_others_reach() {
+    fn host_check_on_a_networked_node() {
         let reach = reach(3000);
         let way = way("192.168.1.4", true);
         for own in ["192.168.1.4:3000", "pi:3000", "Pi.Lan:3000", "pi.local", "pi.example.org:8443"]

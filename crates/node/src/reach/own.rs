@@ -1,7 +1,7 @@
-//! The certificate that a node makes for itself, and the authority behind it.
+//! Generates the node's own TLS certificate and the CA that signs it.
 //!
-//! A browser warns of the certificate until a person installs the authority's, or that of the realm. So the authority
-//! stays, and the certificate is made anew when the node's names change or its time runs out.
+//! Browsers show a warning until the user installs this CA or the realm's. The CA is therefore long-lived, and only the
+//! certificate is reissued when the node's names change or it nears expiry.
 
 use crate::data_dir;
 use althing_address::certificates::{
@@ -18,17 +18,17 @@ use std::net::IpAddr;
 use std::path::Path;
 
 const FORMAT: u32 = 1;
-/// Browsers refuse certificates that last longer, and those with an Ed25519 key.
+/// Certificate lifetime. Browsers reject longer lifetimes, as well as Ed25519 keys.
 const CERTIFICATE_S: u64 = 397 * DAY_S;
-/// A certificate with less time left is replaced.
+/// A certificate is renewed this long before it expires.
 const SPARE_S: u64 = 30 * DAY_S;
 
-/// A certificate for connections.
+/// A TLS leaf certificate and its key.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Leaf {
     pub(super) names: Vec<String>,
     expires_s: u64,
-    /// PEM, like the key.
+    /// PEM-encoded, as is `key`.
     pub(super) certificate: String,
     pub(super) key: String,
 }
@@ -51,7 +51,7 @@ pub(super) struct Own {
     /// The names in the certificate.
     names: Vec<String>,
     expires_s: u64,
-    /// PEM, like all that follow.
+    /// PEM-encoded, as are the keys and certificates below.
     pub(super) certificate: String,
     pub(super) key: String,
     pub(super) authority: Authority,
@@ -60,7 +60,7 @@ pub(super) struct Own {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Authority {
-    /// Names outside the home network that it may sign for.
+    /// Names outside the home network that this CA may sign for.
     names: Vec<String>,
     expires_s: u64,
     pub(super) certificate: String,
@@ -68,15 +68,15 @@ pub(super) struct Authority {
 }
 
 impl Own {
-    /// The certificate for `names`: the one in `path`, or a new one if that is missing, old, not yet valid or for
-    /// other names.
+    /// Loads the certificate from `path`, or issues a new one if it is missing, expiring, not yet valid or does not
+    /// match `names`.
     pub(super) fn load(path: &Path, names: &[String]) -> Result<Self> {
         let kept = match Self::read(path)? {
             Some(kept) if kept.names == names && is_valid(kept.expires_s) => return Ok(kept),
             kept => kept.map(|kept| kept.authority),
         };
         let authority = match kept.filter(|authority| authority.fits(names)) {
-            // Its key stays, so a browser that has installed the authority goes on trusting it.
+            // Reuse the CA key, so that browsers that installed the CA keep trusting it.
             Some(Authority { names, expires_s, key, .. }) if is_early(expires_s, AUTHORITY_S) => {
                 Authority::sign(names, &KeyPair::from_pem(&key).map_err(failed)?)?
             }
@@ -114,7 +114,7 @@ impl Own {
 }
 
 impl Authority {
-    /// A new certificate for `names`.
+    /// Issues a certificate for `names`.
     pub(super) fn issue(&self, names: &[String]) -> Result<Leaf> {
         let expires_s = now_s() + CERTIFICATE_S;
         let mut params = params("Althing", expires_s);
@@ -128,7 +128,7 @@ impl Authority {
         Ok(Leaf { names: names.to_vec(), expires_s, certificate, key: key.serialize_pem() })
     }
 
-    /// This authority's certificate in PEM, as the authority of the realm signs it.
+    /// Returns this CA's certificate in PEM, cross-signed by the realm's CA.
     pub(super) fn below(&self, realm: &althing_address::Authority) -> Result<String> {
         realm.vouch_for(self.params(), &self.key_pair()?)
     }
@@ -152,14 +152,14 @@ impl Authority {
         Ok(made)
     }
 
-    /// Whether it may vouch for `names`, for as long as a certificate lasts.
+    /// Returns whether this CA may sign `names` and will outlive a new certificate.
     fn fits(&self, names: &[String]) -> bool {
         let may = |name: &String| is_home(name) || self.names.contains(name);
         now_s() + CERTIFICATE_S < self.expires_s && names.iter().all(may)
     }
 
     fn params(&self) -> CertificateParams {
-        // People find it by this name among the authorities that they installed.
+        // Users see this name in their list of installed CAs.
         let host = crate::labels::host_name().unwrap_or_else(|| "this house".to_owned());
         let mut params = params(&format!("Althing at {host}"), self.expires_s);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_lasts_and_its_authority_lasts_longer() {
+    fn certificate_is_reused_and_its_ca_survives_reissue() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("tls.toml");
         let first = Own::load(&path, &names(&["192.168.1.7", "pi", "pi.lan"])).unwrap();
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_of_a_clock_that_was_ahead_are_replaced() {
+    fn future_dated_certificates_are_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("tls.toml");
         let names = names(&["pi.lan"]);

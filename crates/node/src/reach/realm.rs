@@ -1,7 +1,8 @@
 //! The node's certificates that chain to the realm's authority.
 //!
-//! A client refuses a whole certificate for one name that its authority may not vouch for. The node's first certificate has
-//! such names, like the bare host name. So the names of the home get a second one, and a name of the realm beyond home a third.
+//! Clients reject a certificate if any of its names violates the CA's name constraints. The node's main certificate has
+//! such names, like the bare host name. So home network names get a second certificate, and a public realm name gets a
+//! third.
 
 use super::own::{Authority, Leaf};
 use crate::data_dir;
@@ -13,7 +14,8 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 const FORMAT: u32 = 1;
 
-/// `DATA/tls-realm.toml`. A browser that was told to accept a certificate warns again of a new one, so they are kept.
+/// `DATA/tls-realm.toml`. Certificates are persisted because a browser exception does not carry over to a new
+/// certificate.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 struct Kept {
     format: u32,
@@ -22,7 +24,7 @@ struct Kept {
     leaves: Vec<Leaf>,
 }
 
-/// The certificates for a node with the names `own`, in a realm with the names `realm`.
+/// Loads or issues the certificates for the node's names `own` and the realm's names `realm`.
 pub(super) fn leaves(
     path: &Path,
     authority: &Authority,
@@ -30,7 +32,7 @@ pub(super) fn leaves(
     realm: &Names,
 ) -> Result<Vec<Leaf>> {
     let text = data_dir::unless_missing(fs::read_to_string(path), "read", path)?;
-    // Nobody has installed anything from this file, so one that cannot be read is replaced.
+    // Users never install these certificates, so an unreadable file can simply be replaced.
     let kept = text.and_then(|text| toml::from_str::<Kept>(&text).ok());
     let kept = kept.filter(|kept| kept.format == FORMAT && kept.issuer == authority.certificate);
     let kept = kept.unwrap_or_default();

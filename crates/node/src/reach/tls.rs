@@ -1,4 +1,4 @@
-//! Encrypted connections: the certificates in use, and the node's signature of each.
+//! Manages the active TLS certificates and the node's signature over each.
 
 use super::{own::Own, realm};
 use crate::{config::Http, data_dir};
@@ -21,12 +21,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(3_600);
 /// The certificates of this node.
 pub(crate) struct Tls {
     source: Source,
-    /// The realm as the node knew it last. Its lock lets one renewal run at a time.
+    /// The last known realm directory. The mutex also serialises renewals.
     directory: Mutex<Option<Directory>>,
     current: ArcSwap<Current>,
 }
 
-/// The owner's certificate if `http` names one, or else those in `dir` for `names`.
+/// Where certificates come from: the one configured in `http`, or else those generated in `dir` for `names`.
 struct Source {
     http: Http,
     dir: PathBuf,
@@ -42,18 +42,18 @@ pub(crate) struct Current {
     of_realm: Vec<Arc<Certified>>,
     /// Whether clients may dial a public address that a router forwards to this node.
     is_forwarded: bool,
-    /// The node's own authority in PEM; none with a certificate of the owner.
+    /// The node's CA certificate in PEM, or `None` if the owner supplied the certificate.
     pub(crate) authority: Option<String>,
 }
 
-/// One certificate, ready for connections.
+/// A certificate with its TLS server config.
 pub(crate) struct Certified {
     pub(crate) config: Arc<ServerConfig>,
-    /// In DER.
+    /// The DER-encoded certificate.
     pub(crate) certificate: CertificateDer<'static>,
     /// The node's signature, which proves that the certificate is its own.
     pub(crate) signature: [u8; 64],
-    /// The names for which it is chosen.
+    /// Host names for which this certificate is served.
     names: Vec<String>,
 }
 
@@ -79,7 +79,7 @@ impl Tls {
         self.reload();
     }
 
-    /// Takes a new certificate when there is one. Runs until it is dropped.
+    /// Reloads the certificates periodically until dropped.
     pub(super) async fn renew(self: Arc<Self>) {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -118,7 +118,7 @@ impl Source {
         let own = self.certified(&file, &(certificate + &authority.certificate), &key, names)?;
         let mut of_realm = Vec::new();
         if let Some(directory) = directory {
-            // The realm's authority ends the chain, so that a client whose token names it can recognise it.
+            // Append the realm's CA to the chain, so that clients whose token pins it can recognise it.
             let above = match &directory.authority {
                 Some(realm) => authority.below(realm)? + realm.certificate(),
                 None => authority.certificate.clone(),
@@ -132,7 +132,7 @@ impl Source {
         Ok(Current { own, of_realm, is_forwarded, authority: Some(authority.certificate) })
     }
 
-    /// `chain` and `key` are PEM from `file`.
+    /// Builds a server config from the PEM `chain` and `key`, which were read from `file`.
     fn certified(
         &self,
         file: &Path,
@@ -148,8 +148,8 @@ impl Source {
 }
 
 impl Current {
-    /// The certificate for a client that has asked for `name`. A client that dials an address asks for none, and then the
-    /// `local` address of its connection counts.
+    /// Selects a certificate by the SNI `name`. Clients that connect by IP address send no SNI, so the connection's
+    /// `local` address is used instead.
     pub(crate) fn choose(&self, name: Option<&str>, local: IpAddr) -> &Arc<Certified> {
         let wanted = match name {
             Some(name) => name.to_ascii_lowercase(),

@@ -1,4 +1,4 @@
-//! The time in which the node's certificate is valid.
+//! Reads the validity period of the node's certificate.
 
 use super::{Tls, own::Own};
 use crate::{config::Http, data_dir};
@@ -9,7 +9,7 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, RootCertStore, client::verify_server_cert_signed_by_trust_anchor};
 use std::{path::Path, time::Duration};
 
-/// The first and the last moment of a certificate, in seconds since the Unix epoch.
+/// A certificate's validity period, in seconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Validity {
     pub(crate) from_s: u64,
@@ -17,7 +17,7 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// rustls has no getter for the dates, but names them when it refuses a certificate for its age.
+    /// Extracts the dates from rustls verification errors, because rustls has no getter for them.
     fn of(certificate: &CertificateDer<'_>) -> Result<Self> {
         let unreadable = |why: &dyn std::fmt::Display| {
             Error::invalid(format!("certificate: its dates cannot be read: {why}"))
@@ -41,7 +41,7 @@ impl Validity {
         Ok(Self { from_s: limit_passed_at(0).unwrap_or(0), until_s })
     }
 
-    /// The validity of a stopped node's stored certificate, if it has one. Creates and renews nothing.
+    /// Reads the validity period of a stopped node's certificate, if any, without creating or renewing it.
     pub(crate) fn stored(dir: &Path, http: &Http) -> Result<Option<Self>> {
         let file = data_dir::tls(dir);
         if !http.certificate.as_os_str().is_empty() {
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_dates_of_a_certificate_are_read() {
+    fn reads_the_validity_period() {
         let mut params = rcgen::CertificateParams::default();
         params.not_before = rcgen::date_time_ymd(2026, 1, 1);
         params.not_after = rcgen::date_time_ymd(2026, 1, 2);

@@ -10,16 +10,16 @@ use althing_protocol::{Error, Result};
 use althing_realm::{Owner, Realm};
 use std::path::{Path, PathBuf};
 
-/// The result of the restore of a backup, or of its dry run.
+/// The result of restoring a backup, or of a dry run.
 #[derive(Clone, Debug)]
 pub struct RestoredBackup {
     /// The restored realm.
     pub unpacked: Unpacked,
-    /// The new place of the realm that was there before. None for a dry run, and if there was none.
+    /// Where the previous realm was moved to. `None` for a dry run, or if there was none.
     pub previous: Option<PathBuf>,
-    /// Whether the data directory is new, and has the settings of the backup.
+    /// Whether the data directory was newly created, with the backup's settings.
     pub is_new: bool,
-    /// Sentences about the settings that were left out.
+    /// Messages about settings that were not restored.
     pub notes: Vec<String>,
 }
 
@@ -46,10 +46,10 @@ pub fn restore_backup(dir: &Path, source: Source, purpose: Purpose) -> Result<Re
     make_directory(dir, |building| build(building, source, purpose)).map(|(_, restored)| restored)
 }
 
-/// A realm that was used is never replaced by another realm.
+/// Checks that restoring into `dir` would not overwrite a different realm that has been used.
 fn check_fits(dir: &Path, realm: &str) -> Result<()> {
     let folder = data_dir::realm(dir);
-    // A realm whose id is unreadable is damaged, and a restore is the remedy.
+    // Allow an unreadable realm id, because that is damage that a restore should fix.
     let used = || Realm::found_in(&folder).ok().flatten().filter(|_| folder.join("log").exists());
     let reason = if !dir.join(format!("{NODE_KEY}.key")).exists() {
         "is not empty, and belongs to no node".into()
@@ -64,7 +64,7 @@ fn check_fits(dir: &Path, realm: &str) -> Result<()> {
     Err(Error::conflict(format!("data directory {}: {reason}; {remedy}", dir.display())))
 }
 
-/// Fills the empty directory `dir`. The keys in the backup, if there are any, take the place of the new ones.
+/// Restores into the empty directory `dir`. Any keys in the backup replace the newly generated ones.
 fn build(dir: &Path, mut source: Source, purpose: Purpose) -> Result<RestoredBackup> {
     build_machine(dir, &[])?;
     let mut notes = Vec::new();
@@ -90,7 +90,7 @@ fn write_below(dir: &Path, path: &Path, bytes: &[u8]) -> Result<()> {
 }
 
 fn replace(dir: &Path, source: Source, purpose: Purpose) -> Result<RestoredBackup> {
-    // The realm's folder may be the thing that was lost.
+    // Recreate the realm folder in case it was lost.
     data_dir::make_private(&data_dir::realm(dir))?;
     let _lock = Lock::take(dir)?;
     purpose.check_replacing(dir)?;

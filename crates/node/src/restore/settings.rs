@@ -1,4 +1,4 @@
-//! The settings of a backup on a new machine.
+//! Adapts a backup's settings to a new machine.
 
 use crate::config::{Config, Overrides};
 use crate::data_dir;
@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// The settings as the backup has them, if the node runs with others.
+/// Where the backup's original config is saved if it had to be changed.
 const ORIGINAL: &str = "config/host.of-backup.toml";
 
 /// Writes the machine-independent settings over the defaults in `dir`. Returns a note about the other settings.
@@ -38,7 +38,7 @@ pub(super) fn restore(dir: &Path, original: Vec<u8>) -> Result<Option<String>> {
     Ok(Some(format!("{note}; {ORIGINAL} in the data directory has all old settings")))
 }
 
-/// Where the schedule in `settings` writes its backups.
+/// Returns the scheduled backup destination in `settings`.
 fn backup_place(settings: &[u8]) -> Option<String> {
     let table: Table = text_of(ORIGINAL, settings.to_vec()).ok()?.parse().ok()?;
     let to = table.get("backup")?.get("to")?.as_str()?;
@@ -50,9 +50,9 @@ fn is_of_old_machine(section: &str, key: &str, value: &Value) -> bool {
     let is_one_address =
         |address: SocketAddr| !address.ip().is_loopback() && !address.ip().is_unspecified();
     match (section, key) {
-        // The old node may still run. Retention and gc of this node would delete its backups and its chunks.
+        // The old node may still be running, and this node's retention and GC would delete its backups and chunks.
         ("backup", "to") | ("bucket", _) => true,
-        // A backup of this node must not vouch for those of the old one.
+        // This node's heartbeats must not mask failed backups on the old node.
         ("backup", "heartbeat") => true,
         (_, "listen") => text.parse().is_ok_and(is_one_address),
         ("peers", "advertise") | ("http", "certificate" | "certificate_key") => !text.is_empty(),

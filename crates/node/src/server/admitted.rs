@@ -1,4 +1,4 @@
-//! The node and the caller, for a route behind the guard.
+//! Extracts the host and the authenticated caller for a route handler.
 
 use crate::host::Host;
 use althing_operations::Caller;

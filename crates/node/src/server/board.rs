@@ -1,7 +1,7 @@
-//! Pictures and pages of this machine's plugins.
+//! Serves screen images and HTML pages from this machine's plugins.
 //!
-//! A plugin's HTML is untrusted, so it gets its own address and policy: a frame that runs no script and loads nothing.
-//! A frame sends no token, so the address contains a single-use ticket.
+//! Plugin HTML is untrusted, so it is served from its own URL into an iframe whose policy blocks scripts and external
+//! resources. An iframe cannot send a token, so the URL contains a single-use ticket.
 
 use super::{admitted::Admitted, refusal::Reply};
 use crate::{host::Host, house::required_grant};
@@ -20,18 +20,18 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Where frames find pages of plugins, without a token.
+/// URL prefix for plugin pages. Does not require a token.
 pub(super) const PAGES: &str = "/plugin-pages/";
 /// How long a ticket is valid.
 const TICKET_TTL: Duration = Duration::from_secs(60);
-/// Pages that wait for a frame. The oldest goes first, so that they stay within some megabytes.
+/// Maximum number of unredeemed tickets. The oldest is evicted first, limiting memory to a few megabytes.
 const TICKETS_MAX: usize = 16;
 
-/// A frame may show text, styles and pictures that it brings along. `sandbox` forbids the rest.
+/// Content security policy that allows only text, inline styles and embedded images. `sandbox` blocks the rest.
 const POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
     base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
 
-/// Pages that were rendered for a frame, each at an address that nobody can guess.
+/// Rendered pages waiting to be loaded by an iframe, each under an unguessable ticket.
 #[derive(Default)]
 pub(crate) struct Tickets(Mutex<VecDeque<Ticket>>);
 
@@ -74,7 +74,7 @@ struct PageInput {
 /// The address of a plugin's page.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PageOutput {
-    /// Path at this node that shows the page once, within a minute, without a token.
+    /// Single-use URL path for the page on this node. It is valid for a minute and needs no token.
     pub path: String,
 }
 

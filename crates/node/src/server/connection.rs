@@ -1,4 +1,4 @@
-//! One connection from its first byte on: plain or encrypted.
+//! Sets up a connection, detecting TLS or plaintext from its first byte.
 
 use crate::reach::{Certified, Tls, Way};
 use rustls::server::Acceptor;
@@ -12,14 +12,14 @@ use tokio_util::either::Either;
 /// The first byte of a TLS handshake. No HTTP request starts with it.
 const HANDSHAKE: u8 = 0x16;
 
-/// The connection under HTTP.
+/// The underlying TCP or TLS stream.
 pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
 
 /// An established connection.
 pub(super) struct Opened {
     pub(super) stream: Stream,
     pub(super) way: Way,
-    /// The certificate that the client has seen.
+    /// The certificate presented to the client.
     pub(super) shown: Option<Arc<Certified>>,
 }
 
@@ -41,10 +41,10 @@ pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<Ope
     Ok(Opened { stream, way: Way { is_encrypted: true, ..way }, shown: Some(shown) })
 }
 
-/// Where a plain connection comes from. A machine reaches each of its own addresses from that address.
+/// Describes a plaintext connection. A local client's source address equals the address it connected to.
 ///
 /// # Errors
-/// When the client has gone.
+/// If the client has disconnected.
 pub(super) fn way(stream: &TcpStream) -> io::Result<Way> {
     let ip = |address: SocketAddr| address.ip().to_canonical();
     let local = ip(stream.local_addr()?);

@@ -15,7 +15,7 @@ use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
 const PDF: &str = "application/pdf";
-/// The types that a browser may show. None of them runs as a page. A pattern would let in SVG and playlists.
+/// Content types that are safe to display inline. Listed explicitly, because a wildcard would allow SVG and playlists.
 const SHOWN_TYPES: &[&str] = &[
     PDF,
     "audio/aac",
@@ -46,13 +46,13 @@ const SHOWN_TYPES: &[&str] = &[
     "video/x-m4v",
     "video/x-matroska",
 ];
-/// In a tab, a browser builds a page around the file, and that page fetches the file again.
+/// Policy for media files. A browser tab wraps the file in a generated page, which must be able to fetch it again.
 const MEDIA_POLICY: &str = "sandbox allow-same-origin allow-downloads; default-src 'none'; media-src 'self'; \
     img-src 'self'; style-src 'unsafe-inline'";
-/// A sandbox switches off plugins, and some browsers count their PDF viewer as one.
+/// Policy for PDFs. Omits `sandbox`, which disables plugins, including some browsers' PDF viewers.
 const PDF_POLICY: &str = "default-src 'none'; object-src 'self'; style-src 'unsafe-inline'";
 
-/// How a browser is to treat the bytes.
+/// Response headers that control how a browser handles a download.
 struct Treatment {
     content_type: &'static str,
     disposition: &'static str,
@@ -64,7 +64,8 @@ impl Treatment {
         Self { content_type, disposition: "attachment", policy: SANDBOX }
     }
 
-    /// The stored type is never sent. Our page trusts the scripts of its origin, so no file may pass for a script.
+    /// Picks a safe content type instead of sending the stored one. The dashboard trusts same-origin scripts, so no
+    /// file may be served as a script.
     fn of_file(stored_type: &str, inline: bool) -> Self {
         let essence = stored_type.split(';').next().unwrap_or_default().trim();
         match SHOWN_TYPES.iter().copied().find(|known| known.eq_ignore_ascii_case(essence)) {
@@ -86,7 +87,7 @@ impl Treatment {
             (header::CONTENT_TYPE, self.content_type),
             (header::CONTENT_DISPOSITION, &disposition),
             (header::CONTENT_SECURITY_POLICY, self.policy),
-            // A link in a PDF must not carry the address away.
+            // Links in a PDF must not leak the ticket URL.
             (header::REFERRER_POLICY, "no-referrer"),
         ];
         (headers, response).into_response()

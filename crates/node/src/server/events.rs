@@ -8,7 +8,7 @@ use althing_protocol::{Error, Result};
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 
-/// The parameters: `program`, `from`, and any number of times `topic`.
+/// Query parameters: `program`, `from`, and the repeatable `topic`.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct EventsQuery {
     program: Option<String>,
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_of_events() {
+    fn parses_query_parameters() {
         let of = |text: &'static str| EventsQuery::read(&Uri::from_static(text));
         let given = of("/v1/events?topic=a&program=p&topic=b%26c&from=7").unwrap();
         let topics = vec!["a".to_owned(), "b&c".to_owned()];

@@ -1,4 +1,4 @@
-//! gRPC: the service of `althing-rpc` over the same host.
+//! Implements the `althing-rpc` gRPC service on the `Host` shared with HTTP.
 
 use crate::feed::{LogFeed, stream_of};
 use crate::host::{Host, head};
@@ -154,20 +154,20 @@ fn event_at(news: &News) -> Option<EventAt> {
     Some(EventAt { index: news.index, position: news.position, event: Some(event.clone()) })
 }
 
-/// The caller that the guard let in, and its message.
+/// Extracts the authenticated caller and the request message.
 fn admitted<T>(request: Request<T>) -> Result<(Caller, T), Status> {
     let missing = || Error::internal("caller: the request did not come through the guard");
     let caller = request.extensions().get::<Caller>().ok_or_else(|| to_status(&missing()))?.clone();
     Ok((caller, request.into_inner()))
 }
 
-/// An empty text is JSON's null.
+/// Parses JSON, treating an empty string as `null`.
 fn from_json<T: serde::de::DeserializeOwned>(field: &str, text: &str) -> Result<T> {
     let text = if text.is_empty() { "null" } else { text };
     super::http::from_json(field, text.as_bytes())
 }
 
-/// Submits one envelope. A refusal is an answer too.
+/// Submits one envelope. A rejection is returned in the reply.
 async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitReply {
     let head = head(&envelope);
     let (session, sequence) = head.as_ref().map_or((0, 0), |head| (head.session, head.sequence));
@@ -178,7 +178,7 @@ async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitR
     SubmitReply { session, sequence, ..reply }
 }
 
-/// Submits the incoming envelopes, a window at a time, and answers in order of arrival.
+/// Submits incoming envelopes with a bounded number in flight, and replies in arrival order.
 ///
 /// Each submission reserves a slot in the reply channel before it is read. So a client that does not read its replies
 /// gets backpressure, while submissions in flight always finish. All run in this task, so they reach the realm in

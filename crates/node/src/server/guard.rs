@@ -1,7 +1,7 @@
 //! Authenticates requests before they reach a route.
 //!
-//! Any web page can send requests to this node. Three checks keep it out: it has no token, its Origin is not ours, and
-//! a name that it points at this machine (DNS rebinding) is not one of our Hosts.
+//! Any web page can send requests to this node. Three checks block them: the token, the `Origin` header, and the `Host`
+//! header (against DNS rebinding).
 
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, push};
@@ -22,11 +22,11 @@ const OPEN_PATHS: [&str; 5] =
     ["/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE, identity::AUTHORITY];
 const GRPC: &str = "application/grpc";
 
-/// What happens to a request that is not refused.
+/// How to handle an accepted request.
 enum Admission {
-    /// It goes to its route, with a caller unless the route is open.
+    /// Forward the request to its route. The caller is `None` for public routes.
     Enters(Option<Caller>),
-    /// The guard answers it directly.
+    /// Respond directly, without routing.
     Answered(Response),
 }
 
@@ -73,14 +73,14 @@ fn admit(
     is_from_member: bool,
 ) -> Result<Admission, Refusal> {
     let path = request.uri().path();
-    // A push has no secret, and its signature names the realm. So any name of this machine will do.
+    // Skip the host check: a push contains no secret, and its signature is bound to the realm.
     if path == althing_spokes::PUSH {
         push::hub(host)?;
         check_origin(request.headers(), &host.reach, way)?;
         return Ok(Admission::Enters(None));
     }
     let authority = request.uri().authority().map(|authority| authority.as_str());
-    // Only a node on the network follows the names of its realm.
+    // Only a node that listens on the network tracks the realm's host names.
     let names = host.reach.address.as_ref().map(|_| &directory.names);
     check_host(request.headers(), authority, (&host.reach, names), way)?;
     if let Some(address) = encrypted_address(request, names, way) {
@@ -110,8 +110,8 @@ fn admit(
     Ok(Admission::Enters(Some(caller)))
 }
 
-/// Where to send a person who has typed the address of a page without `https://`. A program gets the refusal that
-/// explains itself, and so does a request with a token.
+/// Returns the HTTPS redirect target for a browser visit over plain HTTP. Other clients, and requests with a token, get
+/// an explanatory error instead.
 fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Option<String> {
     let headers = request.headers();
     let uri = request.uri();
@@ -119,7 +119,7 @@ fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Opt
     let is_visit = request.method() == Method::GET
         && (uri.path() == "/" || uri.path().starts_with(own_pages::PAGES))
         && !headers.contains_key(header::AUTHORIZATION);
-    // Also on this machine, a page at the realm's name works only if it is encrypted.
+    // The realm's host name requires HTTPS even for local clients.
     let needs_encryption = !way.is_encrypted && (!way.is_from_here || is_realm(host, names));
     let path = uri.path_and_query().filter(|_| is_visit && needs_encryption)?;
     Some(format!("https://{host}{path}"))
@@ -130,7 +130,7 @@ fn is_realm(host: &str, names: Option<&Names>) -> bool {
     names.zip(split(host, 443)).is_some_and(|(names, (host, _))| names.has(&host))
 }
 
-/// Others on the network may have read a request in the clear. So it is refused, even if it is right.
+/// Rejects remote plaintext requests, even valid ones, because they may have been intercepted.
 fn check_encrypted(reach: &Reach, way: &Way) -> Result<()> {
     if way.is_encrypted || way.is_from_here {
         return Ok(());
@@ -163,7 +163,7 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-/// HTTP/1 names the target in `Host`, HTTP/2 in the authority, and a client may send both.
+/// Validates the HTTP/1 `Host` header and the HTTP/2 authority. A client may send both.
 fn check_host(
     headers: &HeaderMap,
     authority: Option<&str>,
@@ -200,7 +200,7 @@ fn check_origin(headers: &HeaderMap, reach: &Reach, way: &Way) -> Result<()> {
     )))
 }
 
-/// The value of a header that must not be there twice.
+/// Returns a header's value, rejecting duplicates.
 fn only(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>> {
     let mut values = headers.get_all(&name).iter();
     let first = values.next();
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn origins() {
+    fn only_own_origins_are_accepted() {
         let check = |origin: &'static str, is_encrypted| {
             let way = way("192.168.1.4", is_encrypted);
             check_origin(&headers(&[(header::ORIGIN, origin)]), &reach(3000), &way).is_ok()
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn bearers() {
+    fn parses_bearer_tokens() {
         let of = |value| headers(&[(header::AUTHORIZATION, value)]);
         assert_eq!(bearer(&of("Bearer abc")), Some("abc"));
         assert_eq!(bearer(&of("bearer  abc ")), Some("abc"));

@@ -1,4 +1,4 @@
-//! HTTP: JSON in and out, and the table of all routes.
+//! The HTTP JSON API and route table.
 
 use super::{
     admitted::Admitted,
@@ -80,10 +80,10 @@ pub(crate) fn routes(host: Arc<Host>) -> Router<Arc<Host>> {
 pub(super) struct CallRequest {
     /// Name of the operation, like `query:kv.get.v1`.
     operation: String,
-    /// Its input. Default: no fields.
+    /// The operation's input. Defaults to an empty object.
     #[serde(default)]
     input: Value,
-    /// How fresh the answer must be.
+    /// How fresh the result must be.
     #[serde(default)]
     read: Freshness,
 }
@@ -100,8 +100,8 @@ struct CallParameters {
     read: Option<String>,
 }
 
-/// `POST /v1/call/{operation}`: the body is the input, the answer is the output. So a document can have the input
-/// and output of each operation.
+/// `POST /v1/call/{operation}`: the request body is the input, and the response is the output. A path per operation
+/// lets an API document give each its own schemas.
 async fn call_operation(
     Admitted { host, caller }: Admitted,
     operation: Result<Path<String>, PathRejection>,
@@ -121,7 +121,7 @@ async fn call_operation(
     Ok(Json(host.call(caller, &operation, input.into(), read).await?))
 }
 
-/// Instructions that their author signed.
+/// Instructions signed by their author.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SubmitRequest {
@@ -139,7 +139,7 @@ async fn submit(
     let says_so = headers
         .get(header::CONTENT_TYPE)
         .is_some_and(|kind| kind.as_bytes().starts_with(b"application/json"));
-    // An envelope begins with the tag of its first field, which is no brace.
+    // A protobuf envelope starts with a field tag, which is never `{`.
     let is_json = says_so || body.trim_ascii_start().starts_with(b"{");
     let bytes = if is_json {
         let request: SubmitRequest = from_json("body", &body)?;
@@ -156,7 +156,7 @@ async fn submit(
     Ok(Json(json!({ "outcomes": shown })))
 }
 
-/// A client whose connection breaks before the first event has no id yet. This header tells it where to resume.
+/// Adds the applied index as a header, so that a client can resume if it is disconnected before receiving an event id.
 async fn add_index_header(State(host): State<Arc<Host>>, request: Request, next: Next) -> Response {
     let index = *host.realm.applied().borrow();
     let mut response = next.run(request).await;

@@ -1,4 +1,4 @@
-//! The identity of this node, for clients that have not shown a token yet.
+//! Serves this node's identity to unauthenticated clients.
 
 use super::refusal::Reply;
 use crate::host::Host;
@@ -15,20 +15,20 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
 
-/// The node's signed proof that its certificate is its own.
+/// Route for the node's signed proof that it owns its certificate.
 pub(super) const IDENTITY: &str = "/v1/identity";
-/// The certificate that vouches for this node alone.
+/// Route for the certificate that covers only this node.
 pub(super) const CERTIFICATE: &str = "/v1/certificate";
-/// The certificate that vouches for all members.
+/// Route for the CA certificate that covers all members.
 pub(super) const AUTHORITY: &str = "/v1/authority";
-/// Released command lines read no more than 4 KiB of an identity.
+/// Maximum members listed, because released CLI versions read at most 4 KiB of the response.
 const MEMBERS_MAX: usize = 12;
 
 /// The certificate of a request's connection. None if it is not encrypted.
 #[derive(Clone)]
 pub(super) struct Shown(pub(super) Option<Arc<Certified>>);
 
-/// The answer of `GET /v1/identity`. A node without TLS leaves out the facts of its certificate.
+/// The response to `GET /v1/identity`. A node without TLS omits the certificate fields.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Identity {
     /// The realm's id.
@@ -44,13 +44,13 @@ pub struct Identity {
     /// The node's signature for the certificate, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
-    /// Whether the node made the certificate.
+    /// Whether the node generated the certificate itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_self_made: Option<bool>,
     /// The address of the whole realm.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub realm_url: Option<String>,
-    /// The value by which a token names the realm's authority, if there is one.
+    /// The id that tokens use for the realm's certificate authority, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authority_id: Option<String>,
     /// The members that listen on the network, voters first.
@@ -58,7 +58,7 @@ pub struct Identity {
     pub members: Vec<IdentityMember>,
 }
 
-/// A member that a client can move to.
+/// A member that a client can fail over to.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct IdentityMember {
     /// Its public key.

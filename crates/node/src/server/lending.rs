@@ -1,4 +1,4 @@
-//! The chunks and keys for observers that run the entries of contracts with capsules.
+//! Serves chunks and realm keys to observers, which need them to replay contracts that read capsules.
 
 use super::{admitted::Admitted, refusal::Reply};
 use crate::host::Host;
@@ -7,7 +7,7 @@ use althing_operations::{Authority, Caller, Freshness};
 use althing_protocol::{Error, RequiredGrant, Result, SYS};
 use axum::extract::Path;
 
-/// Some chunks are stored unencrypted, and the keys decrypt all others. So both need a grant that covers every path.
+/// Requires a grant covering every path, because some chunks are stored unencrypted and the keys decrypt all others.
 async fn check(host: &Host, caller: &Caller) -> Result<()> {
     if host.realm.observes() {
         return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));

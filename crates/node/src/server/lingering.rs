@@ -1,14 +1,15 @@
-//! The body of a request, as a stream for capsules.
+//! Adapts a request body into a capsule upload stream.
 
 use althing_protocol::Error;
 use axum::body::{Body, BodyDataStream};
 use futures::{StreamExt, TryStreamExt, future, stream};
 use std::time::Duration;
 
-/// After a refusal, the node reads the rest of the body for this long.
+/// How long to keep draining the body of a rejected request.
 const LINGER: Duration = Duration::from_secs(2);
 
-/// A body that is drained after a refusal. Closing a socket with unread bytes would lose the error response.
+/// A request body that is drained if the request is rejected. Closing a socket with unread data would lose the error
+/// response.
 pub(super) struct Lingering(Option<BodyDataStream>);
 
 impl Lingering {

@@ -1,9 +1,8 @@
-//! The stream that an open page reads. It says when the page should ask again.
+//! The dashboard's event stream, which tells it when to refresh.
 //!
-//! A browser opens only six connections to one address without TLS, so a page gets all its news here.
-//! The stream carries the whole house, because the house is small. Of the log, it carries only the last
-//! index, a few times a second at most. The page asks for the entries that it shows. Of the readings, it
-//! carries all at the beginning, and then once a second those that changed.
+//! Without TLS, browsers allow only six connections per host, so all updates share one stream. The cluster status is
+//! small and is sent in full. For the log, only the latest index is sent, at most a few times a second, and the
+//! dashboard fetches the entries it displays. All readings are sent on connect, followed by changes once a second.
 
 use super::{admitted::Admitted, refusal};
 use crate::admission::Permit;
@@ -25,7 +24,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep_until};
 
-/// How often to poll the house and the readings, and to check that the reader is still authorised.
+/// How often to poll the status and readings, and to recheck the client's authorisation.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum interval between log events.
 const LOG_PAUSE: Duration = Duration::from_millis(250);
@@ -56,7 +55,7 @@ fn last_index(headers: &HeaderMap) -> Result<Option<u64>> {
     })
 }
 
-/// Why the stream ends. An event named `error` would look like a broken connection to a browser.
+/// Builds the final error event. It is not named `error`, which browsers use for broken connections.
 fn refused(error: &Error) -> Event {
     Event::default().event("refused").data(error.to_json().to_string())
 }
@@ -67,11 +66,11 @@ struct Live {
     applied: watch::Receiver<u64>,
     looks: Interval,
     readings: Feed,
-    /// The last revision of the house that was sent; 0 for none.
+    /// The last status revision sent, or 0 for none.
     house: u64,
     /// The last index that was sent.
     told: u64,
-    /// Whether the reader does not know yet how far the log is.
+    /// Whether the client has yet to receive the current log index.
     is_new: bool,
     /// The earliest time for the next log event.
     log_from: Instant,
@@ -103,7 +102,7 @@ impl Live {
         })
     }
 
-    /// The next event; an error is the last one.
+    /// Returns the next event. An error ends the stream.
     async fn next(&mut self) -> Result<Option<Event>> {
         loop {
             if let Some(event) = self.ready.pop_front() {

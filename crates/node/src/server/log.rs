@@ -30,7 +30,7 @@ struct LogParameters {
     /// Raw records, for observers.
     #[serde(default, deserialize_with = "flag")]
     bytes: bool,
-    /// With the results, for observers that run nothing.
+    /// Include results, for light observers that do not execute entries.
     #[serde(default, deserialize_with = "flag")]
     results: bool,
 }
@@ -65,7 +65,7 @@ async fn next_line(feed: &mut LogFeed) -> Result<Option<Value>> {
     shown.map_err(|error| Error::internal(format!("showing an entry: {error}")))
 }
 
-/// `follow`, `follow=true` or `follow=1`.
+/// Deserialises a boolean query parameter, such as `follow`, `follow=true` or `follow=1`.
 fn flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     match String::deserialize(deserializer)?.as_str() {
         "" | "true" | "1" => Ok(true),
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_of_the_log() {
+    fn parses_query_parameters() {
         let of = |text: &'static str| parameters::<LogParameters>(&Uri::from_static(text));
         let given = of("/v1/log?from=7&limit=2&follow").unwrap();
         assert_eq!((given.from, given.limit, given.follow), (7, Some(2), true));

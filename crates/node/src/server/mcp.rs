@@ -1,4 +1,4 @@
-//! `POST /mcp`: the tools for assistants. The guard has admitted the request.
+//! `POST /mcp`: MCP tools for AI assistants. Requests are already authenticated.
 
 use super::{admitted::Admitted, http::read_body, refusal::Reply};
 use althing_mcp::Server;
@@ -10,7 +10,7 @@ use axum::response::Response;
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-/// Each request gets a server of its own, so no request can act for the caller of another one.
+/// Creates a separate MCP server per request, so that a request can never act as another request's caller.
 pub(super) async fn serve(admitted: Admitted, request: Request) -> Reply<Response> {
     let (head, body) = request.into_parts();
     let request = Request::from_parts(head, Body::from(read_body(&admitted.host, body).await?));

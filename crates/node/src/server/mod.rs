@@ -46,19 +46,19 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tower::util::MapRequest;
 
-/// The most concurrent streams per HTTP/2 connection.
+/// Maximum concurrent streams per HTTP/2 connection.
 const HTTP2_STREAMS_MAX: u32 = 512;
 /// The maximum size of a request's headers, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 /// The HTTP/2 keep-alive interval.
 const HTTP2_PING: Duration = Duration::from_secs(30);
-/// A listener that cannot accept (too many open files) tries again after this.
+/// Retry delay after `accept` fails, for example with too many open files.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 /// The response to a connection over the limit.
 const FULL: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\
     content-length: 0\r\n\r\n";
 
-/// Serves until the node stops, then waits for requests under way.
+/// Serves until shutdown, then waits for in-flight requests.
 pub(crate) async fn run(listener: TcpListener, s3: Option<TcpListener>, host: Arc<Host>) {
     let s3 = OptionFuture::from(s3.map(|listener| s3::run(listener, &host)));
     tokio::join!(accept(listener, router(&host), &host), s3);
@@ -140,8 +140,8 @@ fn refuse(mut stream: TcpStream) {
     });
 }
 
-/// Serves one connection. One that has not sent a whole first request in time is closed: the
-/// builder's own timeout begins only once it is known which HTTP is spoken.
+/// Serves one connection, closing it if the first request does not arrive in time. The builder's own timeout starts
+/// only after the HTTP version is detected.
 async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher) {
     let _ = stream.set_nodelay(true);
     let head_timeout = Duration::from_millis(host.settings.http.head_timeout_ms);
@@ -156,7 +156,7 @@ async fn serve(host: &Host, router: Router, stream: TcpStream, watcher: Watcher)
     let noted = Arc::clone(&asked);
     let note = move |mut request: Request<_>| {
         noted.store(true, Ordering::Relaxed);
-        // The guard needs to know how the request came.
+        // Pass the connection details to the authentication middleware.
         request.extensions_mut().insert(way);
         if request.uri().path() == identity::IDENTITY {
             request.extensions_mut().insert(identity::Shown(shown.clone()));

@@ -1,7 +1,7 @@
-//! Pages of the machine's owner: the files of `DATA/pages`, and the client for them.
+//! Serves the owner's custom pages from `DATA/pages`, along with their JavaScript client.
 //!
-//! A script here runs in the origin of the node's page, with the visitor's token. So the files come only from
-//! the data directory, whose writers have the token of this machine anyway. No grant can put a file here.
+//! Their scripts run in the dashboard's origin with the visitor's token. Files are therefore served only from the data
+//! directory, since anyone who can write there already has this machine's token. No grant allows adding files.
 
 use super::{page, refusal::Reply};
 use crate::host::Host;
@@ -18,7 +18,7 @@ use tokio_util::codec::{BytesCodec, FramedRead};
 /// The URL prefix of these pages.
 pub(super) const PAGES: &str = "/pages/";
 
-/// The module `althing/page` of the SDK for JavaScript. So a page needs no bundler.
+/// The JavaScript SDK's `althing/page` module, served so that pages do not need a bundler.
 const CLIENT: [(&str, &str); 2] = [
     ("althing/index.js", include_str!("../../../../sdk/js/src/page/index.js")),
     ("althing/error.js", include_str!("../../../../sdk/js/src/page/error.js")),
@@ -43,10 +43,10 @@ async fn answer(folder: &Path, name: &str, uri: &Uri) -> Option<Response> {
             let path = folder.join(name);
             let kind = fs::metadata(&path).await.ok()?;
             if kind.is_dir() && !uri.path().ends_with('/') {
-                // Without the slash, the relative addresses of the page would lead elsewhere.
+                // Add a trailing slash so that the page's relative URLs resolve correctly.
                 return Some(Redirect::temporary(&format!("{}/", uri.path())).into_response());
             }
-            // A named pipe would hold a thread for ever.
+            // Open only regular files, because a named pipe would block a thread forever.
             let file = fs::File::open(kind.is_file().then_some(path)?).await.ok()?;
             Body::from_stream(FramedRead::new(file, BytesCodec::new()))
         }
@@ -54,7 +54,8 @@ async fn answer(folder: &Path, name: &str, uri: &Uri) -> Option<Response> {
     Some((page::HEADERS, [(header::CONTENT_TYPE, page::kind_of(name))], body).into_response())
 }
 
-/// The file that an address names. A part with a dot in front could leave the folder, or be `.git`.
+/// Maps a URL path to a file name. Rejects segments that start with a dot, which could escape the folder or expose
+/// `.git`.
 fn name_in(path: &str) -> Option<String> {
     let mut name = percent_decode_str(path.strip_prefix(PAGES)?).decode_utf8().ok()?.into_owned();
     if name.is_empty() || name.ends_with('/') {
@@ -68,7 +69,7 @@ mod tests {
     use super::name_in;
 
     #[test]
-    fn an_address_stays_in_the_folder() {
+    fn url_path_cannot_escape_the_folder() {
         for (path, name) in [
             ("/pages/notes/", Some("notes/index.html")),
             ("/pages/notes/a%20b.js", Some("notes/a b.js")),

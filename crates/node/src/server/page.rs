@@ -1,7 +1,7 @@
-//! The page: files that the build embedded, for everybody who may reach this port.
+//! Serves the embedded dashboard files without authentication.
 //!
-//! The files hold no secret and nothing of the realm, so they need no token. The page asks for its data
-//! like every other client, with the token that a person gave this browser.
+//! The files contain no secrets or realm data. The dashboard fetches its data like any other client, using the token
+//! stored in the browser.
 
 use super::refusal::Reply;
 use crate::host::Host;
@@ -12,19 +12,20 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
-/// Where the files are that the page loads.
+/// URL prefix for the dashboard's assets.
 pub(super) const ASSETS: &str = "/assets/";
-/// The service worker, which opens the page while its machine is dead. It controls only the paths beside and below it.
+/// Path of the service worker, which loads the dashboard while its node is down. A service worker's scope is limited to
+/// its own directory.
 pub(super) const WORKER: &str = "/sw.js";
-/// Describes the icon on a phone's home screen.
+/// Path of the web app manifest, which defines the home screen icon.
 pub(super) const MANIFEST: &str = "/manifest.webmanifest";
 
-/// A file of the page.
+/// An embedded dashboard file.
 struct File {
     path: &'static str,
     bytes: &'static [u8],
     gzip: Option<&'static [u8]>,
-    /// Whether its name changes with its content, so that a browser may keep it for good.
+    /// Whether the file name is content-hashed, so that browsers can cache it forever.
     is_hashed: bool,
 }
 
@@ -35,7 +36,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
     font-src 'self'; frame-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'; connect-src 'self'";
 
-/// Headers of every file.
+/// Response headers sent with every file.
 pub(super) const HEADERS: [(HeaderName, &str); 5] = [
     (header::CONTENT_SECURITY_POLICY, POLICY),
     (header::REFERRER_POLICY, "no-referrer"),
@@ -56,13 +57,13 @@ pub(super) async fn file(
     Ok(file.answer(&asked, &policy(&host)))
 }
 
-/// The page may also send its requests to the other members, and play their videos.
+/// Builds the content security policy, which also allows requests to other members and playing their videos.
 fn policy(host: &Host) -> String {
     let members = member_sources(host);
     format!("{POLICY}{members}; media-src 'self'{members}")
 }
 
-/// The origins of the members, each after a space.
+/// Returns the members' origins, each preceded by a space.
 fn member_sources(host: &Host) -> String {
     if host.reach.address.is_none() {
         return String::new();
@@ -70,13 +71,13 @@ fn member_sources(host: &Host) -> String {
     let address = &host.features.address;
     let directory = address.directory();
     let urls = directory.members.iter().map(Member::url).chain(address.url());
-    // A policy has no way to name an address of IPv6.
+    // CSP source lists cannot express IPv6 addresses.
     urls.filter(|url| !url.contains('[')).fold(String::new(), |sources, url| sources + " " + &url)
 }
 
 impl File {
     fn answer(&self, asked: &HeaderMap, policy: &str) -> Response {
-        // A browser that caches the page may cache its policy too.
+        // Include the policy in the ETag, because browsers may cache it with the page.
         let hash = blake3::Hasher::new().update(self.bytes).update(policy.as_bytes()).finalize();
         // A weak ETag, because the compressed bytes differ.
         let tag = format!("W/\"{}\"", &hash.to_hex()[..16]);
@@ -110,7 +111,7 @@ pub(super) fn kind_of(path: &str) -> &'static str {
     }
 }
 
-/// The items of a header that is a list.
+/// Iterates over the items of a comma-separated header.
 fn values(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
     let texts = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
     texts.flat_map(|text| text.split(',')).map(str::trim)
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn gzip_is_for_clients_that_take_it() {
+    fn gzip_is_used_only_if_the_client_accepts_it() {
         for (value, takes) in [
             ("gzip", true),
             ("br, GZIP;q=0.5", true),
@@ -165,7 +166,7 @@ mod tests {
         let known = file("/", false).answer(&again, POLICY);
         assert_eq!(known.status(), StatusCode::NOT_MODIFIED);
         assert!(!known.headers().contains_key(header::CONTENT_ENCODING));
-        // A browser takes the policy from this answer too.
+        // Browsers also update the policy from a 304 response.
         let any = asking(header::IF_NONE_MATCH, "*");
         let known = file("/", false).answer(&any, "with members");
         assert_eq!(known.headers()[header::CONTENT_SECURITY_POLICY], "with members");

@@ -1,4 +1,5 @@
-//! `/push`: the one path that takes no token and no TLS. Spokes sign each push, and the hub signs each answer.
+//! `/push`: the only route that requires neither a token nor TLS. Spokes sign each push, and the hub signs each
+//! response.
 
 use super::lingering::Lingering;
 use super::refusal::{Refusal, Reply};
@@ -15,7 +16,7 @@ use std::time::Duration;
 /// The hub of this node.
 ///
 /// # Errors
-/// `not-found` when the owner has not made this node a hub.
+/// `not-found` if this node is not configured as a hub.
 pub(super) fn hub(host: &Host) -> Result<&Arc<Hub>> {
     host.features.spokes.hub().ok_or_else(|| {
         Error::not_found(

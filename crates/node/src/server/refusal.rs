@@ -5,10 +5,10 @@ use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
-/// The answer of a route.
+/// Result type for route handlers.
 pub(super) type Reply<T> = Result<T, Refusal>;
 
-/// An error on its way out, as [`Error::to_json`] writes it.
+/// An HTTP error response, serialised with [`Error::to_json`].
 #[derive(Debug)]
 pub(crate) struct Refusal {
     pub(super) error: Error,
@@ -16,7 +16,7 @@ pub(crate) struct Refusal {
 }
 
 impl Refusal {
-    /// An error whose status says more than its kind does.
+    /// Creates an error response with a more specific status than its kind implies.
     pub(crate) fn with_status(error: Error, status: StatusCode) -> Self {
         Self { error, status }
     }

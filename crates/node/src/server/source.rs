@@ -1,6 +1,6 @@
 //! The files and streams for observers: the raw log, the state, images, and this node's signatures.
 //!
-//! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
+//! All routes use `GET`, so any download tool can mirror a realm.
 
 use super::http::parameters;
 use super::{admitted::Admitted, refusal::Reply};
@@ -30,13 +30,13 @@ pub(super) async fn genesis(Admitted { host, caller }: Admitted) -> Reply<Respon
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct HeadParameters {
-    /// The entry; the newest one if absent.
+    /// Entry index. Defaults to the latest.
     at: Option<u64>,
     /// `linearizable`, for a head that covers everything acknowledged so far.
     read: Option<String>,
 }
 
-/// The chains after an entry, signed by this node.
+/// Returns the chain hashes after an entry, signed by this node.
 pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply<Json<Value>> {
     let asked: HeadParameters = parameters(&uri)?;
     host.allow_log(&caller)?;
@@ -65,7 +65,7 @@ pub(super) async fn head(Admitted { host, caller }: Admitted, uri: Uri) -> Reply
     })))
 }
 
-/// Offers a file with the current state, and this node's signature of it. Each request keeps the file for a while.
+/// Offers a state snapshot file signed by this node. Each request extends the file's lifetime.
 pub(super) async fn offer(Admitted { host, caller }: Admitted) -> Reply<Json<Value>> {
     host.allow_log(&caller)?;
     let (outgoing, signature) = host.realm.offer_state().await?;

@@ -1,6 +1,6 @@
-//! Uploads to a node whose realm is not open yet, because it waits for an image that no node has.
+//! Accepts uploads while the realm cannot open because an image is missing on every node.
 //!
-//! The command that helps is `althing deploy`, which sends the image first. It speaks gRPC.
+//! `althing deploy` resolves this, since it uploads the image first. It uses gRPC.
 
 use super::{
     ACCEPT_RETRY, builder, connection,
@@ -28,7 +28,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 /// The timeout for a request's headers.
 const HEAD_WAIT: Duration = Duration::from_secs(10);
-/// How long callers are asked to wait, in milliseconds.
+/// Retry delay suggested to callers, in milliseconds.
 const RETRY_MS: u64 = 1_000;
 
 /// Serves until it is dropped, which ends its connections.
@@ -60,11 +60,11 @@ pub(crate) async fn serve(listener: &TcpListener, room: Room) -> Infallible {
     }
 }
 
-/// Where callers wait for the realm.
+/// The minimal gRPC service that runs until the realm opens.
 pub(crate) struct Room {
     pub(crate) callers: Arc<Callers>,
     pub(crate) uploads: Uploads,
-    /// The image that the realm waits for.
+    /// Hash of the missing image.
     pub(crate) image: Hash,
 }
 

@@ -46,8 +46,8 @@ pub(super) async fn watch(
     Ok(respond(watcher, |error| refused("refused", error).into()))
 }
 
-/// Where to begin. The id of an event is INDEX.POSITION, and a browser that connects again sends the last
-/// one that it got.
+/// Determines the start position. Event ids have the form `INDEX.POSITION`, and a reconnecting browser sends the last
+/// one it received.
 pub(super) fn start(headers: &HeaderMap, from: Option<u64>) -> Result<Start> {
     let Some(id) = headers.get(LAST_EVENT_ID) else {
         return Ok(from.map_or(Start::Now, Start::Entry));

@@ -15,12 +15,13 @@ use tokio::time::{sleep, timeout};
 
 /// The size of the update buffer, in bytes.
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// The most bytes of updates per batch. An entry's updates are never split.
+/// Maximum batch size in bytes. An entry's updates are never split.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 const FOLLOWER: Follower = Follower { entries_max: 4_096, bytes_max: 4 << 20 };
 /// The pause between reads of the log, so that many entries wake each watcher only once.
 const PAUSE: Duration = Duration::from_millis(10);
-/// Watchers that are woken at once. A write passes through many tasks, and each may wait for all of them.
+/// Maximum number of watchers woken at once. A write passes through many tasks, each of which may be scheduled behind
+/// all woken watchers.
 const GROUP_WATCHERS_MAX: usize = 16;
 /// The pause after waking a group, per watcher in it. With many watchers, batches become fewer and larger.
 const PAUSE_PER_WATCHER: Duration = Duration::from_micros(50);
@@ -42,15 +43,15 @@ struct Recent {
     next: u64,
     /// The batches sent since the last read of the log, by watch target and entry.
     told: HashMap<(Arc<Watched>, u64), Arc<NewsBatch>>,
-    /// Each tells its watchers which entry will be read next.
+    /// One channel per watcher group, carrying the next index to be read.
     groups: Vec<watch::Sender<u64>>,
     is_read: bool,
 }
 
-/// The buffered updates from an entry on.
+/// The result of looking up buffered updates from a given entry.
 pub(super) enum Since {
     Here(Arc<NewsBatch>),
-    /// Nothing yet.
+    /// No new updates yet.
     Nothing,
     /// The entry is older than the buffer.
     Before,
@@ -75,7 +76,7 @@ impl Hub {
         self.recent.lock().since(watched, next)
     }
 
-    /// Tells the watchers that there is more, one group after the other.
+    /// Wakes the watchers one group at a time.
     async fn wake(&self) {
         for group in 0.. {
             let Some(watchers) = self.recent.lock().wake(group) else { return };
@@ -85,7 +86,7 @@ impl Hub {
 }
 
 impl Recent {
-    /// Restarts after the last entry. A watcher that is further back gets an error.
+    /// Clears the buffer and resumes after the last applied entry. Watchers that are further behind get an error.
     fn begin_anew(&mut self, realm: &Realm) {
         let next = *realm.applied().borrow() + 1;
         let groups = std::mem::take(&mut self.groups);
@@ -106,7 +107,7 @@ impl Recent {
         }
     }
 
-    /// A group that has room for one more watcher.
+    /// Finds or creates a group with a free slot.
     fn group(&mut self) -> &watch::Sender<u64> {
         let has_room = |group: &watch::Sender<_>| group.receiver_count() < GROUP_WATCHERS_MAX;
         let place = self.groups.iter().position(has_room).unwrap_or_else(|| {
@@ -191,7 +192,7 @@ async fn read(hub: Arc<Hub>) {
                 hub.wake().await;
             }
             Err(error) => {
-                // If the realm has stopped, each watcher finds that out.
+                // Only log the error. Each watcher detects a stopped realm itself.
                 tracing::warn!(%error, "following the log for watchers failed");
                 sleep(IDLE_CHECK).await;
             }

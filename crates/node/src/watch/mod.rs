@@ -1,4 +1,4 @@
-//! Changes of keys and events of programs, for their watchers.
+//! Delivers key changes and program events to watchers.
 //!
 //! One task reads the log for all watchers, and buffers recent updates in memory. A watcher that starts further back
 //! reads the log itself until it catches up. If it later falls behind the buffer, it gets an error, so a slow reader
@@ -32,7 +32,7 @@ const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 1 << 20 };
 pub(crate) enum Start {
     /// At the next entry.
     Now,
-    /// At the given entry. 0 is the first entry that is kept.
+    /// At the given entry. 0 means the oldest retained entry.
     Entry(u64),
     /// After the last update received: an entry, and a position in it.
     After(u64, u32),
@@ -46,7 +46,7 @@ pub(crate) struct Watcher {
     need: RequiredGrant,
     next: u64,
     after: Option<(u64, u32)>,
-    /// If the caller asked for entries from before it had access, the first entry that it may see.
+    /// The first entry that the caller may see, if the requested start predates its access.
     pub(crate) later_start: Option<u64>,
     /// Whether it has caught up with the log at least once.
     is_level: bool,
@@ -128,7 +128,7 @@ impl Watcher {
         Ok(NewsBatch::new(news, next))
     }
 
-    /// Waits until there may be something; `false` when the node stops.
+    /// Waits until updates may be available. Returns `false` on shutdown.
     async fn wait(&mut self) -> Result<bool> {
         tokio::select! {
             () = self.host.stopping.cancelled() => Ok(false),

@@ -1,4 +1,4 @@
-//! Changes and events of log entries, and their form as server-sent events.
+//! Extracts key changes and events from log entries, and encodes them as server-sent events.
 
 use althing_operations::text;
 use althing_protocol::{Error, Result, v1};
@@ -16,7 +16,7 @@ pub(crate) struct News {
     /// Position among the keys that the entry changed, or among its events.
     pub(crate) position: u32,
     pub(crate) what: What,
-    /// As a server-sent event, made once for all watchers.
+    /// The server-sent event encoding, cached for all watchers.
     text: OnceLock<Bytes>,
 }
 
@@ -31,7 +31,7 @@ impl News {
         Arc::new(Self { index, position, what, text: OnceLock::new() })
     }
 
-    /// How much memory it takes, roughly.
+    /// Estimates the memory usage in bytes.
     pub(super) fn weight(&self) -> usize {
         let bytes = match &self.what {
             What::Change(change) => change.key.len() + change.value.as_ref().map_or(0, Vec::len),
@@ -51,7 +51,7 @@ impl News {
                     serde_json::to_string(&show_event(event.clone())).unwrap_or_default()
                 }
             };
-            // JSON has no line break that is not escaped.
+            // Compact JSON has no raw newlines, so it fits on one `data` line.
             format!("id: {}.{}\ndata: {data}\n\n", self.index, self.position).into()
         })
     }
@@ -89,8 +89,8 @@ fn events_of(entry: &LogEntry) -> Result<impl Iterator<Item = (u32, v1::Event)>>
         let first = outcome.index;
         outcome.events.into_iter().map(move |event| (first, event))
     });
-    // A retry has the outcome of the entry in which the instruction ran. Its events came with that entry,
-    // and keep their positions here.
+    // A retried instruction repeats its original outcome. Skip those events, which were already sent, but still count
+    // their positions.
     let numbered = (0..).zip(emitted).filter(move |(_, (first, _))| *first == index);
     Ok(numbered.map(|(position, (_, event))| (position, event)))
 }
@@ -109,7 +109,7 @@ impl NewsBatch {
         Arc::new(Self { news, next, text: OnceLock::new() })
     }
 
-    /// The updates after `place`: an entry, and a position in it.
+    /// Returns the updates after `place`, given as entry index and position.
     pub(super) fn behind(self: Arc<Self>, place: (u64, u32)) -> Arc<Self> {
         let is_new = |news: &Arc<News>| (news.index, news.position) > place;
         if self.news.first().is_none_or(is_new) {
@@ -118,7 +118,7 @@ impl NewsBatch {
         Self::new(self.news.iter().filter(|news| is_new(news)).cloned().collect(), self.next)
     }
 
-    /// The part that passes `check`, unless it is empty.
+    /// Filters the batch by `check`. Returns `None` if nothing is visible.
     pub(super) fn visible(self: Arc<Self>, check: &ReadCheck) -> Option<VisibleNews> {
         let passes = |news: &&Arc<News>| match &news.what {
             What::Change(change) => check.past(&change.key, news.index).is_some(),
@@ -141,7 +141,7 @@ impl VisibleNews {
         &self.0.news
     }
 
-    /// As server-sent events.
+    /// Encodes the updates as server-sent events.
     pub(crate) fn text(&self) -> Bytes {
         let join = || match self.news() {
             [only] => only.text().clone(),
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn events_of_a_retry_are_sent_once_and_keep_their_positions() {
+    fn retry_does_not_duplicate_events_or_shift_positions() {
         let outcome = |index, topics: [&str; 2]| {
             let events = topics.map(event).to_vec();
             v1::Outcome { index, events, ..v1::Outcome::default() }

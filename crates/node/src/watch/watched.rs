@@ -11,7 +11,7 @@ pub(crate) enum Watched {
     Key(Vec<u8>),
     /// Changes of all keys with this prefix.
     Prefix(Vec<u8>),
-    /// Events of one program or of all, on these topics or on all.
+    /// Program events, optionally filtered by program and topics.
     Events { program: Option<String>, topics: Vec<String> },
 }
 
@@ -23,7 +23,7 @@ impl Watched {
             Self::Events { program: Some(program), .. } => {
                 RequiredGrant::new(program.as_str(), "events")
             }
-            // A reader of the log sees the events of all programs.
+            // The `log_read` grant covers the events of all programs.
             Self::Events { program: None, .. } => RequiredGrant::new(SYS, "log_read"),
         }
     }
@@ -58,7 +58,7 @@ mod tests {
     use althing_protocol::v1;
 
     #[test]
-    fn events_are_chosen_by_program_and_topic() {
+    fn events_are_filtered_by_program_and_topic() {
         let event = |program: &str, topic: &str| {
             What::Event(v1::Event { program: program.into(), topic: topic.into(), data: vec![] })
         };

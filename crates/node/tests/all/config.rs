@@ -1,4 +1,4 @@
-//! The settings of a running node.
+//! Tests reading and changing settings on a running node.
 
 use crate::common::TestNode;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ async fn until_status(test: &TestNode, fits: impl Fn(&Value) -> bool) {
 }
 
 #[tokio::test]
-async fn the_schedule_begins_moves_and_ends_without_a_restart() {
+async fn backup_schedule_is_set_changed_and_removed_without_a_restart() {
     let test = TestNode::start().await;
     let disk = tempfile::tempdir().unwrap();
     for folder in ["first", "second"] {
@@ -35,7 +35,7 @@ async fn the_schedule_begins_moves_and_ends_without_a_restart() {
 }
 
 #[tokio::test]
-async fn only_local_reaches_the_settings_and_nobody_sees_a_secret() {
+async fn only_local_can_access_settings_and_secrets_are_hidden() {
     let test = TestNode::start().await;
     for key in ["backup.secret_key", "bucket.secret_key"] {
         let set = test.output(SET, json!({"key": key, "value": "hush"})).await;

@@ -27,7 +27,7 @@ fn existing_files_are_not_overwritten() {
     fs::write(&file, "mine").unwrap();
     assert_eq!(init(&InitOptions { dir: file.clone(), ..again }).unwrap_err().kind, Kind::Conflict);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
-    // Nothing half made is left beside it.
+    // No temporary directory is left behind.
     let mut names: Vec<_> =
         fs::read_dir(home.path()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     names.sort();
@@ -36,7 +36,7 @@ fn existing_files_are_not_overwritten() {
 }
 
 #[test]
-fn an_init_that_fails_leaves_nothing() {
+fn failed_init_leaves_no_files() {
     let home = tempfile::tempdir().unwrap();
     let dir = data_dir(&home);
     let name = "x".repeat(1 << 20);
@@ -74,7 +74,7 @@ fn mode(path: &Path) -> u32 {
 }
 
 #[tokio::test]
-async fn a_directory_that_is_held_is_not_opened_twice() {
+async fn locked_directory_cannot_be_opened_again() {
     let test = TestNode::start().await;
     let refused = Node::start(config(&test.dir(), &[])).await.unwrap_err();
     assert_eq!(refused.kind, Kind::Unavailable);
@@ -83,7 +83,7 @@ async fn a_directory_that_is_held_is_not_opened_twice() {
 }
 
 #[tokio::test]
-async fn a_directory_without_a_realm_says_how_to_make_one() {
+async fn missing_realm_error_explains_how_to_create_one() {
     let home = tempfile::tempdir().unwrap();
     let refused = Node::start(config(home.path(), &[])).await.unwrap_err();
     assert_eq!(refused.kind, Kind::NotFound);
@@ -91,7 +91,7 @@ async fn a_directory_without_a_realm_says_how_to_make_one() {
 }
 
 #[tokio::test]
-async fn a_port_that_is_taken_is_named() {
+async fn port_in_use_is_reported() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();
     let home = tempfile::tempdir().unwrap();
@@ -104,7 +104,7 @@ async fn a_port_that_is_taken_is_named() {
 }
 
 #[tokio::test]
-async fn a_restart_has_the_same_answers_and_the_same_tokens() {
+async fn data_and_tokens_survive_a_restart() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
     test.output("action:kv.put.v1", json!({"key": "/a", "value": "b"})).await;

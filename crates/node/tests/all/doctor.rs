@@ -1,10 +1,10 @@
-//! The background tasks that the doctor lists.
+//! Tests the background task list in `althing doctor`.
 
 use crate::common::TestNode;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// The task of this name as `token` sees it, or null.
+/// Returns the status of task `name` as seen with `token`, or null.
 async fn task(test: &TestNode, token: &str, name: &str) -> Value {
     let reply = test.call_as(token, "query:doctor.check.v1", json!({})).await;
     assert_eq!(reply.status, 200, "{}", reply.body);
@@ -13,8 +13,8 @@ async fn task(test: &TestNode, token: &str, name: &str) -> Value {
 }
 
 #[tokio::test]
-async fn only_a_reader_of_the_log_sees_the_message_of_a_tasks_error() {
-    // No folder can be made below a file, so the first backup fails.
+async fn task_error_messages_require_log_read_permission() {
+    // The destination is under a regular file, so the first backup fails.
     let file = tempfile::NamedTempFile::new().unwrap();
     let to = file.path().join("backups");
     let test = TestNode::start_with(&[("backup.to", to.to_str().unwrap())]).await;
@@ -40,7 +40,7 @@ async fn only_a_reader_of_the_log_sees_the_message_of_a_tasks_error() {
 }
 
 #[tokio::test]
-async fn the_recorder_is_listed_and_so_is_a_worker_that_lacks_its_role() {
+async fn task_list_includes_the_recorder_and_a_worker_without_its_role() {
     let test = TestNode::start_with(&[("board.kind", "simulated"), ("worker.tasks", "true")]).await;
     assert_eq!(task(&test, &test.token, "recording the readings").await["state"], "runs");
 

@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 #[tokio::test]
-async fn nothing_but_health_and_the_page_is_open_without_a_token() {
+async fn only_health_checks_and_the_dashboard_work_without_a_token() {
     let test = TestNode::start().await;
     let address = test.node.address();
     let paths = [
@@ -65,7 +65,7 @@ async fn a_foreign_host_or_origin_is_refused_even_with_a_token() {
 }
 
 #[tokio::test]
-async fn a_token_that_is_revoked_is_gone_and_never_shown_again() {
+async fn token_is_shown_once_and_stops_working_when_revoked() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
     let token = made["token"].as_str().unwrap();
@@ -83,7 +83,7 @@ async fn a_token_that_is_revoked_is_gone_and_never_shown_again() {
 }
 
 #[tokio::test]
-async fn a_caller_does_what_its_key_is_granted() {
+async fn caller_is_limited_to_its_grants() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
     let token = made["token"].as_str().unwrap();
@@ -103,7 +103,7 @@ async fn a_caller_does_what_its_key_is_granted() {
 }
 
 #[tokio::test]
-async fn an_exceeded_rate_limit_says_when_to_retry() {
+async fn rate_limit_error_includes_a_retry_delay() {
     let flags = [("limits.rate_per_second", "1"), ("limits.burst", "256")];
     let test = TestNode::start_with(&flags).await;
     let instruction = json!({"program": "sys", "method": "put", "args_base64": "CgFhEgFi"});
@@ -117,7 +117,7 @@ async fn an_exceeded_rate_limit_says_when_to_retry() {
 }
 
 #[tokio::test]
-async fn one_stream_more_than_the_limit_is_refused_until_one_ends() {
+async fn streams_over_the_limit_are_rejected_until_one_closes() {
     let test = TestNode::start_with(&[("limits.streams_max", "1")]).await;
     let mut first = test.request("GET", "/v1/log?follow").open().await;
     common::json_line(&mut first).await;
@@ -137,21 +137,21 @@ async fn a_connection_over_the_limit_is_refused() {
 }
 
 #[tokio::test]
-async fn a_client_that_does_not_finish_its_first_request_is_cut_off() {
+async fn incomplete_first_request_times_out() {
     let test = TestNode::start_with(&[("http.head_timeout_ms", "100")]).await;
     // Include prefixes from which the server cannot tell the HTTP version yet.
     for beginning in ["", "P", "PRI * HTTP/2.0\r\n", "GET / HTTP/1.1\r\nhost: a"] {
         let mut stream = TcpStream::connect(test.node.address()).await.unwrap();
         stream.write_all(beginning.as_bytes()).await.unwrap();
         let mut rest = Vec::new();
-        // Ends because the node hangs up; the test hangs if it does not.
+        // Returns when the node closes the connection. Otherwise the test hangs.
         let _ = stream.read_to_end(&mut rest).await;
         assert!(!rest.starts_with(b"HTTP/1.1 200"), "{beginning:?}");
     }
 }
 
 #[tokio::test]
-async fn a_body_that_is_too_large_or_does_not_come_is_refused() {
+async fn oversized_or_stalled_body_is_rejected() {
     let test = TestNode::start_with(&[("http.body_timeout_ms", "100")]).await;
     let large = "x".repeat(althing_rpc::REQUEST_BYTES_MAX + 1);
     let reply = test.request("POST", "/v1/call").body(large).send().await;

@@ -1,4 +1,4 @@
-//! Addresses that open a file without a token.
+//! Tests download URLs, which serve a file without a token.
 
 use crate::common::{HttpRequest, TestNode, line_with};
 use serde_json::json;
@@ -22,7 +22,7 @@ fn get(test: &TestNode, address: &str) -> HttpRequest {
 }
 
 #[tokio::test]
-async fn an_address_serves_ranges_of_one_version_of_one_file() {
+async fn download_url_supports_ranges_and_is_pinned_to_one_file_version() {
     let test = TestNode::start().await;
     put(&test, "/K%C3%BCche;.mp4", "video/mp4", "0123456789").await;
     let address = address(&test, &test.token, "/Küche;.mp4").await;
@@ -42,7 +42,7 @@ async fn an_address_serves_ranges_of_one_version_of_one_file() {
 }
 
 #[tokio::test]
-async fn a_pdf_is_shown_inline_and_no_file_runs_scripts() {
+async fn pdfs_are_shown_inline_and_files_cannot_run_scripts() {
     let test = TestNode::start().await;
     let fetch = async |content_type| {
         put(&test, "/a", content_type, "<script></script>").await;
@@ -62,14 +62,14 @@ async fn a_pdf_is_shown_inline_and_no_file_runs_scripts() {
 }
 
 #[tokio::test]
-async fn an_address_outlives_a_restart_but_not_its_token() {
-    // More than the buffers of a connection hold.
+async fn download_url_survives_a_restart_but_not_token_revocation() {
+    // Larger than the connection's buffers.
     const FILE_BYTES: usize = 32 << 20;
     let test = TestNode::start().await;
     put(&test, "/p/a", "text/plain", &"a".repeat(FILE_BYTES)).await;
     let guest = json!({"name": "gran", "role": "guest", "prefix": "/p"});
     let guest = test.output("action:token.issue.v1", guest).await;
-    // This token of one node only looks like a realm-wide one. Its grant stays when it is revoked.
+    // A node-local token named like a realm-wide one. Revoking it leaves its grant in place.
     let own = test.output("action:token.create.v1", json!({"name": "token-phone"})).await;
     let subject = format!("key:{}", own["key"].as_str().unwrap());
     let grant = json!({"subject": subject, "program": "sys", "method": "get"});
@@ -78,7 +78,7 @@ async fn an_address_outlives_a_restart_but_not_its_token() {
     for made in [&guest, &own] {
         addresses.push(address(&test, made["token"].as_str().unwrap(), "/p/a").await);
     }
-    // Like another member, the node has now never seen the guest's token.
+    // After a restart the node has not seen the guest's token, just like any other member.
     let test = test.restart().await;
     for (made, address) in [guest, own].iter().zip(addresses) {
         let mut stream = get(&test, &address).header("connection", "close").open().await;
@@ -92,7 +92,7 @@ async fn an_address_outlives_a_restart_but_not_its_token() {
 }
 
 #[tokio::test]
-async fn an_assistant_has_no_tool_for_addresses() {
+async fn download_urls_are_not_exposed_as_an_mcp_tool() {
     let test = TestNode::start().await;
     let tools = test.output("query:mcp.tools.v1", json!({"all": true})).await.to_string();
     assert!(tools.contains("query:capsule.read.v1") && !tools.contains("query:download."));

@@ -1,4 +1,4 @@
-//! Remote connections, and the tokens that every node accepts.
+//! Tests remote connections and realm-wide tokens.
 
 use crate::common::TestNode;
 use althing_client::{Client, Endpoint, Token};
@@ -10,7 +10,7 @@ async fn open_to_all() -> TestNode {
     TestNode::start_with(&[("http.listen", "0.0.0.0:0")]).await
 }
 
-/// A token that may read below `/a`, and that lists the key `named` at the address of `node`.
+/// Creates a token that can read under `/a` and expects the key `named` at the address of `node`.
 async fn token(node: &TestNode, named: PublicKey) -> AccessToken {
     let address = format!("127.0.0.1:{}", node.node.address().port());
     let token = AccessToken::new(&[7; 32], node.made.realm, vec![Contact { address, key: named }]);
@@ -23,7 +23,7 @@ async fn token(node: &TestNode, named: PublicKey) -> AccessToken {
 }
 
 #[tokio::test]
-async fn one_port_takes_plain_and_encrypted_connections() {
+async fn one_port_accepts_plaintext_and_tls() {
     let node = open_to_all().await;
     node.output("action:kv.put.v1", json!({ "key": "/a/b", "value": "1" })).await;
     let token = token(&node, node.node.key()).await;
@@ -44,7 +44,7 @@ async fn one_port_takes_plain_and_encrypted_connections() {
 }
 
 #[tokio::test]
-async fn no_token_is_sent_to_a_node_that_it_does_not_name() {
+async fn token_is_not_sent_to_a_node_with_an_unexpected_key() {
     let node = open_to_all().await;
     let token = token(&node, PublicKey([1; 32])).await;
     let endpoint = Endpoint::of_token(&Token::new(&token.text())).unwrap().remove(0);
@@ -57,7 +57,7 @@ async fn no_token_is_sent_to_a_node_that_it_does_not_name() {
 }
 
 #[tokio::test]
-async fn a_token_lasts_as_long_as_the_realm_knows_its_key() {
+async fn token_is_valid_while_its_key_is_in_the_grant_table() {
     let node = TestNode::start().await;
     let token = token(&node, node.node.key()).await;
     let ask = || node.call_as(token.secret(), "query:kv.list.v1", json!({ "prefix": "/a" }));

@@ -6,7 +6,7 @@ use althing_rpc::v1::EventsRequest;
 use data_encoding::BASE64;
 use serde_json::{Value, json};
 
-/// Does nothing, successfully.
+/// A no-op component that always succeeds.
 const IDLE: &str = r#"(component
   (core module $idle
     (memory (export "memory") 1)
@@ -31,7 +31,7 @@ async fn upload(test: &TestNode) -> Hash {
     hash
 }
 
-/// One entry with two events: `program` is staged and activated.
+/// Stages and activates `program`, producing one entry with two events.
 async fn deploy(test: &TestNode, program: &str, image: &Hash) -> u64 {
     let image = image.0.to_vec();
     let manifest = Some(v1::Manifest::default());
@@ -59,7 +59,7 @@ async fn sse_resumes_after_the_last_event_received() {
         let event: Value = serde_json::from_str(&line_with(&mut live, "data: ").await).unwrap();
         assert_eq!(event, json!({"program": "sys", "topic": topic, "data_text": "idle"}));
     }
-    // Cut off between two events of one entry.
+    // Simulate a disconnect between two events of the same entry.
     let resume = test.request("GET", "/v1/events?program=sys");
     let mut resumed = resume.header("last-event-id", &format!("{index}.0")).open().await;
     assert_eq!(line_with(&mut resumed, "id: ").await, format!("{index}.1"));
@@ -68,7 +68,7 @@ async fn sse_resumes_after_the_last_event_received() {
 }
 
 #[tokio::test]
-async fn sse_from_an_index_by_topic() {
+async fn sse_starts_at_an_index_and_filters_by_topic() {
     let test = TestNode::start().await;
     let image = upload(&test).await;
     let index = deploy(&test, "idle", &image).await;
@@ -86,7 +86,7 @@ async fn sse_from_an_index_by_topic() {
 }
 
 #[tokio::test]
-async fn events_need_the_grant_of_their_program() {
+async fn reading_events_requires_a_grant_for_their_program() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "display"})).await;
     let bearer = format!("Bearer {}", made["token"].as_str().unwrap());
@@ -105,7 +105,7 @@ async fn events_need_the_grant_of_their_program() {
 }
 
 #[tokio::test]
-async fn grpc_has_the_same_events_and_the_log_their_data() {
+async fn grpc_streams_the_same_events_and_the_log_includes_their_data() {
     let test = TestNode::start().await;
     let image = upload(&test).await;
     let index = deploy(&test, "idle", &image).await;
@@ -145,7 +145,7 @@ async fn a_cursor_ahead_of_the_log_is_refused() {
         );
         assert!(refused.body.contains("is beyond the end of the log"), "{}", refused.body);
     }
-    // A client may wait for the next entry.
+    // A cursor at the very next entry is allowed.
     let next = test.request("GET", &format!("/v1/events?program=sys&from={}", last + 1));
     line_with(&mut next.open().await, "HTTP/1.1 200").await;
 }

@@ -1,4 +1,4 @@
-//! gRPC: calls, envelopes good and bad, streams.
+//! Tests gRPC calls, valid and invalid envelopes, and streams.
 
 use crate::common::{Grpc, TestNode};
 use althing_protocol::{Batch, Error, Kind, RealmId, SecretKey, sign, sys, v1};
@@ -12,7 +12,7 @@ async fn submit(grpc: &mut Grpc, envelope: v1::Envelope) -> Result<Vec<v1::Outco
     Ok(reply.into_inner().outcomes)
 }
 
-/// Opens a session of the founder.
+/// Opens a session as the founder.
 async fn open(test: &TestNode, grpc: &mut Grpc) -> u64 {
     let envelope = test.signed(&test.founder, 0, 1, vec![sys::session_open("test")]);
     let outcomes = submit(grpc, envelope).await.unwrap();
@@ -63,7 +63,7 @@ async fn an_envelope_runs_as_its_author_and_a_retry_applies_once() {
 }
 
 #[tokio::test]
-async fn bad_envelopes_are_refused_by_kind() {
+async fn invalid_envelopes_are_rejected_with_the_right_error_kind() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;
@@ -142,7 +142,7 @@ async fn an_envelope_over_the_limit_is_refused() {
 }
 
 #[tokio::test]
-async fn a_stream_answers_in_order_and_continues_after_a_refusal() {
+async fn stream_replies_in_order_and_continues_after_a_rejection() {
     let test = TestNode::start().await;
     let mut grpc = test.grpc().await;
     let session = open(&test, &mut grpc).await;
@@ -170,7 +170,7 @@ async fn a_stream_answers_in_order_and_continues_after_a_refusal() {
 }
 
 #[tokio::test]
-async fn a_client_that_reads_no_replies_gets_backpressure() {
+async fn unread_replies_cause_backpressure() {
     const STALLED: std::time::Duration = std::time::Duration::from_secs(1);
     let test = TestNode::start_with(&[("limits.stream_window", "4")]).await;
     let mut grpc = test.grpc().await;

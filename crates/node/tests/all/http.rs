@@ -21,7 +21,7 @@ async fn get_returns_the_stored_value_under_either_spelling() {
 #[tokio::test]
 async fn a_value_of_the_largest_size_fits_as_base64() {
     let test = TestNode::start().await;
-    // An instruction has room for the value, its key and their frame.
+    // Leave 64 bytes of the instruction size limit for the key and framing.
     let value = BASE64.encode(&vec![0xff; (1 << 20) - 64]);
     test.output("action:kv.put.v1", json!({"key": "/a", "value_base64": value})).await;
     let got = test.output("query:kv.get.v1", json!({"key": "/a"})).await;
@@ -57,7 +57,7 @@ async fn errors_name_the_invalid_part_of_a_request() {
 }
 
 #[tokio::test]
-async fn reads_are_as_fresh_as_asked() {
+async fn reads_honour_the_requested_freshness() {
     let test = TestNode::start().await;
     let put = test.output("action:kv.put.v1", json!({"key": "/a", "value": "b"})).await;
     for read in [json!("linearizable"), json!("local"), json!({"at-least": put["modify"]})] {
@@ -68,7 +68,7 @@ async fn reads_are_as_fresh_as_asked() {
 }
 
 #[tokio::test]
-async fn the_operations_describe_themselves() {
+async fn operation_list_describes_each_operation() {
     let test = TestNode::start().await;
     let listed = test.get("/v1/operations").await.json();
     let operations = listed["operations"].as_array().unwrap();
@@ -82,7 +82,7 @@ async fn the_operations_describe_themselves() {
 }
 
 #[tokio::test]
-async fn a_log_that_is_followed_shows_a_later_write() {
+async fn following_the_log_streams_new_writes() {
     let test = TestNode::start().await;
     test.output("action:kv.put.v1", json!({"key": "/before", "value": "1"})).await;
     let mut log = test.request("GET", "/v1/log?follow").open().await;
@@ -107,7 +107,7 @@ async fn a_log_that_is_followed_shows_a_later_write() {
 }
 
 #[tokio::test]
-async fn a_log_that_is_not_followed_ends() {
+async fn log_stream_ends_without_follow() {
     let test = TestNode::start().await;
     for n in 0..5 {
         test.output("action:kv.put.v1", json!({"key": format!("/{n}"), "value": "x"})).await;
@@ -123,7 +123,7 @@ async fn a_log_that_is_not_followed_ends() {
 }
 
 #[tokio::test]
-async fn a_log_that_is_followed_ends_with_the_node_and_with_the_grant() {
+async fn following_the_log_stops_on_shutdown_or_revocation() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "reader"})).await;
     let denied = HttpRequest::new(test.node.address(), "GET", "/v1/log")
@@ -167,7 +167,7 @@ async fn health_readiness_and_metrics() {
 }
 
 #[tokio::test]
-async fn an_envelope_may_come_over_http_in_either_form() {
+async fn envelope_can_be_submitted_as_binary_or_json() {
     let test = TestNode::start().await;
     let open = vec![althing_protocol::sys::session_open("http")];
     let envelope = test.signed(&test.founder, 0, 1, open).encode_to_vec();
@@ -177,7 +177,7 @@ async fn an_envelope_may_come_over_http_in_either_form() {
     assert_eq!(first.status, 200, "{first:?}");
     let session = first.json()["outcomes"][0]["output"]["session"].as_u64();
     assert!(session.is_some(), "{first:?}");
-    // The same envelope again has the same outcome.
+    // Resubmitting the envelope is idempotent.
     assert_eq!(submit().body(body).send().await.json(), first.json());
     let cut = json!({"envelope_base64": BASE64.encode(&envelope[..20])}).to_string();
     let cut = submit().body(cut).send().await;

@@ -1,4 +1,4 @@
-//! The page's live stream, and the house that it reports.
+//! Tests the dashboard's live stream and the cluster status it reports.
 
 use crate::common::{HttpRequest, TestNode, line_with};
 use althing_testing::{PATIENCE, promise, until};
@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 type Stream = BufReader<TcpStream>;
 
-/// An event: its name, its id and its data.
+/// Reads the next event and returns its name, id and data.
 async fn event(stream: &mut Stream) -> (String, Option<u64>, Value) {
     let name = line_with(stream, "event: ").await;
     if name == "refused" {
@@ -45,7 +45,7 @@ async fn put(test: &TestNode, key: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn a_new_page_gets_the_house_and_then_updates() {
+async fn new_client_gets_the_full_status_then_updates() {
     let test = TestNode::start().await;
     let mut live = test.request("GET", "/v1/live").open().await;
     assert!(line_with(&mut live, "content-type: ").await.starts_with("text/event-stream"));
@@ -62,7 +62,7 @@ async fn a_new_page_gets_the_house_and_then_updates() {
 }
 
 #[tokio::test]
-async fn entries_are_coalesced_into_few_events_including_the_last() {
+async fn log_events_are_coalesced_without_losing_the_last_index() {
     let test = TestNode::start().await;
     let mut live = test.request("GET", "/v1/live").open().await;
     next(&mut live, "log").await;
@@ -80,7 +80,7 @@ async fn entries_are_coalesced_into_few_events_including_the_last() {
 }
 
 #[tokio::test]
-async fn a_reconnecting_page_gets_only_what_it_missed() {
+async fn reconnecting_client_gets_only_what_it_missed() {
     let test = TestNode::start().await;
     let resume = |id: String| test.request("GET", "/v1/live").header("last-event-id", &id).open();
     let seen = put(&test, "/a").await;
@@ -88,12 +88,12 @@ async fn a_reconnecting_page_gets_only_what_it_missed() {
     let mut live = resume(seen.to_string()).await;
     assert_eq!(event(&mut live).await.0, "house");
     assert_eq!(next(&mut live, "log").await.1["index"], missed);
-    // A page that missed nothing gets a log event only for a new entry.
+    // An up-to-date client gets a log event only for a new entry.
     let mut live = resume(missed.to_string()).await;
     assert_eq!(event(&mut live).await.1, Some(missed));
     let later = put(&test, "/c").await;
     assert_eq!(next(&mut live, "log").await.1["index"], later);
-    // A page whose index is past the end gets the current state.
+    // A client whose index is past the end of the log gets the current state.
     let mut live = resume((later + 1_000).to_string()).await;
     assert_eq!(event(&mut live).await.0, "house");
     assert_eq!(next(&mut live, "log").await.1["index"], later);
@@ -102,7 +102,7 @@ async fn a_reconnecting_page_gets_only_what_it_missed() {
 }
 
 #[tokio::test]
-async fn the_stream_ends_with_its_token_and_says_so() {
+async fn revoking_the_token_ends_the_stream_with_an_error() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "tablet"})).await;
     let bearer = format!("Bearer {}", made["token"].as_str().unwrap());
@@ -125,8 +125,8 @@ async fn the_stream_ends_with_its_token_and_says_so() {
 }
 
 #[tokio::test]
-async fn a_node_that_stops_says_so_and_does_not_wait_for_pages() {
-    // A node that waited for its pages would take this long.
+async fn shutdown_notifies_clients_without_waiting_for_them() {
+    // If shutdown waited for open streams, this timeout would hang the test.
     let test = TestNode::start_with(&[("http.shutdown_timeout_ms", "3600000")]).await;
     let mut pages = Vec::new();
     for _ in 0..8 {
@@ -143,7 +143,7 @@ async fn a_node_that_stops_says_so_and_does_not_wait_for_pages() {
 }
 
 #[tokio::test]
-async fn a_page_that_is_closed_frees_its_place() {
+async fn disconnecting_frees_the_stream_slot() {
     let test = TestNode::start_with(&[("limits.streams_max", "1")]).await;
     let mut live = test.request("GET", "/v1/live").open().await;
     assert_eq!(event(&mut live).await.0, "house");
@@ -161,7 +161,7 @@ async fn a_page_that_is_closed_frees_its_place() {
 
 #[tokio::test]
 async fn low_disk_is_reported_as_a_problem() {
-    // No disk has so much room.
+    // A threshold larger than any real disk.
     let test = TestNode::start_with(&[("data.disk_low_water_bytes", "9000000000000000000")]).await;
     let mut live = test.request("GET", "/v1/live").open().await;
     loop {
@@ -174,7 +174,7 @@ async fn low_disk_is_reported_as_a_problem() {
 }
 
 #[tokio::test]
-async fn names_are_known_for_tokens_machines_and_the_founder() {
+async fn name_list_covers_tokens_machines_and_the_founder() {
     let label = [("node.labels", "{name = \"<i>kitchen</i>\u{202e}\"}")];
     let test = TestNode::start_with(&label).await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;

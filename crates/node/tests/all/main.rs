@@ -1,7 +1,6 @@
-//! A running node, as its clients see it.
+//! Integration tests against a running node.
 //!
-//! All files are modules of one program: each program of its own would compile the consensus engine
-//! anew.
+//! All tests share one binary, because each separate binary would recompile the consensus engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod common;

@@ -1,4 +1,4 @@
-//! The document of `GET /v1/openapi.json`, and the calls that it describes.
+//! Tests the OpenAPI document and the endpoints it describes.
 
 use crate::common::{HttpRequest, Reply, TestNode, schema::facts};
 use serde_json::{Value, json};
@@ -9,12 +9,12 @@ async fn call(test: &TestNode, path: &str, body: &str) -> Reply {
 }
 
 #[tokio::test]
-async fn an_operation_has_a_path_of_its_own() {
+async fn each_operation_has_its_own_path() {
     let test = TestNode::start().await;
     let put = call(&test, "action:kv.put.v1", r#"{"key": "/a", "value": "b"}"#).await;
     assert_eq!(put.status, 200, "{put:?}");
     let read = format!("at-least={}", put.json()["modify"]);
-    // Clients differ in what they encode.
+    // Clients differ in which characters they percent-encode.
     for path in
         ["query:kv.get.v1", "query%3Akv.get.v1?read=local", &format!("query:kv.get.v1?read={read}")]
     {
@@ -25,7 +25,7 @@ async fn an_operation_has_a_path_of_its_own() {
 }
 
 #[tokio::test]
-async fn a_wrong_call_says_what_is_wrong() {
+async fn invalid_call_returns_a_descriptive_error() {
     let test = TestNode::start().await;
     for (path, body, status, said) in [
         ("query:kv.gett.v1", "{}", 404, "query:kv.get.v1"),
@@ -43,7 +43,7 @@ async fn a_wrong_call_says_what_is_wrong() {
 }
 
 #[tokio::test]
-async fn the_document_knows_every_operation() {
+async fn document_covers_every_operation() {
     let test = TestNode::start().await;
     let document = test.get("/v1/openapi.json").await.json();
     let listed = test.get("/v1/operations").await.json();
@@ -71,7 +71,7 @@ async fn each_type_appears_once_with_a_plain_name() {
     for (operation, name) in [
         ("ActionActorCancelV1Output", "Done"),
         ("ActionActorSpawnV1Input", "SpawnInput"),
-        // Rust has several types `Page`.
+        // Several Rust types are named `Page`.
         ("QueryKvListV1Output", "KvPage"),
         ("QueryLeasesListV1Output", "LeasesPage"),
     ] {
@@ -108,14 +108,14 @@ async fn every_path_of_the_document_is_served() {
     let test = TestNode::start().await;
     let document = test.get("/v1/openapi.json").await.json();
     for path in document["paths"].as_object().unwrap().keys() {
-        // No path takes PATCH, so nothing runs. A path that is not there is not found.
+        // No route supports PATCH, so existing paths return 405 without side effects, and missing ones 404.
         let reply = test.request("PATCH", path).send().await;
         assert_eq!(reply.status, 405, "{path}: {reply:?}");
     }
 }
 
 #[tokio::test]
-async fn the_document_needs_a_token_and_no_grant() {
+async fn document_requires_a_token_but_no_grant() {
     let test = TestNode::start().await;
     let ask = || HttpRequest::new(test.node.address(), "GET", "/v1/openapi.json");
     assert_eq!(ask().send().await.status, 401);

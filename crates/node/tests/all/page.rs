@@ -1,8 +1,8 @@
-//! The page: access control and response headers.
+//! Tests the dashboard's access control and response headers.
 
 use crate::common::{HttpRequest, TestNode};
 
-/// The files that the page loads from this node.
+/// Extracts the asset paths from the page's HTML.
 fn assets(page: &str) -> Vec<&str> {
     let found = page.split('"').filter(|text| text.starts_with("/assets/"));
     let found: Vec<_> = found.collect();
@@ -11,7 +11,7 @@ fn assets(page: &str) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn the_page_and_its_assets_need_no_token_and_run_nothing_foreign() {
+async fn page_and_assets_are_public_and_block_third_party_scripts() {
     let test = TestNode::start().await;
     let get = |path: &str| HttpRequest::new(test.node.address(), "GET", path);
     let page = get("/").send().await;
@@ -39,7 +39,7 @@ async fn revalidating_the_page_returns_not_modified() {
     let first = get().send().await;
     assert_eq!(first.header("cache-control"), Some("no-cache"));
     let tag = first.header("etag").unwrap();
-    // The head of a reply is compared in lower case.
+    // The test client lower-cases response headers, so restore the `W/` prefix.
     let again = get().header("if-none-match", &tag.replace("w/", "W/")).send().await;
     assert_eq!((again.status, again.body.as_str()), (304, ""));
     let other = get().header("if-none-match", "\"other\"").send().await;
@@ -47,7 +47,7 @@ async fn revalidating_the_page_returns_not_modified() {
 }
 
 #[tokio::test]
-async fn pages_of_other_origins_and_other_names_of_this_machine_get_nothing() {
+async fn foreign_origins_and_unknown_host_names_are_rejected() {
     let test = TestNode::start().await;
     let port = test.node.address().port();
     for path in ["/", "/assets/plain.css", "/assets/x"] {

@@ -7,7 +7,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Nothing here takes this long unless it hangs.
+/// Timeout for detecting a hung test.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 async fn put(test: &TestNode, key: &str, value: &str) -> u64 {
@@ -58,7 +58,7 @@ async fn grpc_reports_the_same_changes() {
 }
 
 #[tokio::test]
-async fn a_watch_that_makes_no_sense_is_refused() {
+async fn invalid_watch_request_is_rejected() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "guest"})).await;
     let bearer = format!("Bearer {}", made["token"].as_str().unwrap());
@@ -77,7 +77,7 @@ async fn a_watch_that_makes_no_sense_is_refused() {
 }
 
 #[tokio::test]
-async fn a_grant_for_a_folder_shows_no_key_whose_name_merely_begins_alike() {
+async fn folder_grant_does_not_expose_sibling_keys_with_the_same_prefix() {
     let test = TestNode::start().await;
     let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
     let token = made["token"].as_str().unwrap();
@@ -109,7 +109,7 @@ async fn submit(test: &TestNode, instructions: Vec<v1::Instruction>) -> u64 {
     test.output("action:instruction.submit.v1", input).await["index"].as_u64().unwrap()
 }
 
-/// The first entry of a log that has been cut.
+/// Waits for log truncation and returns the first retained index.
 async fn first_of_cut_log(test: &TestNode) -> u64 {
     let cut = async {
         loop {
@@ -123,10 +123,10 @@ async fn first_of_cut_log(test: &TestNode) -> u64 {
     tokio::time::timeout(PATIENCE, cut).await.expect("the log was not cut")
 }
 
-/// Wherever the log is cut: the last entry that is gone deleted a key, and the first that is kept as well.
+/// Wherever the log is truncated, both the last dropped entry and the first retained one delete a key.
 #[tokio::test]
-async fn a_delete_at_the_log_cut_is_reported_or_refused_but_never_skipped() {
-    // More than a segment of the log.
+async fn delete_at_the_truncation_point_is_never_silently_skipped() {
+    // Enough data to fill more than one log segment.
     const ENTRIES: usize = 6;
     const VALUE_BYTES: usize = 900_000;
     let test =
@@ -160,7 +160,7 @@ async fn a_delete_at_the_log_cut_is_reported_or_refused_but_never_skipped() {
 }
 
 #[tokio::test]
-async fn a_hostile_last_id_is_refused_and_harms_nobody() {
+async fn malicious_last_event_id_is_rejected_safely() {
     let test = TestNode::start().await;
     let index = put(&test, "/a", "1").await;
     let long = "1".repeat(8_000);

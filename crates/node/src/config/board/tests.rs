@@ -11,20 +11,20 @@ fn load(text: &str, environment: &[(&str, &str)]) -> Result<Board> {
     Ok(settings.board)
 }
 
-/// All blocks of TOML in the manual, as one file.
+/// Concatenates all TOML code blocks in the manual.
 fn example() -> String {
     MANUAL.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next()).collect()
 }
 
 #[test]
-fn the_kind_alone_means_a_raspberry_pi() {
+fn wiring_defaults_to_a_raspberry_pi() {
     let board = load("[board]\nkind = \"linux\"", &[]).unwrap();
     assert_eq!(board.wiring().unwrap(), Wiring::default());
     assert!(!board.open().unwrap().unwrap().0.is_simulated());
 }
 
 #[test]
-fn the_example_of_the_manual_wires_a_board() {
+fn manual_example_produces_valid_wiring() {
     let wiring = load(&example(), &[("ALTHING_BOARD_FAN", "27")]).unwrap().wiring().unwrap();
     assert_eq!(wiring.named["shed"], Buses { i2c: "/dev/i2c-3".into(), ..Buses::default() });
     assert_eq!(wiring.named["gps"].baud, 38_400);
@@ -34,13 +34,13 @@ fn the_example_of_the_manual_wires_a_board() {
 }
 
 #[test]
-fn the_file_of_a_real_board_runs_in_a_simulation() {
+fn real_board_config_works_in_simulation() {
     let board = load(&example(), &[("ALTHING_BOARD_KIND", "simulated")]).unwrap();
     assert!(board.open().unwrap().unwrap().0.on_bus("shed").unwrap().is_simulated());
 }
 
 #[test]
-fn the_error_for_a_bad_key_names_it() {
+fn error_identifies_the_invalid_key() {
     for (line, words) in [
         ("kind = \"pi\"", "`linux`"),
         ("ic2 = \"/dev/i2c-1\"", "ic2"),

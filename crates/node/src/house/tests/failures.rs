@@ -1,4 +1,4 @@
-//! What the house says about the next failure.
+//! Tests the fault tolerance predictions in the cluster status.
 
 use super::*;
 use althing_context::Duty;
@@ -7,7 +7,7 @@ fn live(facts: &mut Facts, id: usize) -> &mut MemberNow {
     facts.members[id - 1].shown.live.as_mut().unwrap()
 }
 
-/// The second and the third machine reach only the first.
+/// Partitions members 2 and 3 from each other. Both can still reach member 1.
 fn part(facts: &mut Facts) {
     for (id, other) in [(2, 3), (3, 2)] {
         let live = live(facts, id);
@@ -21,7 +21,7 @@ fn texts(facts: &Facts, absent: &[u64]) -> Vec<String> {
 }
 
 #[test]
-fn voters_that_cannot_reach_each_other_are_not_spare_votes() {
+fn partitioned_voters_do_not_count_as_spare() {
     let told = told(part, 3);
     assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
     assert!(told[2].starts_with("members-apart: desktop and attic cannot reach"), "{told:?}");
@@ -31,7 +31,7 @@ fn voters_that_cannot_reach_each_other_are_not_spare_votes() {
 }
 
 #[test]
-fn a_voter_that_takes_no_entries_is_no_spare_vote() {
+fn voter_that_is_not_replicating_does_not_count_as_spare() {
     let told = told(|facts| live(facts, 3).stalled_ms = Some(60_000), 3);
     assert_eq!(told[1], "3 machines agree. Without kitchen-pi, nothing can be written.");
     assert!(
@@ -41,7 +41,7 @@ fn a_voter_that_takes_no_entries_is_no_spare_vote() {
 }
 
 #[test]
-fn a_clock_is_called_wrong_only_if_a_majority_shares_another() {
+fn clock_is_reported_wrong_only_if_a_majority_agrees_on_the_time() {
     let problem = |seconds: [i64; 3]| {
         let shift = |facts: &mut Facts| {
             for (id, seconds) in (1..).zip(seconds) {
@@ -57,7 +57,7 @@ fn a_clock_is_called_wrong_only_if_a_majority_shares_another() {
 }
 
 #[test]
-fn members_of_an_older_release_make_the_answer_unknown() {
+fn outlook_is_unknown_if_members_run_an_older_release() {
     let older = |facts: &mut Facts| {
         for id in [2, 3] {
             live(facts, id).reaches = None;
@@ -70,7 +70,7 @@ fn members_of_an_older_release_make_the_answer_unknown() {
 }
 
 #[test]
-fn a_duty_stops_with_the_last_machine_that_has_it() {
+fn duty_stops_when_its_last_machine_fails() {
     let mut facts = well(5);
     for id in [2, 3] {
         facts.reports.get_mut(&id).unwrap().duties = vec![Duty::new("backup", "it stops")];
@@ -81,7 +81,7 @@ fn a_duty_stops_with_the_last_machine_that_has_it() {
 }
 
 #[test]
-fn a_sleeping_machine_does_not_hide_that_the_backup_schedule_has_lost_its_own() {
+fn offline_machine_does_not_mask_an_orphaned_backup_schedule() {
     let mut facts = well(4);
     facts.schedule = Some(althing_backup::schedule::Scheduled { member: 9, ..Default::default() });
     silence(&mut facts, 4, MINUTE_US);
@@ -94,7 +94,7 @@ fn a_sleeping_machine_does_not_hide_that_the_backup_schedule_has_lost_its_own() 
 }
 
 #[test]
-fn the_only_owner_and_the_only_voter_are_named() {
+fn sole_owner_and_sole_voter_are_reported() {
     let mut facts = well(2);
     (facts.members[1].is_owner, facts.has_recovery_key) = (false, true);
     facts.members[1].shown.role = "learner".into();
@@ -131,7 +131,7 @@ fn a_learner_that_is_often_off_is_not_a_problem() {
 }
 
 #[test]
-fn a_refused_node_says_only_that_and_keeps_its_disk() {
+fn rejected_node_reports_one_problem_and_advises_keeping_the_disk() {
     let refused = |facts: &mut Facts| {
         [2, 3].into_iter().for_each(|id| silence(facts, id, MINUTE_US));
         (facts.leader, facts.refusal) = (None, Some("key ab: was member 1".into()));
@@ -142,7 +142,7 @@ fn a_refused_node_says_only_that_and_keeps_its_disk() {
 }
 
 #[test]
-fn many_elections_name_the_slow_machine_and_the_setting() {
+fn frequent_elections_report_the_slow_machine_and_the_timeout_setting() {
     let ms = std::time::Duration::from_millis;
     let elections = |count| {
         let elections =
@@ -165,7 +165,7 @@ fn files_without_a_backup_are_not_reported_as_healthy() {
 }
 
 #[test]
-fn a_node_that_is_still_counting_its_files_does_not_say_that_all_is_well() {
+fn node_is_not_reported_healthy_while_counting_files() {
     let told = told(|facts| facts.capsules.is_stale = true, 1);
     assert_eq!(told[0], "Nothing needs you, as far as this machine can tell.");
 }

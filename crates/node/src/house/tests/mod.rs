@@ -1,4 +1,4 @@
-//! The text that is generated for various houses.
+//! Tests the status text generated for various cluster states.
 
 mod failures;
 
@@ -10,7 +10,7 @@ use althing_realm::MemberNow;
 const NOW_US: u64 = 1_772_643_651_000_000;
 const MINUTE_US: u64 = 60_000_000;
 
-/// A house of `voters` healthy voters. The first is the leader and the reporting node.
+/// Builds a cluster of `voters` healthy voters. The first is the leader and the reporting node.
 fn well(voters: u64) -> Facts {
     let named = ["kitchen-pi", "desktop", "attic", "nas", "garage"];
     let shown: Vec<_> =
@@ -61,7 +61,7 @@ fn unfit(facts: &mut Facts, id: usize, why: &str, us: u64) {
     member.shown.live.as_mut().unwrap().unfit = Some(why.into());
 }
 
-/// What a house says, a line each: the sentence, the rest, and each problem in full.
+/// Renders the status as lines: the headline, the rest of the summary, then each problem in full.
 fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
     let mut facts = well(voters);
     change(&mut facts);
@@ -80,7 +80,7 @@ fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
 }
 
 #[test]
-fn a_healthy_house_has_no_problems() {
+fn healthy_cluster_has_no_problems() {
     for (voters, rest) in [
         (1, "One machine has everything. With three, one may fail, and nothing is lost."),
         (2, "2 machines agree. Both are needed."),
@@ -92,7 +92,7 @@ fn a_healthy_house_has_no_problems() {
 }
 
 #[test]
-fn a_machine_agrees_only_if_its_history_was_found_to_be_the_same() {
+fn machine_counts_as_agreeing_only_after_its_history_is_verified() {
     let with = |history| {
         told(|facts| facts.members[2].shown.live.as_mut().unwrap().history = history, 3).join(" ")
     };
@@ -107,7 +107,7 @@ fn a_machine_agrees_only_if_its_history_was_found_to_be_the_same() {
 }
 
 #[test]
-fn a_machine_that_is_away_has_a_time_and_a_consequence() {
+fn offline_machine_is_reported_with_time_and_impact() {
     let remedy = "Start the machine. If it is gone for good, first check what depends on it. [althing status \
                   --without 3]";
     assert_eq!(
@@ -214,7 +214,7 @@ fn faults_that_a_machine_reports_are_shown() {
 }
 
 #[test]
-fn a_node_that_stopped_says_only_that() {
+fn stopped_node_reports_only_that_it_stopped() {
     let stop = |has_diverged| {
         move |facts: &mut Facts| {
             silence(facts, 2, MINUTE_US);
@@ -234,7 +234,7 @@ fn a_node_that_stopped_says_only_that() {
 }
 
 #[test]
-fn dead_letters_are_a_problem_for_a_day_after_the_newest() {
+fn dead_letters_are_reported_until_the_newest_is_a_day_old() {
     let letters = |count: u64, hours: u64| {
         let newest_us = Some(NOW_US - hours * 3_600_000_000);
         told(move |facts| (facts.letters, facts.newest_letter_us) = (count, newest_us), 1)
@@ -245,7 +245,7 @@ fn dead_letters_are_a_problem_for_a_day_after_the_newest() {
 }
 
 #[test]
-fn machines_say_what_they_do() {
+fn status_describes_each_machines_role() {
     let mut facts = well(5);
     silence(&mut facts, 2, 51_000_000);
     unfit(&mut facts, 3, "its clock is wrong", 0);
@@ -266,7 +266,7 @@ fn machines_say_what_they_do() {
 }
 
 #[test]
-fn a_house_in_which_nothing_happens_stays_the_same() {
+fn idle_cluster_status_does_not_change() {
     let mut facts = well(3);
     silence(&mut facts, 3, MINUTE_US);
     let before = House::of(&facts);
@@ -280,7 +280,7 @@ fn a_house_in_which_nothing_happens_stays_the_same() {
 }
 
 #[test]
-fn the_document_has_the_fields_that_clients_read() {
+fn status_json_has_the_fields_clients_use() {
     let document = serde_json::to_value(House::of(&well(1))).unwrap();
     let machine = &document["machines"][0];
     assert_eq!((&machine["state"], &machine["says"]), (&"well".into(), &"leads".into()));
@@ -289,7 +289,7 @@ fn the_document_has_the_fields_that_clients_read() {
 }
 
 #[test]
-fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
+fn silent_sensors_are_reported_unless_their_machine_is_offline() {
     let quiet = |plugin: &str, id: u64, us: u64| Silence {
         node: "attic".into(),
         machine: Some(format!("{id:064x}")),
@@ -345,7 +345,7 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
 }
 
 #[test]
-fn a_report_does_not_cover_a_hidden_or_unread_problem() {
+fn report_marks_masked_or_unchecked_problems_as_unknown() {
     let mut facts = well(3);
     assert!(report::of(&facts).unknown.is_empty());
     silence(&mut facts, 2, MINUTE_US);
@@ -356,7 +356,7 @@ fn a_report_does_not_cover_a_hidden_or_unread_problem() {
 }
 
 #[test]
-fn a_report_names_the_machine_that_is_full() {
+fn report_identifies_the_machine_with_a_full_disk() {
     let mut facts = well(3);
     (facts.me, facts.capsules.full, facts.capsules.paths) = (3, true, 1);
     let problem = &report::of(&facts).needs[0];
@@ -364,7 +364,7 @@ fn a_report_names_the_machine_that_is_full() {
 }
 
 #[test]
-fn an_unreadable_fact_is_a_problem() {
+fn failure_to_read_status_data_is_reported() {
     let mut facts = well(1);
     let failed = Err(althing_protocol::Error::internal("the disk fails"));
     facts.silences = facts.unknown.unless("sensors", failed, &["silent-*"]);
@@ -378,7 +378,7 @@ fn an_unreadable_fact_is_a_problem() {
 }
 
 #[test]
-fn a_machine_needs_a_board_only_if_it_is_meant_to_measure() {
+fn board_is_required_only_if_sensors_are_configured() {
     let dir = tempfile::tempdir().unwrap();
     let check = |text: &str, effect: Option<&str>| {
         let problem = board::problem(dir.path(), &toml::from_str(text).unwrap());

@@ -1,4 +1,4 @@
-//! `GET` and `HEAD`, with ranges and conditions.
+//! `GET` and `HEAD` for capsules, including range and conditional requests.
 
 use crate::admission::Permit;
 use crate::host::Host;
@@ -13,7 +13,7 @@ use serde::Deserialize;
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// A capsule may be a page with scripts. It must never run as a page of this node.
+/// Content security policy for capsules, which may contain scripts that must never run in this node's origin.
 pub(crate) const SANDBOX: &str = "sandbox; default-src 'none'";
 
 #[derive(Deserialize)]
@@ -37,7 +37,7 @@ pub(super) async fn get(
     send(host, &context, place, &found, head).await
 }
 
-/// Answers with the part of `found` that the request asks for.
+/// Responds with the requested range of `found`.
 pub(crate) async fn send(
     host: &Host,
     context: &Context,
@@ -55,7 +55,7 @@ pub(crate) async fn send(
     }
     let wanted =
         text(header::RANGE).filter(|_| text(header::IF_RANGE).is_none_or(|known| known == etag));
-    // HTTP/1.0 has no chunks, so only a length tells a broken stream from a whole one.
+    // HTTP/1.0 lacks chunked encoding, so clients need a length to detect truncation.
     let needs_size =
         wanted.is_some() || head.method == Method::HEAD || head.version == Version::HTTP_10;
     let size = match found.size() {
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_stay_inside_the_capsule() {
+    fn ranges_are_clamped_to_the_capsule_size() {
         for (header, bytes) in [
             ("2-4", 2..5),
             ("2-", 2..10),

@@ -1,4 +1,4 @@
-//! `/v1/capsules/PATH`: the bytes of capsules, as streams.
+//! `/v1/capsules/PATH`: streaming capsule uploads and downloads.
 
 pub(super) mod get;
 mod put;

@@ -49,7 +49,7 @@ pub(super) async fn put(
     })?;
     let Parameters { raw, if_revision, offset, size, .. } = given;
     if let (Some(name), None) = (&given.upload, if_revision) {
-        // The first request of an upload tells these things to the placement program.
+        // The first request of an upload passes its size and attributes to the placement program.
         let attributes = Attributes { content_type: given.content_type, metadata, etag: None };
         let announced = Announced { size, attributes, upload: None };
         let id = UploadId::new(&context, path, name)?;
@@ -75,7 +75,8 @@ pub(super) async fn put(
     Ok(Json(capsules.conclude(&context, change, false).await?).into_response())
 }
 
-/// If the node ignored these headers, it would replace a capsule that the client wants to keep.
+/// Rejects unsupported range and conditional headers. Ignoring them would overwrite a capsule that the client meant to
+/// keep.
 fn check_headers(head: &Parts) -> Result<()> {
     let instead = [
         (header::CONTENT_RANGE, "?upload=NAME&offset=BYTES"),

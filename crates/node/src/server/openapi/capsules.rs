@@ -1,4 +1,4 @@
-//! `/v1/capsules/{path}`: the bytes of capsules.
+//! OpenAPI description of `/v1/capsules/{path}`.
 
 use super::endpoints::{answers, parameter, text};
 use super::{Object, refusals, schemas, shared};
@@ -20,7 +20,7 @@ fn raw(about: &str) -> Value {
     parameter("raw", about, json!({ "type": "boolean", "default": false }))
 }
 
-/// The answers to a read with ranges and conditions.
+/// Describes the responses to a read, including range and conditional requests.
 pub(super) fn bytes() -> Object {
     let about = "The bytes. If an error occurs after the first byte, the connection breaks.";
     let mut responses = answers(refusals::all(), about, "*/*", json!({}));

@@ -1,4 +1,4 @@
-//! `/v1/downloads/{ticket}/{name}`: a file or a ZIP, without a token.
+//! OpenAPI description of `/v1/downloads/{ticket}/{name}`, which serves a file or ZIP without a token.
 
 use super::{capsules::bytes, endpoints::text};
 use serde_json::{Value, json};

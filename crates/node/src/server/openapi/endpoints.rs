@@ -6,7 +6,7 @@ use crate::server::identity::{AUTHORITY, CERTIFICATE, IDENTITY};
 use althing_operations::input_schema;
 use serde_json::{Value, json};
 
-/// All endpoints for programs. Those that only the page uses are left out.
+/// Describes the public API endpoints, omitting those used only by the dashboard.
 pub(super) fn paths() -> Object {
     let paths = [
         ("/v1/call", json!({ "post": call() })),
@@ -206,7 +206,7 @@ fn metrics() -> Value {
     of_node("Metrics", summary, "Metrics.", "application/openmetrics-text", text())
 }
 
-/// An endpoint that only says yes, or refuses.
+/// Describes a health probe, which returns either `ok` or an error.
 fn probe(id: &str, whether: &str) -> Value {
     let ok =
         json!({ "type": "object", "required": ["ok"], "properties": { "ok": { "const": true } } });
@@ -224,7 +224,7 @@ fn without_token(id: &str, summary: &str, about: &str, kind: &str, schema: Value
     json!({ "operationId": id, "tags": ["node"], "summary": summary, "security": [], "responses": responses })
 }
 
-/// The answers of an endpoint: refusals, and its output otherwise.
+/// Builds an endpoint's responses by adding the 200 response to `refusals`.
 pub(super) fn answers(mut refusals: Object, about: &str, kind: &str, schema: Value) -> Object {
     let content = json!({ "description": about, "content": { kind: { "schema": schema } } });
     refusals.insert("200".into(), content);
@@ -235,7 +235,7 @@ fn stream(about: &str) -> Object {
     answers(refusals::without_body(), about, "text/event-stream", text())
 }
 
-/// A stream that reports its starting index.
+/// Describes the responses of a stream that reports its starting index in a header.
 fn resumable(about: &str) -> Object {
     let mut answers = stream(about);
     answers["200"]["headers"] = json!({

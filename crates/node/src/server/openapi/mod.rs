@@ -1,7 +1,7 @@
-//! `GET /v1/openapi.json`: what the node can do, for tools that make clients.
+//! `GET /v1/openapi.json`: the API description for client generators.
 //!
-//! The document is made from the registry, so it knows every operation. Nothing of a realm is in it: all nodes
-//! of a version have the same document. The clients in `clients/` are made from it.
+//! The document is generated from the registry, so it covers every operation. It contains no realm data and is
+//! identical on all nodes of the same version. The clients in `clients/` are generated from it.
 
 mod capsules;
 mod downloads;

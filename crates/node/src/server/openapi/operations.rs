@@ -1,4 +1,4 @@
-//! The path of an operation: `POST /v1/call/query:kv.get.v1`.
+//! Describes each operation's path, such as `POST /v1/call/query:kv.get.v1`.
 
 use super::{endpoints::answers, refusals, shared};
 use althing_context::words::capital;
@@ -39,7 +39,7 @@ pub(super) fn path(descriptor: &Descriptor) -> Value {
     })
 }
 
-/// `QueryKvGetV1` for `query:kv.get.v1`.
+/// Converts an operation name like `query:kv.get.v1` to `QueryKvGetV1`.
 pub(super) fn identifier(name: &str) -> String {
     name.split([':', '.', '_', '-']).map(capital).collect()
 }

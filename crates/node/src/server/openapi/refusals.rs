@@ -3,10 +3,10 @@
 use super::{Object, shared};
 use serde_json::{Value, json};
 
-/// Status, name of the component, and its meaning.
+/// Status code, component name and description.
 type Answer = (u16, &'static str, &'static str);
 
-/// Any request can get these.
+/// Errors that any endpoint can return.
 const ANY: [Answer; 3] = [
     (
         400,
@@ -17,7 +17,7 @@ const ANY: [Answer; 3] = [
     (403, "Denied", "`denied`: a grant is missing. The message names the command that gives it."),
 ];
 
-/// Endpoints that use the realm can give these as well.
+/// Additional errors for endpoints that access the realm.
 const REALM: [Answer; 5] = [
     (404, "NotFound", "`not-found`: the thing that the request names does not exist."),
     (409, "Conflict", "`conflict`: the state is not what the request assumed."),
@@ -30,24 +30,24 @@ const REALM: [Answer; 5] = [
     ),
 ];
 
-/// A request with a body can also get these.
+/// Additional errors for requests with a body.
 const BODY: [Answer; 3] = [
     (408, "Late", "`invalid`: the body did not arrive in time."),
     (413, "TooLarge", "`invalid`: the body was cut off, or is too large."),
     (422, "GuestFailed", "`contract-violation` or `guest-failed`: a program refused, or failed."),
 ];
 
-/// References to all refusals, for the answers of an endpoint.
+/// Returns references to all error responses.
 pub(super) fn all() -> Object {
     references(ANY.iter().chain(&REALM).chain(&BODY))
 }
 
-/// The same for an endpoint without a body.
+/// Returns the error responses for an endpoint without a request body.
 pub(super) fn without_body() -> Object {
     references(ANY.iter().chain(&REALM))
 }
 
-/// The same for an endpoint that needs no token.
+/// Returns the error responses for an unauthenticated endpoint.
 pub(super) fn without_token() -> Object {
     let mut answers = without_body();
     answers.remove("401");
@@ -58,7 +58,7 @@ fn references<'a>(answers: impl Iterator<Item = &'a Answer>) -> Object {
     answers.map(|(status, name, _)| (status.to_string(), shared("responses", name))).collect()
 }
 
-/// The components that the references name.
+/// Builds the shared error response components.
 pub(super) fn responses() -> Object {
     let answers = ANY.iter().chain(&REALM).chain(&BODY);
     answers.map(|(status, name, about)| ((*name).into(), response(*status, about))).collect()

@@ -1,4 +1,4 @@
-//! The schemas among the components of the document.
+//! The `components.schemas` section of the OpenAPI document.
 
 use super::types::{self, Types};
 use super::{Object, operations::identifier, shared};
@@ -8,7 +8,7 @@ use althing_realm_api::{ShownEntry, ShownEvent, ShownOutcome};
 use schemars::SchemaGenerator;
 use serde_json::{Value, json};
 
-/// All schemas, by name. An operation has two names that never change, and each refers to a type.
+/// Returns all schemas by name. Each operation has stable aliases for its input and output types.
 pub(super) fn all(registry: &Registry) -> Object {
     let mut read = Types::read();
     let mut written = Types::written();
@@ -83,7 +83,7 @@ fn refusal() -> Value {
     })
 }
 
-/// The documents of `althing_operations::text::changed_key`.
+/// Returns the schema for the JSON produced by `althing_operations::text::changed_key`.
 fn key_change() -> Value {
     let text = |about: &str| json!({ "description": about, "type": "string" });
     json!({

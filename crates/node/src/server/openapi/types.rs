@@ -1,4 +1,4 @@
-//! The Rust types of inputs and outputs, each once and under a name.
+//! Deduplicates and names the schemas of input and output types.
 //!
 //! A type keeps its Rust name. If clients send the type, the name ends with `Input`, because the node deserialises a
 //! type by different rules than it serialises it. If several types share a name, each is prefixed with the group of its
@@ -12,16 +12,16 @@ use std::collections::BTreeMap;
 
 const CHOICES: usize = 4;
 
-/// The types that the node reads, or the types that it writes.
+/// A collection of either input types or output types.
 pub(super) struct Types {
     generator: SchemaGenerator,
     ending: &'static str,
-    /// By the generator's reference.
+    /// Collected types, keyed by the generator's `$ref`.
     found: BTreeMap<String, Type>,
 }
 
 struct Type {
-    /// The names that the type may get, the best one first.
+    /// Candidate names, in order of preference.
     names: [String; CHOICES],
     schema: Value,
 }
@@ -40,7 +40,8 @@ impl Types {
         Self { generator: settings.into_generator(), ending, found: BTreeMap::new() }
     }
 
-    /// Collects a type of `operation` and its nested types. Returns a reference, which [`name`] makes valid.
+    /// Collects a type of `operation` and its nested types. Returns a provisional reference that [`name`] later
+    /// rewrites.
     pub(super) fn add(&mut self, operation: &str, add_type: AddType) -> Value {
         let added = add_type(&mut self.generator).to_value();
         let id = identifier(operation);
@@ -48,7 +49,7 @@ impl Types {
         for (numbered, schema) in self.generator.take_definitions(true) {
             let reference =
                 |name| format!("#{}/{name}", self.generator.settings().definitions_path);
-            // The generator calls the second `Page` that it meets `Page2`. That number is not stable.
+            // Strip the generator's disambiguating suffix, as in `Page2`, because it is not stable.
             let bare = numbered.trim_end_matches(char::is_numeric);
             let own = if self.found.contains_key(&reference(bare)) { bare } else { &numbered };
             let grouped = group.clone() + own.trim_start_matches(&group);
@@ -60,7 +61,7 @@ impl Types {
     }
 }
 
-/// Adds each type to `schemas` under the first of its names that is free, and corrects all references.
+/// Adds each type to `schemas` under its first unused candidate name, and rewrites all references.
 pub(super) fn name(read: Types, written: Types, schemas: &mut Object) {
     let mut unnamed: Vec<_> = read.found.into_iter().chain(written.found).collect();
     let mut names = BTreeMap::new();
@@ -83,7 +84,8 @@ pub(super) fn name(read: Types, written: Types, schemas: &mut Object) {
 fn refer(schema: &mut Value, names: &BTreeMap<String, String>) {
     match schema {
         Value::Object(fields) => {
-            // A variant may add its tag to a type. Generators of clients overlook fields beside a reference.
+            // An enum variant may add its tag field to a referenced type, but client generators ignore siblings of
+            // `$ref`.
             if fields.contains_key("properties")
                 && let Some(reference) = fields.remove("$ref")
             {

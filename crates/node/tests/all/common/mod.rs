@@ -17,7 +17,7 @@ use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 
-/// Nothing in these tests waits this long unless it hangs.
+/// Timeout for detecting a hung test.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub struct TestNode {
@@ -48,7 +48,7 @@ pub fn config(dir: &Path, flags: &[(&str, &str)]) -> Config {
     if !flags.iter().any(|(name, _)| name == "http.listen") {
         flags.push(("http.listen".into(), "127.0.0.1:0".into()));
     }
-    // No test may claim a name on the network of the machine that runs it.
+    // Tests must not announce mDNS names on the host's network.
     flags.push(("http.announce".into(), "false".into()));
     Config::load(dir, &Overrides { flags, ..Overrides::default() }).unwrap()
 }
@@ -83,7 +83,7 @@ impl TestNode {
         data_dir(&self.home)
     }
 
-    /// A request with the token of `local`.
+    /// Builds a request authenticated as `local`.
     pub fn request(&self, method: &str, path: &str) -> HttpRequest {
         HttpRequest::new(self.node.address(), method, path)
             .header("authorization", &format!("Bearer {}", self.token))
@@ -105,7 +105,7 @@ impl TestNode {
             .await
     }
 
-    /// The output of a call that must succeed.
+    /// Calls an operation, asserts success and returns its output.
     pub async fn output(&self, operation: &str, input: Value) -> Value {
         let reply = self.call(operation, input).await;
         assert_eq!(reply.status, 200, "{operation}: {}", reply.body);
@@ -189,7 +189,7 @@ impl HttpRequest {
         self
     }
 
-    /// Sends it, and returns the connection with nothing read.
+    /// Sends the request and returns the connection without reading the response.
     pub async fn open(self) -> BufReader<TcpStream> {
         let mut stream = TcpStream::connect(self.address).await.unwrap();
         let mut head = vec![self.line];
@@ -197,7 +197,7 @@ impl HttpRequest {
         head.extend(self.headers);
         head.push(format!("content-length: {}", self.body.len()));
         let text = format!("{}\r\n\r\n{}", head.join("\r\n"), self.body);
-        // A node that refuses early may hang up before all is sent.
+        // The node may reject the request and close the connection before it is fully sent.
         let _ = stream.write_all(text.as_bytes()).await;
         BufReader::new(stream)
     }
@@ -266,7 +266,7 @@ fn dechunk(mut body: &str) -> String {
     whole
 }
 
-/// The next line that starts with `prefix`, without it.
+/// Reads up to the next line that starts with `prefix`, and returns the rest of that line.
 pub async fn line_with(stream: &mut BufReader<TcpStream>, prefix: &str) -> String {
     let find = async {
         loop {

@@ -1,22 +1,22 @@
-//! A JSON schema as a set of facts, which are the same with references and without.
+//! Flattens a JSON schema into a set of constraints, so that schemas compare equal with or without `$ref`.
 
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// A type may contain itself. No other type has so long a path.
+/// Path length at which to stop expanding recursive types. Other types never reach it.
 const PATH_BYTES_MAX: usize = 200;
 
-/// One thing that a schema says of the value at a path.
+/// One schema constraint on the value at a path.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fact {
     /// Like `.success[]<put>.put.key`. A variant is in angle brackets.
     pub path: String,
-    /// A keyword of JSON Schema. A `const` is an `enum`.
+    /// A JSON Schema keyword. `const` is normalised to `enum`.
     pub keyword: String,
     pub value: String,
 }
 
-/// The facts of `schema`, whose references point into `document`.
+/// Flattens `schema`, resolving its references against `document`.
 pub fn facts(schema: &Value, document: &Value) -> BTreeSet<Fact> {
     let mut found = BTreeSet::new();
     collect(schema, document, "", &mut found);
@@ -67,7 +67,7 @@ fn collect(schema: &Value, document: &Value, path: &str, found: &mut BTreeSet<Fa
     }
 }
 
-/// A variant with fields has a tag, or it has only one field.
+/// Labels an enum variant by its tag, or else by its only field.
 fn variant(schema: &Value) -> String {
     let Some(fields) = schema["properties"].as_object() else { return String::new() };
     let tag = fields.values().find_map(|field| field["const"].as_str());

@@ -1,4 +1,4 @@
-//! The public surface of a release stays. `verify/corpus/README.md` describes the lists.
+//! Checks backward compatibility with released public APIs. `verify/corpus/README.md` describes the lists.
 
 pub mod names;
 mod operations;
@@ -15,7 +15,7 @@ fn read(file: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
 }
 
-/// The lines of `list` in all releases. A later release lists only what it has added or changed.
+/// Concatenates `list` across all releases. Later releases list only additions and changes.
 fn released(list: &str) -> String {
     let files = RELEASES.map(|release| format!("verify/corpus/releases/{release}/{list}"));
     let present = files.iter().filter(|file| Path::new(ROOT).join(file).exists());
@@ -31,19 +31,19 @@ fn assert_none_lost(list: &str, mut is_there: impl FnMut(&str) -> bool) {
 }
 
 #[test]
-fn the_paths_that_users_name_stay() {
+fn released_user_facing_paths_still_exist() {
     assert_none_lost("paths.txt", |path| Path::new(ROOT).join(path).exists());
 }
 
-/// Settings refuse a key that they do not know.
+/// Parsing is a sufficient check, because unknown keys are rejected.
 #[test]
-fn configuration_keys_stay() {
+fn released_config_keys_are_still_accepted() {
     toml::from_str::<althing_node::Settings>(&released("configuration.toml")).unwrap();
 }
 
-/// A test of the command line compares the page with the answer of a node.
+/// Checks the metrics reference page. A CLI test compares that page with a node's actual output.
 #[test]
-fn metrics_stay() {
+fn released_metrics_still_exist() {
     let page = read("docs/reference/metrics.md");
     assert_none_lost("metrics.txt", |line| {
         let (name, kind) = line.split_once(' ').unwrap();
@@ -52,20 +52,20 @@ fn metrics_stay() {
 }
 
 #[tokio::test]
-async fn routes_stay() {
+async fn released_routes_still_exist() {
     let test = TestNode::start().await;
     for line in released("routes.txt").lines() {
         let (path, methods) = line.split_once(' ').unwrap();
-        // No path takes PATCH, so nothing runs, and the answer names the methods of the path.
+        // No route supports PATCH, so this has no side effects and the `Allow` header lists the route's methods.
         let reply = test.request("PATCH", path).send().await;
         let allowed = reply.header("allow").unwrap_or_default().to_uppercase();
         assert!(methods.split(',').all(|method| allowed.contains(method)), "{line}: {reply:?}");
     }
 }
 
-/// `doctor` and the command line tell an older node by its version.
+/// `doctor` and the CLI rely on the version to detect older nodes.
 #[test]
-fn the_version_has_risen_with_each_release() {
+fn version_is_bumped_for_each_release() {
     let releases = fs::read_dir(Path::new(ROOT).join("verify/corpus/releases")).unwrap().count();
     // The first three releases all have the version 0.1.0.
     assert_eq!(env!("CARGO_PKG_VERSION"), format!("0.1.{}", releases - 2));

@@ -1,4 +1,4 @@
-//! The public names that the releases had in the client and in `outputs`. If a name is lost, this file does not compile.
+//! Imports every released public name from the client and `outputs`, so that removing one fails to compile.
 
 /// `althing_client`
 pub mod client {

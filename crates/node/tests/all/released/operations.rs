@@ -1,4 +1,4 @@
-//! An input that was valid stays valid, and an output keeps its fields.
+//! Checks that released inputs stay valid and that outputs keep their fields.
 
 use super::released;
 use crate::common::{
@@ -7,7 +7,7 @@ use crate::common::{
 };
 use serde_json::{Value, json};
 
-/// The facts that `then` loses or gains as `now`, if they hurt a caller. `part` is `input` or `output`.
+/// Lists the breaking changes from schema `then` to schema `now`. `part` is `input` or `output`.
 fn breaks(part: &str, then: &Value, now: &Value) -> Vec<String> {
     let then = facts(then, then);
     let now = facts(now, now);
@@ -19,14 +19,14 @@ fn breaks(part: &str, then: &Value, now: &Value) -> Vec<String> {
     });
     let gained = now.difference(&then).filter(|fact| {
         let before: Vec<_> = then.iter().filter(|old| old.path == fact.path).collect();
-        // A new field may have any rules.
+        // Constraints on a newly added field are not breaking.
         !before.is_empty() && if is_input { narrows(fact, &before) } else { fact.keyword == "type" }
     });
     let lost = lost.map(|fact| format!("{part} lost {fact:?}"));
     lost.chain(gained.map(|fact| format!("{part} gained {fact:?}"))).collect()
 }
 
-/// Whether a new fact refuses a value that the facts `before` allowed.
+/// Returns whether the new constraint `fact` rejects a value that `before` allowed.
 fn narrows(fact: &Fact, before: &[&Fact]) -> bool {
     let old = before.iter().find(|old| old.keyword == fact.keyword);
     let number = |fact: &Fact| fact.value.parse::<f64>().unwrap();
@@ -63,14 +63,14 @@ async fn operation_inputs_and_outputs_stay_compatible() {
 }
 
 #[test]
-fn only_a_change_that_hurts_a_caller_is_a_break() {
+fn only_incompatible_schema_changes_count_as_breaking() {
     let list = |item: Value| json!({"type": "array", "items": item});
     let with = |field: Value| json!({"type": "object", "properties": {"a": field}});
     let needing = |field| json!({"type": "object", "properties": {"a": field}, "required": ["a"]});
     let up_to = |maximum: u32| json!({"type": "integer", "maximum": maximum});
     let one_of = |values: &[&str]| json!({"type": "string", "enum": values});
     let text = || json!({"type": "string"});
-    // The first flag is for an input, the second one for an output.
+    // `expected` holds whether the change breaks an input and an output, respectively.
     for (then, now, expected) in [
         (list(with(text())), list(json!({"type": "object"})), [true, true]),
         (json!({"type": "object"}), with(up_to(1)), [false, false]),

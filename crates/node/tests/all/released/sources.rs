@@ -1,4 +1,4 @@
-//! The parts of the surface that only the source text shows.
+//! Compatibility checks for API items that can only be found by scanning the source.
 
 use super::{ROOT, assert_none_lost, read};
 use std::{
@@ -7,7 +7,8 @@ use std::{
     path::Path,
 };
 
-/// Each line of `list` is `PLACE: NAME`. `find` returns the names that a place has today.
+/// Asserts that each `PLACE: NAME` line in `list` still exists. `find` returns the names currently defined at a
+/// location.
 fn assert_each_found(list: &str, find: fn(&str) -> BTreeSet<String>) {
     let mut places = BTreeMap::new();
     assert_none_lost(list, |line| {
@@ -17,16 +18,16 @@ fn assert_each_found(list: &str, find: fn(&str) -> BTreeSet<String>) {
 }
 
 #[test]
-fn wit_worlds_and_grpc_methods_stay() {
+fn released_wit_worlds_and_grpc_methods_still_exist() {
     assert_each_found("interfaces.txt", declarations);
 }
 
 #[test]
-fn methods_fields_and_variants_in_rust_stay() {
+fn released_rust_methods_fields_and_variants_still_exist() {
     assert_each_found("rust-members.txt", |folder| members(&Path::new(ROOT).join(folder)));
 }
 
-/// Each line of a `.wit` or `.proto` file, after the blocks around it: `world board > import i2c`.
+/// Returns each line of a `.wit` or `.proto` file, prefixed with its enclosing blocks: `world board > import i2c`.
 fn declarations(file: &str) -> BTreeSet<String> {
     let text = read(file);
     let mut blocks = Vec::new();
@@ -43,7 +44,7 @@ fn declarations(file: &str) -> BTreeSet<String> {
     found
 }
 
-/// `Type::member` for each public member below `path`. It relies on the layout that rustfmt gives.
+/// Returns `Type::member` for each public member under `path`. Relies on rustfmt's formatting.
 fn members(path: &Path) -> BTreeSet<String> {
     if path.is_dir() {
         let entries = fs::read_dir(path).unwrap();

@@ -57,13 +57,13 @@ impl FromStr for Freshness {
 
 /// An operation's interface to the realm: checks grants and submits instructions.
 pub trait Authority: Send + Sync {
-    /// Whether `caller` holds a grant for `need`.
+    /// Checks that `caller` holds a grant for `need`.
     ///
     /// # Errors
-    /// `denied`, naming the grant that is missing and the command that gives it.
+    /// `denied`, with the missing grant and the command to add it.
     fn allow(&self, caller: &Caller, need: &RequiredGrant) -> Result<()>;
 
-    /// Whether `caller` needs no grant for `need`, because it could read the node's disk anyway.
+    /// Returns whether `caller` is exempt from `need` because it can read the node's disk anyway.
     fn exempts(&self, _caller: &Caller, _need: &RequiredGrant) -> bool {
         false
     }
@@ -109,7 +109,7 @@ impl Context {
         }
     }
 
-    /// Submits `steps` in the caller's name, an entry for each, so that the first failure stops the rest.
+    /// Submits `steps` as the caller, one entry each, stopping at the first failure.
     pub async fn submit_each(&self, steps: Vec<v1::Instruction>) -> Result<()> {
         for step in steps {
             let outcomes = self.authority.submit(&self.caller, vec![step]).await?;

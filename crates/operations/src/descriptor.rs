@@ -9,7 +9,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OperationKind {
-    /// Reads.
+    /// A read-only operation.
     Query,
     /// Changes the realm if the operation is replicated, otherwise this node.
     Action,
@@ -40,7 +40,7 @@ impl GrantTemplate {
         Self::new("", "")
     }
 
-    /// The single methods in a `method` like `get, put and delete`, or `put at /.althing`.
+    /// Splits a `method` like `get, put and delete` or `put at /.althing` into individual method names.
     pub fn methods(&self) -> impl Iterator<Item = &str> {
         let words = self.method.split([' ', ',']).take_while(|word| *word != "at");
         words.filter(|word| !matches!(*word, "" | "and"))
@@ -51,7 +51,7 @@ impl GrantTemplate {
         self.method.split_once(" at ").map(|(_, path)| path)
     }
 
-    /// The same grant, with a path taken from `field` of the input.
+    /// Sets the input field that holds the grant's path.
     pub fn at(mut self, field: impl Into<String>) -> Self {
         self.path = Some(field.into());
         self
@@ -74,13 +74,13 @@ impl fmt::Display for GrantTemplate {
 /// The description of an operation.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Descriptor {
-    /// `query:` or `action:`, a dotted name, a version.
+    /// The operation's name: `query:` or `action:`, followed by a dotted name and a version.
     pub name: String,
     /// Whether it reads or makes changes.
     pub kind: OperationKind,
-    /// Whether it becomes instructions in the log.
+    /// Whether the operation is written to the log as instructions.
     pub replicated: bool,
-    /// One sentence.
+    /// A one-sentence summary.
     pub summary: String,
     /// JSON schema of the input.
     pub input: Schema,
@@ -88,13 +88,13 @@ pub struct Descriptor {
     pub output: Schema,
     /// The grant that the caller needs.
     pub grant: GrantTemplate,
-    /// An input that works.
+    /// A valid example input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub example: Option<Value>,
-    /// The Rust type of the input. A descriptor that was read from JSON has the type of any JSON here.
+    /// The input's Rust type. In a deserialised descriptor, this is an arbitrary JSON value.
     #[serde(skip, default = "any_json")]
     pub input_type: AddType,
-    /// The Rust type of the output, likewise.
+    /// The output's Rust type. In a deserialised descriptor, this is an arbitrary JSON value.
     #[serde(skip, default = "any_json")]
     pub output_type: AddType,
 }
@@ -114,7 +114,7 @@ pub struct Descriptors {
 }
 
 impl Descriptors {
-    /// The operation whose output this is.
+    /// Name of the operation that returns this type.
     pub const LIST: &str = crate::api::OPERATION_LIST.name();
 }
 
@@ -128,12 +128,13 @@ pub(crate) fn output_schema<T: JsonSchema>() -> Schema {
     settings().for_serialize().into_generator().into_root_schema_for::<T>()
 }
 
-/// If a schema names a default, the generator of the TypeScript client makes the field required.
+/// Removes a schema's default, which would make the field required in the generated TypeScript client.
 pub(crate) fn without_default(schema: &mut Schema) {
     schema.remove("default");
 }
 
-/// Lists the variants as `enum`. With their comments they would be a `oneOf`, which changes the generated clients.
+/// Rewrites the variants as a plain `enum`. Their doc comments would otherwise produce a `oneOf`, changing the
+/// generated clients.
 pub(crate) fn plain_enum(schema: &mut Schema) {
     let Some(Value::Array(variants)) = schema.remove("oneOf") else { return };
     schema.insert("type".into(), "string".into());

@@ -1,13 +1,13 @@
-//! Reads an output whose type is an input too. Such a type denies unknown fields.
+//! Lenient deserialisation for output types that deny unknown fields because they double as inputs.
 
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned, de::Error as _};
 use serde_json::{Map, Value};
 
-/// Reads `T` without the fields of a newer node, for `deserialize_with`. The default of `T` must
-/// serialize every field.
+/// Deserialises `T`, ignoring fields added by newer nodes. For use with `deserialize_with`. `T::default()` must
+/// serialise every field.
 ///
 /// # Errors
-/// When a known field has another type.
+/// If a known field has the wrong type.
 pub fn known_fields<'de, T, D>(deserializer: D) -> Result<T, D::Error>
 where
     T: Default + Serialize + DeserializeOwned,

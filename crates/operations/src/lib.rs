@@ -5,9 +5,8 @@
 //! [`Operation::render`], are pure, so a client with its own key can run them and sign the instructions itself. A
 //! *local action* changes only the node that runs it.
 //!
-//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they
-//! run. The instructions of replicated actions are checked at the realm's intake and again when they
-//! are applied; the verdict at apply counts.
+//! Grants: queries and local actions are checked here, through [`Authority::allow`], before they run. The instructions
+//! of replicated actions are checked at the realm's intake and again when applied; the second check is authoritative.
 
 /// Converts between a JSON enum and its counterpart in the log: both ways, or one way with `=>`.
 macro_rules! same_variants {

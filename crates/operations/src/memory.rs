@@ -1,4 +1,4 @@
-//! The memory that this process may use: that of the machine, or less under the limit of a cgroup.
+//! Detects the memory available to this process, taking cgroup limits into account.
 
 use std::{
     fs,
@@ -6,7 +6,7 @@ use std::{
     sync::LazyLock,
 };
 
-/// A machine with less memory has smaller caches, and gives freed memory back at once.
+/// Below this much memory, caches are smaller and freed memory is returned to the OS immediately.
 const AMPLE_BYTES: u64 = 1 << 30;
 /// For each cgroup version: its name in `/proc/self/cgroup`, its directory, its limit file, and the `memory.stat` line
 /// that counts unreclaimable memory.
@@ -17,7 +17,7 @@ const CGROUPS: [[&str; 4]; 2] = [
 
 static AT_START: LazyLock<Option<Memory>> = LazyLock::new(Memory::now);
 
-/// The memory of this process at one moment.
+/// A snapshot of this process's memory limit and free memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
     /// The process's memory limit.
@@ -27,7 +27,7 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Returns `None` if the system does not report it.
+    /// Reads the current values. Returns `None` if the system does not report them.
     pub fn now() -> Option<Self> {
         Self::below(Path::new("/"))
     }
@@ -41,7 +41,7 @@ impl Memory {
         let groups = read(root.join("proc/self/cgroup"));
         for [controller, mount, limit, used] in CGROUPS {
             let own = groups.lines().find_map(|it| it.split_once(&format!(":{controller}:/")));
-            // Each group above this process limits it too.
+            // The limits of all ancestor cgroups apply too.
             for group in own.iter().flat_map(|(_, own)| Path::new(own).ancestors()) {
                 let dir = root.join(mount).join(group);
                 let Ok(limit) = read(dir.join(limit)).trim().parse::<u64>() else { continue };

@@ -3,7 +3,7 @@
 use crate::OperationKind;
 use althing_protocol::{Cause, Error};
 
-/// Splits `name` into its kind, its dotted middle and its version, if it is well formed.
+/// Parses an operation name into its kind, dotted name and version.
 pub(crate) fn parse(name: &str) -> Option<(OperationKind, &str, u32)> {
     let (kind, rest) = name.split_once(':')?;
     let kind = match kind {
@@ -25,7 +25,7 @@ fn is_segment(segment: &str) -> bool {
             .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_')
 }
 
-/// `action:X.v1` for the alias `action:X.input.v1`.
+/// Resolves the alias `action:X.input.v1` to `action:X.v1`.
 pub(crate) fn without_alias(name: &str) -> Option<String> {
     let (kind, middle, version) = parse(name)?;
     let middle = middle.strip_suffix(".input")?;
@@ -47,13 +47,13 @@ pub fn unknown_operation<'a>(name: &str, names: impl Iterator<Item = &'a str>) -
     .because(Cause::UnknownOperation)
 }
 
-/// Whether a node has answered the call of `name` with `error` because it lacks the operation, or a field of its input.
+/// Returns whether `error` means that the node does not support the operation `name` or one of its input fields.
 pub fn is_unknown_to_node(name: &str, error: &Error) -> bool {
     matches!(error.cause, Some(Cause::UnknownOperation | Cause::UnknownField))
         && error.mentions(name)
 }
 
-/// Up to three of `names` that look like `wanted`, the best first.
+/// Returns up to three `names` similar to `wanted`, best match first.
 fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     const ALIKE: f64 = 0.6;
     let mut scored: Vec<(f64, &str)> = names

@@ -1,4 +1,4 @@
-//! The name of an operation, with the types of its input and its output.
+//! Typed operation names.
 
 use crate::descriptor::input_schema;
 use althing_protocol::{Error, Result};
@@ -15,17 +15,17 @@ pub struct Op<I, O> {
 }
 
 impl<I, O> Op<I, O> {
-    /// `name` is like `query:kv.get.v1`.
+    /// Creates a typed handle from a name like `query:kv.get.v1`.
     pub const fn new(name: &'static str) -> Self {
         Self { name, types: PhantomData }
     }
 
-    /// The name that the registry knows.
+    /// Returns the operation's registered name.
     pub const fn name(self) -> &'static str {
         self.name
     }
 
-    /// `input` as JSON, without the fields that have their defaults: an older node refuses a field that it lacks.
+    /// Serialises `input`, omitting default-valued fields because older nodes reject unknown fields.
     ///
     /// # Errors
     /// `invalid` if a value cannot be represented in JSON, such as a non-UTF-8 path.
@@ -36,10 +36,10 @@ impl<I, O> Op<I, O> {
         without_defaults(self.name, serde_json::to_value(input), input_schema::<I>().as_value())
     }
 
-    /// Reads the answer of a node.
+    /// Deserialises a node's response.
     ///
     /// # Errors
-    /// `internal` if the answer does not have the shape of `O`.
+    /// `internal` if the response does not match `O`.
     pub fn decode(self, answer: &Value) -> Result<O>
     where
         O: DeserializeOwned,
@@ -68,7 +68,7 @@ impl<I, O> fmt::Debug for Op<I, O> {
     }
 }
 
-/// An operation that no code in Rust calls needs no constant.
+/// Allows a plain string for operations that have no Rust caller and so need no constant.
 impl<I, O> From<&'static str> for Op<I, O> {
     fn from(name: &'static str) -> Self {
         Self::new(name)
@@ -95,7 +95,7 @@ fn drop_defaults(value: &mut Value, schema: &Value) {
         }
         Value::Object(fields) => fields.retain(|name, value| {
             let field = &schema["properties"][name];
-            // A field without a type takes any JSON, so its `null` is a value.
+            // An untyped field accepts any JSON, so `null` is a real value there.
             let is_typed = ["type", "enum", "anyOf"].iter().any(|key| field.get(key).is_some());
             let is_default = match field.get("default") {
                 Some(default) => default == value && (is_typed || !value.is_null()),
@@ -170,14 +170,14 @@ mod tests {
     }
 
     #[test]
-    fn a_null_stays_if_the_default_is_another_value() {
+    fn null_is_kept_if_the_default_is_not_null() {
         let schema = json!({"properties": {"days": {"type": ["integer", "null"], "default": 7}}});
         let input = json!({"days": null});
         assert_eq!(without_defaults("x", Ok(input.clone()), &schema).unwrap(), input);
     }
 
     #[test]
-    fn an_answer_of_another_shape_is_an_error() {
+    fn mismatched_response_is_an_error() {
         for (json, reason) in [
             (json!({"sise": 7}), "missing field `size`"),
             (json!({"size": "7"}), "expected u64"),

@@ -1,4 +1,4 @@
-//! One operation: its descriptor and what it does.
+//! An operation's descriptor and handler.
 
 use crate::{
     Context, Descriptor, GrantTemplate, Op, OperationKind, RequiredGrant, Requirement,
@@ -69,7 +69,7 @@ impl Operation {
         Self { descriptor, requirement, body: Body::Direct(direct, needs) }
     }
 
-    /// An action on this node only, never on the realm. `need` as for a query.
+    /// Creates an action that affects only this node, never the realm. `need` works as in [`Self::query`].
     pub fn local_action<I, N, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
@@ -88,7 +88,8 @@ impl Operation {
         action
     }
 
-    /// A query or a local action, as its name says, that needs the same grant for every input.
+    /// Creates a query or local action, depending on the prefix of `name`, that requires the same grant for every
+    /// input.
     pub fn needing<I, O, F>(
         name: impl Into<Op<I, O>>,
         summary: &str,
@@ -157,12 +158,12 @@ impl Operation {
         &self.descriptor
     }
 
-    /// The grants that it requires.
+    /// Returns the grants that the operation requires.
     pub fn requirement(&self) -> &Requirement {
         &self.requirement
     }
 
-    /// The grant that a query or a local action asks for before it runs. Fails if `input` is wrong.
+    /// Returns the grant that a query or local action requires for `input`. Fails if `input` is invalid.
     pub fn need(&self, input: Value) -> Result<Option<RequiredGrant>> {
         if let Body::Direct(_, need) = &self.body { need(input) } else { Ok(None) }
     }
@@ -204,7 +205,7 @@ impl Operation {
         }
     }
 
-    /// Runs it in `context`.
+    /// Runs the operation in `context`.
     ///
     /// # Errors
     /// Invalid input, a missing grant, or the operation's own errors.
@@ -232,7 +233,7 @@ impl Operation {
 #[schemars(description = "")]
 pub struct Nothing {}
 
-/// Gives `run` the handle of its feature as the first argument.
+/// Binds `feature` as the first argument of the handler `run`.
 pub fn with<T, I, O, F, R>(
     feature: &Arc<T>,
     run: R,
@@ -287,8 +288,8 @@ fn decode<I: DeserializeOwned>(name: &str, input: Value) -> Result<I> {
     serde_json::from_value(input).map_err(|e| refused(&e))
 }
 
-/// Reads an optional field of JSON, for `deserialize_with`. A guest's `null` is a value, but serde
-/// alone would read it as an absent field.
+/// Deserialises an optional JSON field, for `deserialize_with`. Preserves a guest's explicit `null`, which serde would
+/// treat as absent.
 ///
 /// # Errors
 /// The errors of `deserializer`.
@@ -300,7 +301,7 @@ fn encode(output: &impl Serialize) -> Result<Value> {
     serde_json::to_value(output).map_err(|e| Error::internal(format!("output: {e}")))
 }
 
-/// An entry's instructions are independent: one failure does not undo the others.
+/// Returns the first failure in `outcomes`. An entry's instructions are independent, so it does not undo the others.
 fn first_failure(outcomes: &[v1::Outcome]) -> Option<Error> {
     let (position, index, failure) =
         outcomes.iter().enumerate().find_map(|(at, outcome)| match &outcome.result {

@@ -1,4 +1,5 @@
-//! Role presets, which are installed when a role is first assigned, and helpers to grant and revoke a token's rights.
+//! Role presets, which are installed when a role is first assigned, and helpers to grant and revoke a token's
+//! permissions.
 
 use crate::shown::preview;
 use althing_protocol::{
@@ -10,16 +11,16 @@ use althing_protocol::{
 
 /// The `sys` methods whose grants are scoped to keys.
 pub const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
-/// This role reads one folder. It has no preset, because its members would read all folders.
+/// The role for read access to a single folder. It has no preset, which would let every guest read all folders.
 pub const GUEST: &str = "guest";
 /// The error for a guest token without a folder.
 pub const GUEST_NEEDS_FOLDER: &str =
     "role guest: requires a folder; create the token with --role guest --prefix FOLDER";
 
-/// A grant: program, methods, and perhaps a path.
+/// A grant's program, methods and optional path.
 type PresetGrant = (&'static str, &'static str, Option<&'static str>);
 
-/// The log holds all jobs and leases, so their queries show a reader nothing more.
+/// Read-only grants. They include job and lease queries, which reveal nothing that is not in the log.
 const READS: [PresetGrant; 3] = [
     (
         SYS,
@@ -35,7 +36,7 @@ const WRITES: [PresetGrant; 2] = [
 ];
 /// Needed by clients that sign their own instructions.
 const SIGNS: PresetGrant = (SYS, "status|sessions|session_open|session_close", None);
-/// Inputs and places are left out: their grants decide which jobs a worker is trusted with.
+/// Worker grants. Input and output paths are granted separately, to control which jobs a worker is trusted with.
 const WORKS: [PresetGrant; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
 const SUBMITS: PresetGrant =
     (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
@@ -71,7 +72,7 @@ fn of_role(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
     grants.iter().map(|(_, it)| it).filter(|it| it.subject == subject).cloned().collect()
 }
 
-/// The grants of the preset of `role`, if the realm has no `grants` for the role yet.
+/// Returns the preset grants for `role`, unless `grants` already has some for that role.
 pub fn lacking(grants: &[(u64, Grant)], role: &str) -> Vec<Grant> {
     if of_role(grants, role).is_empty() { drafts(role, preset(role)) } else { Vec::new() }
 }
@@ -88,7 +89,7 @@ pub fn member(role: &str, key: &PublicKey) -> RoleMember {
     RoleMember { role: role.to_owned(), key: key.0.to_vec() }
 }
 
-/// Gives `grant` to the token of `key`, at most until `ends_us`. 0 stands for never.
+/// Builds the instruction that gives `grant` to the token `key`, expiring no later than `ends_us` (0 for no limit).
 pub fn giving(key: &PublicKey, ends_us: u64, grant: Grant) -> Instruction {
     let expires_us = [ends_us, grant.expires_us].into_iter().filter(|us| *us > 0).min();
     sys::grant(&Grant {
@@ -105,11 +106,11 @@ pub fn removals(key: &PublicKey, mut roles: Vec<&str>) -> Vec<Instruction> {
     roles.into_iter().map(|role| sys::role_remove(&member(role, key))).collect()
 }
 
-/// The grants that give a token the current rights of `role` at `path`. They are not exclusive, and keep their expiry
-/// times.
+/// Copies the current grants of `role` for a token, restricted to `path`. The copies are not exclusive, and keep their
+/// expiry times.
 ///
 /// # Errors
-/// `invalid` if there are none, or if they would open a path that is closed to the role.
+/// `invalid` if no grants apply, or if the copies would expose a path that the role cannot access.
 pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> Result<Vec<Grant>> {
     let mut own = of_role(grants, role);
     if own.is_empty() && role == GUEST {
@@ -145,7 +146,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
     Ok(copies)
 }
 
-/// The part of `grant` that holds at `path` and below it, if there is one. Only keys have paths, and only `sys` has keys.
+/// Restricts `grant` to `path` and below, or returns `None` if it does not apply there. Paths apply only to `sys` keys.
 fn below(path: &str, grant: Grant) -> Option<Grant> {
     let grant = Grant { exclusive: false, ..grant };
     if is_prefix(path.as_bytes(), &grant.prefix) {
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_role_gives_no_more_at_a_path_than_it_has_there() {
+    fn grants_copied_to_a_path_never_exceed_the_role() {
         let at = |program: &str, prefix: &str, path: &str| {
             let grant =
                 Grant { program: program.into(), prefix: prefix.into(), ..Grant::default() };

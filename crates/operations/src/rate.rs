@@ -25,19 +25,19 @@ pub struct RateLimit<C: Clock = DefaultClock> {
 }
 
 impl RateLimit {
-    /// A limit on the machine's monotonic clock.
+    /// Creates a rate limit that uses the system's monotonic clock.
     pub fn new(per_second: NonZeroU32, burst: NonZeroU32) -> Self {
         Self::with_clock(per_second, burst, DefaultClock::default())
     }
 
-    /// A limit of `count` a minute, all of which may come at once.
+    /// Creates a rate limit of `count` per minute, with a burst of `count`.
     pub fn per_minute(count: NonZeroU32) -> Self {
         Self::with_quota(Quota::per_minute(count), DefaultClock::default())
     }
 }
 
 impl<C: Clock + Clone> RateLimit<C> {
-    /// A limit on `clock`.
+    /// Creates a rate limit that uses `clock`.
     pub fn with_clock(per_second: NonZeroU32, burst: NonZeroU32, clock: C) -> Self {
         Self::with_quota(Quota::per_second(per_second).allow_burst(burst), clock)
     }
@@ -52,7 +52,7 @@ impl<C: Clock + Clone> RateLimit<C> {
     /// could never pass.
     ///
     /// # Errors
-    /// `exhausted`, with the time after which it will pass if the author sends nothing else.
+    /// `exhausted`, with the delay after which a retry succeeds if the author sends nothing else.
     pub fn check(&self, author: &PublicKey, cost: u32) -> Result<()> {
         let Some(cost) = NonZeroU32::new(cost.min(self.burst.get())) else { return Ok(()) };
         let wait = match self.limiter.check_key_n(author, cost) {
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cost_above_the_burst_takes_a_burst() {
+    fn cost_is_capped_at_the_burst_size() {
         let (limit, clock) = limit(10, 5);
         limit.check(&author(1), 256).unwrap();
         assert!(limit.check(&author(1), 256).is_err());

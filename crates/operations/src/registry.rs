@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// An error in building a registry. It indicates a bug, and is detected at startup.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RegistryError {
-    /// Two operations have one name.
+    /// Two operations have the same name.
     #[error("operation {0}: registered twice")]
     Duplicate(String),
     /// The name does not consist of `query:` or `action:`, a dotted lowercase part and a version, does not match the
@@ -53,7 +53,7 @@ impl Registry {
         Ok(Self { operations: registry })
     }
 
-    /// The operation called `name`, or whose alias it is: `action:X.input.v1` is `action:X.v1`.
+    /// Looks up an operation by name or alias. `action:X.input.v1` is an alias for `action:X.v1`.
     ///
     /// # Errors
     /// `not-found`, with up to three similar names.

@@ -12,9 +12,9 @@ pub struct Requirement {
     pub methods: Vec<String>,
     /// Which of the methods one call needs.
     pub quantifier: Quantifier,
-    /// The path at which it needs them.
+    /// The path at which the grants are required.
     pub scope: Scope,
-    /// Describes a special case to people. No code interprets it.
+    /// A human-readable note on a special case. For display only.
     pub remark: Option<String>,
 }
 
@@ -22,11 +22,11 @@ pub struct Requirement {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Quantifier {
-    /// All of them.
+    /// Every listed method.
     All,
-    /// The one that its input selects.
+    /// One method, selected by the input.
     One,
-    /// Those that the steps of its transaction use.
+    /// The methods used by the transaction's steps.
     PerStep,
 }
 
@@ -34,13 +34,13 @@ pub enum Quantifier {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Scope {
-    /// There is none.
+    /// The grant has no path.
     Unscoped,
-    /// It comes from this part of the input.
+    /// The path is taken from this input field.
     Input(String),
-    /// It is always the same.
+    /// A constant path.
     Fixed(String),
-    /// It is a name from the input, appended to a fixed prefix.
+    /// A fixed prefix followed by a name from the input.
     Named {
         /// Like `/.althing/mail/`.
         prefix: String,
@@ -83,7 +83,7 @@ impl Requirement {
 }
 
 impl Scope {
-    /// The path, with the placeholder for a name. None unless at least its prefix is fixed.
+    /// Returns an example path, using the placeholder for the name. Returns `None` unless at least the prefix is fixed.
     pub fn sample_path(&self) -> Option<String> {
         match self {
             Self::Unscoped | Self::Input(_) => None,

@@ -1,6 +1,6 @@
-//! Starts tasks without a copy of tokio's code for each caller.
+//! Task spawning wrappers that reduce code size.
 //!
-//! tokio compiles its whole task for each type of future or closure. These functions hide that type behind a box.
+//! tokio monomorphises its task code for each future or closure type. These functions erase the type by boxing.
 
 use althing_protocol::Error;
 use futures::{FutureExt as _, future::BoxFuture};
@@ -35,7 +35,7 @@ fn start(work: Box<dyn FnOnce() -> AnyResult + Send>) -> JoinHandle<AnyResult> {
     tokio::task::spawn_blocking(work)
 }
 
-/// The result of [`spawn_blocking`]. The work goes on if this value is dropped.
+/// The handle returned by [`spawn_blocking`]. Dropping it does not cancel the task.
 #[derive(Debug)]
 pub struct Blocking<T>(JoinHandle<AnyResult>, PhantomData<fn() -> T>);
 

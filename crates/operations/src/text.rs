@@ -1,12 +1,12 @@
 //! Bytes in JSON: a string if they are valid UTF-8, otherwise base64.
 //!
-//! A field `value` has a sibling `value_base64`; exactly one of the two is there.
+//! A field `value` has a sibling `value_base64`, and exactly one of them is present.
 
 use althing_protocol::{Error, Hash, PublicKey, Result, prefix};
 use data_encoding::BASE64;
 use serde_json::{Map, Value};
 
-/// The bytes of exactly one of `field` and `field_base64`.
+/// Decodes whichever of `field` and `field_base64` is set. Exactly one is required.
 ///
 /// # Errors
 /// `invalid` if neither or both are set, or the base64 is malformed.
@@ -16,7 +16,7 @@ pub fn bytes(field: &str, text: Option<String>, base64: Option<String>) -> Resul
     })
 }
 
-/// The bytes of at most one of `field` and `field_base64`.
+/// Decodes whichever of `field` and `field_base64` is set, if any.
 ///
 /// # Errors
 /// `invalid` if both are set or the base64 is malformed.

@@ -14,9 +14,9 @@ pub struct ShownTimer {
     pub actor: String,
     /// The timer's name.
     pub timer: String,
-    /// When the timer sends next, in microseconds since the Unix epoch.
+    /// When the timer next fires, in microseconds since the Unix epoch.
     pub due_us: u64,
-    /// Microseconds between two messages. Absent if the timer sends only one.
+    /// Interval between messages, in microseconds. Absent for a one-shot timer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period_us: Option<u64>,
     /// The message that the timer sends.
@@ -41,16 +41,16 @@ impl From<v1::ActorTimer> for ShownTimer {
     }
 }
 
-/// A subscription of an actor: events that it gets as messages.
+/// A subscription that delivers events to an actor as messages.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownSubscription {
     /// The actor's id.
     pub actor: String,
-    /// The program that emits the events. Program sys with topic kv stands for keys that change.
+    /// The program that emits the events. Program `sys` with topic `kv` means key changes.
     pub program: String,
     /// The events' topic.
     pub topic: String,
-    /// Only keys under this prefix count. Present if the prefix is text.
+    /// Matches only keys under this prefix. Present if the prefix is text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
     /// The prefix in base64. Present if the prefix is not text.
@@ -72,14 +72,14 @@ impl From<v1::ActorSubscription> for ShownSubscription {
     }
 }
 
-/// The actors of a program, and the upgrade that migrates them.
+/// An actor program's actor count and upgrade status.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownUpgrade {
     /// The program's id.
     pub program: String,
     /// Number of the program's actors.
     pub actors: u64,
-    /// Number of the last upgrade that changed the program's version. 0: none did.
+    /// Sequence number of the last upgrade that changed the program's version, or 0 if there was none.
     pub generation: u32,
     /// The upgrade in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -89,7 +89,7 @@ pub struct ShownUpgrade {
     pub last: Option<ShownUpgraded>,
 }
 
-/// An upgrade in progress. The program's actors handle no messages until it ends.
+/// An upgrade in progress. The program's actors are paused until it finishes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownUpgrading {
     /// BLAKE3 of the new component.
@@ -114,7 +114,7 @@ pub struct ShownUpgraded {
     /// Why the upgrade failed. The previous version keeps running.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<ShownFailure>,
-    /// The actor at which the upgrade failed.
+    /// The actor whose migration failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
 }

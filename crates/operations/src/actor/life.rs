@@ -57,7 +57,7 @@ pub struct SpawnInput {
     pub program: String,
 }
 
-/// An actor, and the step to go back to.
+/// An actor, and the step to roll back to.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RollbackInput {
@@ -65,14 +65,14 @@ pub struct RollbackInput {
     pub actor: String,
     /// The step whose state to restore.
     pub to: u64,
-    /// The state after that step. Give it only if the realm no longer keeps it. It must match the
-    /// hash in the history.
+    /// The state after step `to`. Provide it only if the realm no longer stores it. It must match the hash in the
+    /// history.
     #[serde(default, deserialize_with = "crate::present", skip_serializing_if = "Option::is_none")]
     #[schemars(!skip_serializing_if)]
     pub state: Option<Value>,
 }
 
-/// The actor after the entry.
+/// The actor after the operation was applied.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct InfoOutput {
     /// The actor.
@@ -87,7 +87,7 @@ pub struct InfoOutput {
 pub struct RemoveOutput {
     /// Keys deleted.
     pub keys: u64,
-    /// Whether the actor has more keys. If so, it still exists: remove it again.
+    /// Whether keys remain. If so, the actor still exists and the removal must be repeated.
     pub more: bool,
     /// Index of the log entry.
     pub index: u64,

@@ -68,7 +68,7 @@ pub struct RetryInput {
     pub letter: u64,
 }
 
-/// A message that is waiting for its actor.
+/// The result of queueing a message for an actor.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct WaitingOutput {
     /// Messages waiting for this actor, including this one.
@@ -77,7 +77,7 @@ pub struct WaitingOutput {
     pub index: u64,
 }
 
-/// The step that an actor took for a request.
+/// The result of an actor handling a request.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ReplyOutput {
     /// The number of the step that handled the message.

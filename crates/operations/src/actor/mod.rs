@@ -49,7 +49,7 @@ fn id(actor: String) -> Result<String> {
     Ok(ActorId::new(actor)?.to_string())
 }
 
-/// The canonical text of a JSON value, of at most `bytes_max`.
+/// Serialises `value` as canonical JSON of at most `bytes_max` bytes.
 ///
 /// # Errors
 /// `invalid` if the value has no canonical form or is too long.

@@ -26,7 +26,7 @@ pub struct ShownActor {
     pub status: String,
     /// Index of the entry that created the actor.
     pub spawned: u64,
-    /// Public key that signed that entry.
+    /// Public key that signed the actor's creation.
     pub author: String,
     /// Number of the actor's newest step. Step 1 created the actor.
     pub step: u64,
@@ -42,7 +42,7 @@ pub struct ShownActor {
     pub history_bytes: u64,
     /// Number of messages waiting for the actor.
     pub waiting: u64,
-    /// Number of the program's upgrade that the actor is at. 0: before any upgrade.
+    /// Sequence number of the last program upgrade applied to this actor, or 0 if there was none.
     pub generation: u32,
 }
 
@@ -93,8 +93,7 @@ impl From<v1::Failure> for ShownFailure {
 pub struct ShownOut {
     /// The receiver's id.
     pub to: String,
-    /// The message. Absent in the history, and in an outcome if the message is too long: there is
-    /// only its hash.
+    /// The message. Omitted from the history, and from an outcome if too long, leaving only its hash.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "crate::present")]
     pub message: Option<Value>,
@@ -121,7 +120,7 @@ pub enum ShownSender {
     Actor {
         /// The actor's id.
         actor: String,
-        /// The actor's program at that time.
+        /// The actor's program when the message was sent.
         program: String,
     },
     /// A timer.
@@ -171,8 +170,7 @@ pub struct ShownMail {
     pub message: Value,
     /// Index of the entry that sent the message.
     pub sent: u64,
-    /// Number of messages before this one in its chain. Each message of a chain made an actor send
-    /// the next one.
+    /// Hop count: the number of earlier messages in the chain that triggered this one.
     pub hops: u32,
 }
 
@@ -290,7 +288,7 @@ pub struct ShownLetter {
     pub failure: ShownFailure,
     /// Index of the entry that tried to deliver it.
     pub index: u64,
-    /// Time of that entry, in microseconds since the Unix epoch.
+    /// Time of the delivery attempt, in microseconds since the Unix epoch.
     pub timestamp_us: u64,
 }
 

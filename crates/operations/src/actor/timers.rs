@@ -1,4 +1,4 @@
-//! Timers, which send messages by the log's clock.
+//! Timers that send messages to actors, driven by the log's clock.
 
 use super::{id, messages::message, on_actor};
 use crate::{Operation, api, sys::done};
@@ -48,7 +48,7 @@ pub(super) fn actions() -> Vec<Operation> {
 pub struct SendAtInput {
     /// The actor's id.
     pub actor: String,
-    /// The timer's name. The timer replaces the actor's timer of the same name.
+    /// The timer's name. Replaces any of the actor's timers with the same name.
     pub timer: String,
     /// When to send the message, in microseconds since the Unix epoch. If that time has passed, the
     /// message is sent at once.
@@ -63,7 +63,7 @@ pub struct SendAtInput {
 pub struct SendEveryInput {
     /// The actor's id.
     pub actor: String,
-    /// The timer's name. The timer replaces the actor's timer of the same name.
+    /// The timer's name. Replaces any of the actor's timers with the same name.
     pub timer: String,
     /// When to send the first message, in microseconds since the Unix epoch. Default: one period
     /// from now.

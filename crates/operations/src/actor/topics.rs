@@ -1,4 +1,4 @@
-//! Events that become messages.
+//! Subscriptions that deliver events to actors as messages.
 
 use super::{id, on_actor};
 use crate::{Operation, api, sys::done, text};
@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// The topic of `sys` that stands for changed keys.
+/// The `sys` topic for key changes.
 const KV: &str = "kv";
 
 pub(super) fn actions() -> Vec<Operation> {
@@ -33,17 +33,17 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// An actor, and the events that it gets as messages.
+/// An actor, and the events to deliver to it as messages.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TopicInput {
     /// The actor's id.
     pub actor: String,
-    /// The program that emits the events. Program sys with topic kv stands for keys that change.
+    /// The program that emits the events. Program `sys` with topic `kv` means key changes.
     pub program: String,
     /// The events' topic.
     pub topic: String,
-    /// With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys.
+    /// For `sys` and `kv`: a key prefix to filter by, as text. Matches whole path segments. Default: all keys.
     pub prefix: Option<String>,
     /// The prefix, in base64.
     pub prefix_base64: Option<String>,

@@ -1,4 +1,4 @@
-//! The actions of authors and owners. Workers sign their instructions without operations.
+//! Job actions for authors and owners. Workers sign their instructions directly instead of using operations.
 
 use super::{
     ConfigureInput, DispatchInput, DispatchManyInput, IdInput, IdsInput, JobRefusal, JobRules,

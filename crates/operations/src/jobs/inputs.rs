@@ -6,36 +6,36 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// The work of a job.
+/// What a job runs, and its execution options.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct JobWork {
-    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
+    /// A job type from `query:jobs.types.v1`, or the path of a task package.
     #[serde(rename = "type")]
     pub job_type: String,
-    /// The arguments, as the schema of the type describes them.
+    /// The arguments, matching the job type's schema.
     #[serde(default)]
     pub arguments: Map<String, Value>,
     /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
-    /// The result may write at and below these paths only. Files go to the first place.
+    /// Paths at or below which the job may write results. Output files go to the first one.
     #[serde(default)]
     pub places: Vec<String>,
-    /// Files go into this folder of the first place, like `2026/june`.
+    /// Subfolder for output files within the first of `places`, like `2026/june`.
     pub folder: Option<String>,
-    /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+    /// Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
     #[serde(default)]
     pub requires: Vec<String>,
-    /// After this number of failed attempts, the job is a dead letter. Default: 3.
+    /// Number of failed attempts after which the job becomes a dead letter. Default: 3.
     pub attempts: Option<u32>,
     /// Higher numbers run first. Default: 0.
     pub priority: Option<i32>,
-    /// The longest wait after the first failed attempt, in microseconds. Each further attempt
-    /// doubles the wait. Default: 10 seconds.
+    /// Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    /// 10 seconds.
     pub backoff_us: Option<u64>,
-    /// From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+    /// Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch.
     pub deadline_at_us: Option<u64>,
-    /// The same, in microseconds from the time at which the job may start.
+    /// Relative deadline, in microseconds after the job's earliest start time.
     pub deadline_in_us: Option<u64>,
 }
 
@@ -43,19 +43,19 @@ pub struct JobWork {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DispatchInput {
-    /// The work.
+    /// What the job runs.
     #[serde(flatten)]
     pub work: JobWork,
-    /// If the realm still has a job of the caller with this key, that job is returned.
+    /// Deduplicates requests: if the caller's earlier job with this key is still retained, that job is returned.
     pub idempotency_key: Option<String>,
     /// The job waits until these jobs are done.
     #[serde(default)]
     pub after: Vec<u64>,
     /// The job waits until this time, in microseconds since the Unix epoch.
     pub start_at_us: Option<u64>,
-    /// The same, in microseconds from the entry that creates the job.
+    /// Start delay, in microseconds after the job is created.
     pub start_in_us: Option<u64>,
-    /// The realm counts the jobs of a group together.
+    /// Name of a group whose jobs are counted together.
     pub group: Option<String>,
 }
 
@@ -63,8 +63,8 @@ pub struct DispatchInput {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DispatchManyInput {
-    /// 1 to 256 requests. A refusal of one request does not undo the others. If each request has an
-    /// idempotency key, the call is safe to repeat.
+    /// 1 to 256 requests. Rejecting one does not undo the others. The call is safe to retry if every request has an
+    /// idempotency key.
     pub jobs: Vec<DispatchInput>,
 }
 
@@ -72,7 +72,7 @@ pub struct DispatchManyInput {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdInput {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
 }
 
@@ -80,7 +80,7 @@ pub struct IdInput {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdsInput {
-    /// The numbers of 1 to 256 jobs.
+    /// 1 to 256 job ids.
     pub ids: Vec<u64>,
 }
 
@@ -92,8 +92,8 @@ pub struct NameInput {
     pub name: String,
 }
 
-/// A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
-/// and `gpu` or `gpu=yes` for the jobs that require this label.
+/// Changes to the queue's rules. A selector is `*` for all jobs, `type=NAME` for one job type, or a label like `gpu` or
+/// `gpu=yes` for jobs that require it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ConfigureInput {
@@ -107,7 +107,7 @@ pub struct ConfigureInput {
     pub limit: BTreeMap<String, u32>,
     /// Selectors whose limit is removed.
     pub unlimit: Vec<String>,
-    /// Selectors whose jobs no worker may claim.
+    /// Selectors to pause. Workers cannot claim matching jobs.
     pub pause: Vec<String>,
     /// Selectors to resume.
     pub resume: Vec<String>,
@@ -122,7 +122,7 @@ pub enum Missed {
     One,
     /// One job for each missed firing.
     All,
-    /// No job.
+    /// Skip missed firings.
     None,
 }
 
@@ -143,13 +143,13 @@ pub enum Overlap {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduleInput {
-    /// The schedule replaces the schedule of the same name.
+    /// The schedule's name. Replaces any schedule with the same name.
     pub name: String,
     /// Minute, hour, day, month and weekday, like `30 2 * * *`.
     pub cron: String,
-    /// The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`.
+    /// The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`.
     pub zone: Option<String>,
-    /// The name of that zone, like `Europe/Berlin`. For display only.
+    /// The time zone's name, like `Europe/Berlin`. For display only.
     pub zone_name: Option<String>,
     /// Default: `one`.
     #[serde(default)]
@@ -157,12 +157,12 @@ pub struct ScheduleInput {
     /// Default: `skip`.
     #[serde(default)]
     pub overlap: Overlap,
-    /// The work of each firing.
+    /// The job to run each time the schedule fires.
     #[serde(flatten)]
     pub work: JobWork,
 }
 
-/// A page of jobs. A job must match all given fields.
+/// Filters and pagination for listing jobs. A job must match all given filters.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -173,19 +173,19 @@ pub struct ListInput {
     /// Only jobs of this type.
     #[serde(rename = "type")]
     pub job_type: Option<String>,
-    /// The field `next` of the previous page.
+    /// The `next` cursor from the previous page.
     pub next: Option<String>,
     /// Maximum number of jobs to return, up to 1,000. Default: 100.
     pub limit: Option<u64>,
 }
 
-/// The text that a job printed.
+/// A request for a job's log output.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogsInput {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
-    /// Only text from this byte on: the field `next` of the previous answer.
+    /// Byte offset to start from. Pass `next` from the previous response.
     #[serde(default)]
     pub from: u64,
 }
@@ -194,28 +194,28 @@ pub struct LogsInput {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PollInput {
-    /// The name in the worker's offer.
+    /// The worker's name, as registered in its offer.
     pub worker: String,
     /// The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`.
     pub key: Option<String>,
-    /// The free slots of the worker. With 0, the poll only watches `held`.
+    /// Number of free slots on the worker. If 0, the poll only watches `held`.
     pub jobs_max: u32,
-    /// The worker's own limits minus the jobs that it is running, by selector.
+    /// Remaining capacity per selector: the worker's own limit minus its running jobs.
     #[serde(default)]
     pub room: BTreeMap<String, u32>,
-    /// Whether the worker is running a job that may have killed workers.
+    /// Whether the worker is running a job suspected of crashing workers.
     #[serde(default)]
     pub has_suspect: bool,
     /// The attempts that the worker is running, up to 4,096.
     #[serde(default)]
     pub held: Vec<JobHeld>,
-    /// Index of the worker's last entry. The node does not answer from an older state.
+    /// Index of the worker's last entry. The response is at least this fresh.
     #[serde(default)]
     pub seen: u64,
-    /// The longest wait in milliseconds, up to 20,000. Default: no wait.
+    /// Long-poll timeout in milliseconds, up to 20,000. Default: return immediately.
     #[serde(default)]
     pub wait_ms: u64,
-    /// A job for which the worker asks whether another worker could take it.
+    /// Id of a job to check for another worker that could run it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<u64>,
 }
@@ -224,7 +224,7 @@ pub struct PollInput {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JobHeld {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// The fence of the attempt's lease.
     pub fence: u64,

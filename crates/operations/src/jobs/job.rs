@@ -12,15 +12,15 @@ use serde::{Deserialize, Serialize};
 pub enum JobState {
     /// A worker may claim the job.
     Queued,
-    /// The job waits for its start, or for its next attempt.
+    /// The job is waiting for its start time or its next attempt.
     Delayed,
     /// The job waits for other jobs.
     Blocked,
-    /// A worker holds the job.
+    /// A worker has claimed the job.
     Running,
     /// The realm has accepted the result.
     Done,
-    /// A dead letter: only a retry runs the job again.
+    /// The job is a dead letter, and runs again only if retried explicitly.
     Dead,
     /// A client has cancelled the job.
     Cancelled,
@@ -34,20 +34,20 @@ impl JobState {
         v1::JobState::from(self).word()
     }
 
-    /// Whether a job in this state has not ended.
+    /// Returns whether a job in this state is unfinished.
     pub fn is_open(self) -> bool {
         v1::JobState::from(self).is_open()
     }
 }
 
-/// A job after an action.
+/// A job's status after an action.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobStatus {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// The state of the job.
     pub state: JobState,
-    /// Whether the idempotency key named an earlier job.
+    /// Whether the idempotency key matched an existing job.
     pub existed: bool,
     /// Index of the log entry.
     pub index: u64,
@@ -58,7 +58,7 @@ pub struct JobStatus {
 pub struct JobsChanged {
     /// The jobs that the realm accepted, in the order of the input.
     pub jobs: Vec<JobStatus>,
-    /// The other items of the input.
+    /// The rejected items.
     pub refused: Vec<JobRefusal>,
 }
 
@@ -76,11 +76,11 @@ pub struct JobRefusal {
 /// A job. Times are microseconds since the Unix epoch, by the log's clock.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ShownJob {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// The state of the job.
     pub state: JobState,
-    /// The work, with all defaults filled in.
+    /// The job's specification, with defaults filled in.
     #[serde(flatten)]
     pub work: JobWork,
     /// The key that requested the job.
@@ -93,37 +93,37 @@ pub struct ShownJob {
     pub schedule: Option<String>,
     /// Index of the entry that created the job.
     pub requested: u64,
-    /// Time of that entry.
+    /// When the job was created.
     pub requested_us: u64,
-    /// Index of the entry that gave the job its state.
+    /// Index of the entry that last changed the job's state.
     pub changed: u64,
-    /// Time of that entry.
+    /// When the job's state last changed.
     pub changed_us: u64,
-    /// If the job is delayed, the end of the delay.
+    /// When a delayed job becomes ready to run.
     pub start_us: Option<u64>,
     /// The jobs that this job still waits for.
     pub after: Vec<u64>,
-    /// Claims so far.
+    /// Number of attempts started so far.
     pub attempt: u32,
-    /// Attempts whose lease ran out.
+    /// Number of attempts whose lease expired.
     pub lost: u32,
-    /// The worker of the last claim.
+    /// The worker that last claimed the job.
     pub worker: Option<String>,
     /// Time of the last claim.
     pub claimed_us: Option<u64>,
-    /// The last report of the worker.
+    /// The progress last reported by the worker.
     pub progress: Option<JobProgress>,
-    /// Whether the next attempt begins at a checkpoint.
+    /// Whether the next attempt resumes from a checkpoint.
     pub has_checkpoint: bool,
     /// Why the last attempt failed, or why the job is dead.
     pub error: Option<String>,
-    /// The answer of a job that is done.
+    /// The return value of a completed job.
     pub value: Option<String>,
-    /// The first keys that the result put. Keys that are not valid text are only counted.
+    /// The first keys written by the job's result. Keys that are not valid text are counted but not listed.
     pub written: Vec<String>,
-    /// The number of all keys that the result put.
+    /// Total number of keys written by the job's result.
     pub written_count: u32,
-    /// If the job is queued, delayed or blocked, the reason.
+    /// Why the job is queued, delayed or blocked.
     pub waits: Option<JobWait>,
 }
 
@@ -132,7 +132,7 @@ pub struct ShownJob {
 pub struct JobProgress {
     /// Finished steps.
     pub done: u64,
-    /// All steps; 0 if unknown.
+    /// Total steps, or 0 if unknown.
     pub total: u64,
     /// The worker's description of the current step.
     pub note: String,
@@ -144,9 +144,9 @@ pub struct JobWait {
     /// `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
     /// `next`, `silent`, `start`, `backoff` or `after`.
     pub reason: String,
-    /// The reason in words, like `no worker has the label gpu=yes`.
+    /// A human-readable reason, like `no worker has the label gpu=yes`.
     pub text: String,
-    /// A shell command that helps.
+    /// A suggested shell command to unblock the job.
     pub remedy: Option<String>,
     /// Whether the job needs manual intervention.
     pub is_stuck: bool,
@@ -163,7 +163,7 @@ impl From<v1::JobAdvance> for JobProgress {
 }
 
 impl ShownJob {
-    /// The row of a job, and the reason why the job waits.
+    /// Converts a stored job, adding the reason it is waiting.
     pub fn new(job: v1::Job, waits: Option<JobWait>) -> Self {
         let state = JobState::from(job.state());
         Self {
@@ -204,30 +204,30 @@ impl ShownJob {
 pub struct JobPage {
     /// The jobs, newest first.
     pub jobs: Vec<ShownJob>,
-    /// For the next page, give this text as `next`. A page can be empty without being the last page.
+    /// Cursor to pass as `next` for the following page. An empty page is not necessarily the last.
     pub next: Option<String>,
-    /// The log's clock.
+    /// The current time according to the log.
     pub now_us: u64,
     /// Index of the last entry that this read saw.
     pub index: u64,
 }
 
-/// The end of the text that the attempts of a job printed.
+/// The tail of a job's log output, across all attempts.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobLogs {
     /// The text.
     pub text: String,
-    /// Bytes between `from` and `text` that the realm no longer keeps.
+    /// Number of bytes between `from` and the start of `text` that are no longer retained.
     pub dropped: u64,
-    /// To get only later text, give this number as `from`.
+    /// Offset to pass as `from` to get only newer output.
     pub next: u64,
     /// The state of the job.
     pub state: JobState,
 }
 
-/// The bytes that the next attempt of a job begins with.
+/// The saved state that a job's next attempt resumes from.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobCheckpoint {
-    /// The bytes, if an attempt has saved any.
+    /// The checkpoint data, if an attempt saved any.
     pub checkpoint_base64: Option<String>,
 }

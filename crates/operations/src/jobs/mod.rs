@@ -1,4 +1,4 @@
-//! The actions of `jobs.*`, and the JSON of its queries. `realm` answers the queries.
+//! The `jobs.*` actions, and the JSON types for its queries. The queries are implemented in `realm`.
 
 mod actions;
 mod inputs;
@@ -15,9 +15,9 @@ pub use job::*;
 pub use queue::*;
 pub use requirements::{requirement, requirement_text};
 
-/// The long poll of workers.
+/// Name of the operation that workers long-poll for jobs.
 pub const POLL: &str = crate::api::JOBS_POLL.name();
-/// The longest wait of one poll, in milliseconds.
+/// Maximum long-poll timeout, in milliseconds.
 pub const POLL_WAIT_MS_MAX: u64 = 20_000;
-/// Attempts that one poll watches.
+/// Maximum number of attempts that one poll can watch.
 pub const POLL_HELD_MAX: usize = 4_096;

@@ -11,15 +11,15 @@ use std::collections::BTreeMap;
 /// The queue at a glance.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobsOverview {
-    /// The jobs that the realm keeps.
+    /// Number of retained jobs in each state.
     pub counts: JobCounts,
-    /// How often a job has entered each state.
+    /// Cumulative number of transitions into each state.
     pub entered: JobCounts,
-    /// Attempts whose lease ran out.
+    /// Number of attempts whose lease expired.
     pub lost: u64,
     /// The workers, by name.
     pub workers: Vec<ShownWorker>,
-    /// The queued jobs, by type and by the reason why they wait. Stuck jobs come first.
+    /// Queued jobs, grouped by type and wait reason. Stuck jobs come first.
     pub waiting: Vec<JobsWaiting>,
     /// Up to 50 groups: groups with open jobs first, then the newest.
     pub groups: Vec<JobGroup>,
@@ -31,18 +31,18 @@ pub struct JobsOverview {
     pub index: u64,
 }
 
-/// Numbers of jobs by state.
+/// Job counts by state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct JobCounts {
     /// Jobs that a worker may claim.
     pub queued: u64,
-    /// Jobs that wait for a time.
+    /// Jobs waiting for their start time or next attempt.
     pub delayed: u64,
     /// Jobs that wait for other jobs.
     pub blocked: u64,
-    /// Jobs that a worker holds.
+    /// Jobs claimed by a worker.
     pub running: u64,
-    /// Jobs with a result.
+    /// Completed jobs.
     pub done: u64,
     /// Dead letters.
     pub dead: u64,
@@ -51,7 +51,7 @@ pub struct JobCounts {
 }
 
 impl JobCounts {
-    /// The jobs that have not ended.
+    /// Returns the number of unfinished jobs.
     pub fn open(&self) -> u64 {
         self.queued + self.delayed + self.blocked + self.running
     }
@@ -71,13 +71,13 @@ pub struct JobsWaiting {
     /// The type of the jobs.
     #[serde(rename = "type")]
     pub job_type: String,
-    /// The number of the jobs.
+    /// Number of jobs.
     pub jobs: u64,
     /// Why the first of these jobs is waiting.
     pub waits: JobWait,
 }
 
-/// A worker, as its last offer describes it.
+/// A worker, as described by its latest offer.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ShownWorker {
     /// The name of the worker.
@@ -92,36 +92,36 @@ pub struct ShownWorker {
     pub runs_tasks: bool,
     /// How many jobs it can run at once. 0 if the worker has stopped.
     pub slots: u32,
-    /// Whether the worker has stopped, or has missed two offers.
+    /// Whether the worker has stopped, or has missed two of its periodic offers.
     pub is_away: bool,
     /// Time of the last offer.
     pub offered_us: u64,
-    /// The jobs that the worker holds.
+    /// The jobs that the worker is running.
     pub running: Vec<RunningJob>,
 }
 
-/// A job that a worker holds.
+/// A job that a worker is running.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RunningJob {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// The type of the job.
     #[serde(rename = "type")]
     pub job_type: String,
     /// The first input of the job.
     pub input: Option<String>,
-    /// Time of the claim.
+    /// When the worker claimed the job.
     pub claimed_us: u64,
-    /// The last report of the worker.
+    /// The progress last reported by the worker.
     pub progress: Option<JobProgress>,
 }
 
-/// Jobs that the realm counts together.
+/// A named group of jobs that are counted together.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobGroup {
     /// The name of the group.
     pub name: String,
-    /// Jobs that the realm no longer keeps still count.
+    /// Job counts by state, including jobs that are no longer retained.
     pub counts: JobCounts,
     /// Time of the first request.
     pub begun_us: u64,
@@ -130,7 +130,7 @@ pub struct JobGroup {
 }
 
 impl JobGroup {
-    /// The row of the group `name`.
+    /// Converts the stored group called `name`.
     pub fn new(name: String, group: v1::JobGroup) -> Self {
         let counts = group.counts.unwrap_or_default().into();
         Self { name, counts, begun_us: group.begun_us, changed_us: group.changed_us }
@@ -148,7 +148,7 @@ pub struct JobRules {
     pub queue_jobs: u64,
     /// Maximum number of jobs running at once, by selector.
     pub limits: BTreeMap<String, u32>,
-    /// Selectors whose jobs no worker may claim.
+    /// Paused selectors. Workers cannot claim matching jobs.
     pub paused: Vec<String>,
 }
 
@@ -169,19 +169,19 @@ pub struct JobTypes {
 /// A type of job.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct JobType {
-    /// The name that a request gives as `type`.
+    /// The name to pass as `type` in a request.
     pub name: String,
     /// `command` or `task`.
     pub kind: String,
-    /// The purpose of the type.
+    /// What jobs of this type do.
     pub description: String,
     /// JSON Schema of the arguments.
     pub schema: Option<Value>,
-    /// The place that the package of a task suggests for results.
+    /// The output path suggested by the task's package.
     pub place: Option<String>,
-    /// The workers that run the type and are online.
+    /// Online workers that can run this type.
     pub workers: Vec<String>,
-    /// The labels of these workers, like `gpu=yes`.
+    /// Labels of the workers in `workers`, like `gpu=yes`.
     pub labels: Vec<String>,
 }
 
@@ -197,9 +197,9 @@ pub struct JobSchedules {
 pub struct ShownSchedule {
     /// The name of the schedule.
     pub name: String,
-    /// The times of the firings.
+    /// The cron expression.
     pub cron: String,
-    /// The POSIX rule of the time zone.
+    /// The time zone as a POSIX TZ string.
     pub zone: String,
     /// The name of the time zone.
     pub zone_name: Option<String>,
@@ -207,24 +207,24 @@ pub struct ShownSchedule {
     pub missed: Missed,
     /// What to do if the schedule fires while its previous job is still open.
     pub overlap: Overlap,
-    /// The work of each firing.
+    /// The job to run each time the schedule fires.
     #[serde(flatten)]
     pub work: JobWork,
-    /// The key whose grants count at each firing.
+    /// The key whose grants are checked each time the schedule fires.
     pub author: String,
     /// The next firing, if there is one, in microseconds since the Unix epoch.
     pub next_us: Option<u64>,
     /// Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them.
     pub later_us: Vec<u64>,
-    /// The newest job of the schedule.
+    /// The most recent job created by the schedule.
     pub last_job: Option<u64>,
-    /// The state of that job, while the realm keeps the job. Only the query has it.
+    /// The state of `last_job`, if it is still retained. Returned only by the query.
     pub last_state: Option<super::JobState>,
-    /// Why no worker could take a job of the schedule now. Only the query has it.
+    /// Why no worker could currently run the schedule's job. Returned only by the query.
     pub obstacle: Option<JobWait>,
     /// Why the last firing did not create a job.
     pub skipped: Option<String>,
-    /// Whether someone must fix the cause in `skipped`.
+    /// Whether the cause in `skipped` needs manual intervention.
     pub is_refused: bool,
 }
 
@@ -257,11 +257,11 @@ impl From<v1::JobScheduled> for ShownSchedule {
 /// The result of a worker's poll.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Polled {
-    /// Whether a claim would get a job.
+    /// Whether a job is available to claim.
     pub has_work: bool,
     /// The jobs in `held` whose attempt is over. The worker should stop these jobs.
     pub over: Vec<u64>,
-    /// Whether the realm has no offer from the worker.
+    /// Whether the worker must send an offer because none is registered.
     pub needs_offer: bool,
     /// Whether another worker can run `job`, is online, and is not failing.
     #[serde(default)]

@@ -1,10 +1,10 @@
-//! Requirements as people write them: `gpu=yes`, `cores>=4`, `memory>=8GiB`.
+//! Parses and formats worker requirements like `gpu=yes`, `cores>=4` and `memory>=8GiB`.
 
 use crate::text::{on_one_line, steers};
 use althing_protocol::{Error, Result, check_labels, v1};
 use v1::job_requirement::Test;
 
-/// This label counts MiB.
+/// The memory label, whose value is in MiB.
 const MEMORY: &str = "memory";
 const MIB: u64 = 1 << 20;
 const UNITS: [(&str, u64); 7] = [
@@ -17,17 +17,17 @@ const UNITS: [(&str, u64); 7] = [
     ("TB", 1_000_000_000_000),
 ];
 
-/// Reads `LABEL=VALUE` or `LABEL>=NUMBER`.
+/// Parses `LABEL=VALUE` or `LABEL>=NUMBER`.
 ///
 /// # Errors
-/// `invalid`, with the form that would work.
+/// `invalid` if malformed. The message shows the expected syntax.
 pub fn requirement(text: &str) -> Result<v1::JobRequirement> {
     parse(text).map_err(|reason| {
         Error::invalid(format!("requirement {:?}: {reason}", on_one_line(text, 100)))
     })
 }
 
-/// The text that [`requirement`] reads as `requirement`.
+/// Formats a requirement. The inverse of [`requirement`].
 pub fn requirement_text(requirement: &v1::JobRequirement) -> String {
     match (requirement.label.as_str(), &requirement.test) {
         (MEMORY, Some(Test::AtLeast(mib))) if mib.is_multiple_of(1_024) => {
@@ -38,7 +38,7 @@ pub fn requirement_text(requirement: &v1::JobRequirement) -> String {
     }
 }
 
-/// Refuses a selector that can match no job: its pause or limit would silently do nothing.
+/// Rejects a selector that can never match, because its pause or limit would silently have no effect.
 pub(super) fn check_selector(selector: &str) -> Result<()> {
     let is_value = |value: &str| !value.is_empty() && value == value.trim();
     match selector.split_once('=') {
@@ -84,7 +84,7 @@ fn parse(text: &str) -> Result<v1::JobRequirement, &'static str> {
     Ok(v1::JobRequirement { label: label.to_owned(), test: Some(test) })
 }
 
-/// Rounds up, so that a worker never has less than the job asked for.
+/// Parses a size as MiB, rounding up so that a worker never has less than requested.
 fn mib(size: &str) -> Option<u64> {
     let digits = size.bytes().take_while(u8::is_ascii_digit).count();
     let (number, unit) = size.split_at(digits);

@@ -9,7 +9,7 @@ fn plan(action: &str, input: Value) -> Result<Vec<v1::Instruction>> {
 }
 
 #[test]
-fn a_request_gets_the_usual_defaults_and_rooted_paths() {
+fn request_gets_defaults_and_absolute_paths() {
     let spec = v1::JobSpec { places: vec!["/out".into()], ..v1::JobSpec::of("x") };
     let request = jobs::request(&v1::JobRequest { spec: Some(spec), ..Default::default() });
     assert_eq!(plan("dispatch", json!({"type": "x", "places": ["out/"]})), Ok(vec![request]));
@@ -38,7 +38,7 @@ fn an_invalid_field_is_named_in_the_error() {
 }
 
 #[test]
-fn requirements_are_read_or_refused() {
+fn parses_valid_requirements_and_rejects_invalid_ones() {
     for (text, meant) in [
         (" member = Anna's desk ", "member=Anna's desk"),
         ("cores >= 4", "cores>=4"),

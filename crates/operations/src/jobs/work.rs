@@ -1,4 +1,4 @@
-//! From the JSON of a request to the messages of the log, and back. The machine checks the limits.
+//! Converts between JSON job requests and log messages. Limits are enforced by the state machine.
 
 use super::{DispatchInput, JobWork, ScheduleInput, job::filled, requirement, requirement_text};
 use althing_protocol::{Error, Result, v1};
@@ -9,7 +9,7 @@ use v1::{job_moment::Moment, job_schedule};
 const TIMES_US: std::ops::Range<u64> = 1_000_000_000_000_000..10_000_000_000_000_000;
 
 impl DispatchInput {
-    /// The argument of `sys/jobs.request`.
+    /// Builds the arguments for `sys/jobs.request`.
     ///
     /// # Errors
     /// `invalid`, naming the field.
@@ -77,7 +77,7 @@ impl From<v1::JobSpec> for JobWork {
         };
         Self {
             job_type: spec.job_type,
-            // The machine accepts only an object, or the empty text for `{}`.
+            // The state machine accepts only a JSON object, or an empty string meaning `{}`.
             arguments: serde_json::from_str(&spec.arguments).unwrap_or_default(),
             inputs: spec.inputs,
             places: spec.places,
@@ -102,7 +102,7 @@ fn named(field: &str, text: Option<String>) -> Result<String> {
     }
 }
 
-/// As for capsules, `photos` means `/photos`.
+/// Makes paths absolute. As with capsules, `photos` means `/photos`.
 fn paths(field: &str, given: &[String], trim: fn(&str) -> &str) -> Result<Vec<String>> {
     if given.iter().any(String::is_empty) {
         return Err(Error::invalid(format!("{field}: has an empty path; write it like /photos")));

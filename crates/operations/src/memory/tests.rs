@@ -3,7 +3,7 @@ use super::*;
 const MACHINE: (&str, &str) =
     ("proc/meminfo", "MemTotal: 4096 kB\nMemFree: 1 kB\nMemAvailable: 2048 kB\nSwapFree: 0 kB\n");
 
-/// The limit and the free memory of a system with these files.
+/// Returns the memory limit and free memory detected in a fake root containing `files`.
 fn memory(files: &[(&str, &str)]) -> Option<(u64, u64)> {
     let root = tempfile::tempdir().unwrap();
     for (path, text) in files {
@@ -15,7 +15,7 @@ fn memory(files: &[(&str, &str)]) -> Option<(u64, u64)> {
 }
 
 #[test]
-fn without_a_cgroup_the_machine_and_its_swap_count() {
+fn uses_system_memory_and_swap_without_a_cgroup() {
     assert_eq!(memory(&[]), None);
     assert_eq!(memory(&[MACHINE]), Some((4 << 20, 2 << 20)));
     let swapping = MACHINE.1.replace("SwapFree: 0", "SwapFree: 1024");

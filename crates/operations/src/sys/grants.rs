@@ -61,10 +61,10 @@ pub struct AddInput {
     pub program: String,
     /// A method, or `*`. Queries are methods too.
     pub method: String,
-    /// Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-    /// everywhere. A final `/*` means the folder; any other star needs a backslash before it.
+    /// Path prefix as text, matching whole segments. If neither prefix nor prefix_base64 is set, the grant applies to
+    /// all paths. A trailing `/*` means the folder; any other `*` must be escaped with a backslash.
     pub prefix: Option<String>,
-    /// Path prefix of whole segments, in base64.
+    /// Path prefix in base64, matching whole segments.
     pub prefix_base64: Option<String>,
     /// Reserves this path: grants for shorter prefixes no longer apply here.
     #[serde(default)]
@@ -77,7 +77,7 @@ pub struct AddInput {
 /// A new grant.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AddOutput {
-    /// The grant's number. `action:grant.revoke.v1` needs it.
+    /// The grant id, as used by `action:grant.revoke.v1`.
     pub id: u64,
     /// Index of the log entry.
     pub index: u64,
@@ -87,11 +87,11 @@ pub struct AddOutput {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RevokeInput {
-    /// The grant's number, as query:grant.list.v1 shows it.
+    /// The grant id, as listed by query:grant.list.v1.
     pub id: u64,
 }
 
-/// A key, and a role that it has.
+/// A key's membership in a role.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RoleInput {

@@ -73,7 +73,7 @@ pub struct Given {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CloseInput {
-    /// The session's number, as query:session.list.v1 shows it.
+    /// The session id, as listed by query:session.list.v1.
     pub session: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Keys of `sys`: put, delete, compare-and-swap, transactions.
+//! Key-value actions: put, delete, compare-and-swap and transactions.
 
 mod inputs;
 
@@ -63,7 +63,7 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// The entries that created the key and last changed it, by index.
+/// The log indices at which the key was created and last modified.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PutOutput {
     /// Index of the entry that created the key.
@@ -203,7 +203,7 @@ fn txn(input: TxnInput) -> Result<(v1::Txn, Option<Required>)> {
     Ok((txn, Required::of(input.lease, input.fence, input.bind)?))
 }
 
-/// Converts a list; an error says at which position.
+/// Converts each item of a list, adding its index to any error.
 fn each<T, U>(field: &str, list: Vec<T>, convert: fn(T) -> Result<U>) -> Result<Vec<U>> {
     let convert = |(at, item)| {
         convert(item).map_err(|e: Error| Error::invalid(format!("{field}[{at}].{}", e.message)))

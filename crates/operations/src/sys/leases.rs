@@ -46,33 +46,33 @@ pub(super) fn actions() -> Vec<Operation> {
 pub struct AcquireInput {
     /// The name.
     pub name: String,
-    /// The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s.
+    /// How long the lease lasts unless renewed, in microseconds: 1 s to 24 h. Default: 30 s.
     pub ttl_us: Option<u64>,
     /// A description of the process that holds the lease.
     #[serde(default)]
     pub note: String,
 }
 
-/// A lease of the caller.
+/// Identifies a lease held by the caller.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HeldInput {
     /// The name.
     pub name: String,
-    /// The fence that came with the lease.
+    /// The fence returned when the lease was acquired.
     pub fence: u64,
 }
 
-/// One key's hold on a name.
+/// A named lease and its holder.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ShownLease {
     /// The name.
     pub name: String,
-    /// The key that holds the name, in hexadecimal.
+    /// The holder's public key, in hexadecimal.
     pub holder: String,
     /// Index of the entry that granted the lease.
     pub fence: u64,
-    /// The time that the lease lasts without a renewal, in microseconds.
+    /// How long the lease lasts unless renewed, in microseconds.
     pub ttl_us: u64,
     /// When the lease expires by the log's clock, in microseconds since the Unix epoch.
     pub ends_us: u64,
@@ -105,7 +105,7 @@ pub(super) struct Required {
 }
 
 impl Required {
-    /// Reads the fields of an input. None for a write without a lease.
+    /// Parses an input's lease fields. Returns `None` for a write without a lease.
     pub(super) fn of(
         lease: Option<String>,
         fence: Option<u64>,
@@ -122,15 +122,15 @@ impl Required {
         leases::txn(&v1::LeaseTxn { name, fence, txn: Some(txn), bind: bind.unwrap_or(false) })
     }
 
-    /// A transaction of one step. Unless the input says otherwise, a single put is bound.
+    /// Builds a single-step transaction. By default, a put is bound to the lease.
     pub(super) fn step(mut self, op: v1::op::Op) -> v1::Instruction {
         self.bind.get_or_insert(matches!(op, v1::op::Op::Put(_)));
         self.txn(v1::Txn { success: vec![v1::Op { op: Some(op) }], ..v1::Txn::default() })
     }
 }
 
-/// The result of [`Required::step`]. None for the output of a plain put or delete, because those messages
-/// have no field with the number of `results`.
+/// Decodes the result of [`Required::step`]. Returns `None` for a plain put or delete, whose outputs do not use the
+/// protobuf field number of `results`.
 pub(super) fn step_result(outcomes: &[v1::Outcome]) -> Option<v1::op_result::Result> {
     only_output::<v1::TxnResult>(outcomes).ok()?.1.results.pop()?.result
 }

@@ -56,8 +56,7 @@ pub(super) fn actions() -> Vec<Operation> {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InviteInput {
-    /// Public half of a key made for this invitation, in hexadecimal. The secret half goes into
-    /// the join token only.
+    /// Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token.
     pub invite: String,
     /// The machine's role in the realm.
     pub role: Role,
@@ -77,17 +76,16 @@ pub struct UninviteInput {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
-    /// The member's number, as query:member.list.v1 shows it.
+    /// The member id, as listed by query:member.list.v1.
     pub id: u64,
     /// Whether the member votes.
     pub role: Option<Role>,
-    /// Leader priority. Of the voters that can lead, the voter with the highest number leads.
+    /// Leader priority. The eligible voter with the highest priority becomes leader.
     pub priority: Option<u32>,
     /// HOST:PORT at which other members reach this member, until the member reports another one.
     /// Empty: other members cannot reach it.
     pub address: Option<String>,
-    /// All labels that people give the member, by name. They override the labels that the member
-    /// reports.
+    /// The complete set of user-assigned labels. They override the labels that the member reports.
     pub given: Option<BTreeMap<String, String>>,
 }
 
@@ -95,7 +93,7 @@ pub struct SetInput {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveInput {
-    /// The member's number, as query:member.list.v1 shows it.
+    /// The member id, as listed by query:member.list.v1.
     pub id: u64,
 }
 
@@ -105,15 +103,16 @@ pub struct RemoveInput {
 #[schemars(rename = "RemoveInput")]
 #[non_exhaustive]
 pub struct RemovalInput {
-    /// The member's number, as query:member.list.v1 shows it.
+    /// The member id, as listed by query:member.list.v1.
     pub id: u64,
-    /// Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set.
+    /// Remove the member immediately, even if it may have the only good copy of some files. Also requires
+    /// sys/member_set.
     #[serde(default)]
     pub lose_files: bool,
 }
 
 impl RemovalInput {
-    /// The removal of member `id` that loses no file.
+    /// Creates a request to remove member `id` without losing files.
     pub fn new(id: u64) -> Self {
         Self { id, lose_files: false }
     }

@@ -1,7 +1,7 @@
 //! An operation for each `sys` instruction, and one for submitting arbitrary instructions.
 //!
-//! All of them are replicated actions, so all of them run on a node for its callers and in a
-//! client that signs with its own key.
+//! All are replicated actions, so they can run either on a node on behalf of a caller, or in a client that signs with
+//! its own key.
 
 mod grants;
 mod instructions;
@@ -48,7 +48,7 @@ pub(crate) fn done(outcomes: &[v1::Outcome]) -> Result<Done> {
     Ok(Done { index: only(outcomes)?.index })
 }
 
-/// The outcome of an action that makes one instruction.
+/// Returns the outcome of a single-instruction action.
 pub(crate) fn only(outcomes: &[v1::Outcome]) -> Result<&v1::Outcome> {
     match outcomes {
         [outcome] => Ok(outcome),
@@ -63,7 +63,7 @@ pub(crate) fn output(outcome: &v1::Outcome) -> &[u8] {
     }
 }
 
-/// The index and the decoded output of an action that makes one instruction.
+/// Returns the log index and decoded output of a single-instruction action.
 pub(crate) fn only_output<M: Message + Default>(outcomes: &[v1::Outcome]) -> Result<(u64, M)> {
     let outcome = only(outcomes)?;
     let message = M::decode(output(outcome))

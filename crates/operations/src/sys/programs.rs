@@ -89,7 +89,7 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// An image, and the program that gets it.
+/// An image to stage for a program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StageInput {
@@ -126,14 +126,13 @@ pub struct ActivateInput {
     pub image: String,
 }
 
-/// A program, and the version to go back to.
+/// A program, and the version to roll back to.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RollbackInput {
     /// The program's id.
     pub program: String,
-    /// BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
-    /// before the current one.
+    /// BLAKE3 of a retained version's image, in hexadecimal. Default: the previously active version.
     pub image: Option<String>,
 }
 
@@ -150,7 +149,7 @@ pub struct ProgramInput {
 pub struct RemoveOutput {
     /// Keys deleted.
     pub keys: u64,
-    /// Whether the program has more keys. If so, it still exists: remove it again.
+    /// Whether keys remain. If so, the program still exists and the removal must be repeated.
     pub more: bool,
     /// Grants to the program that were deleted with it.
     pub grants: u64,
@@ -288,7 +287,7 @@ fn called(outcomes: &[v1::Outcome]) -> Result<CallOutput> {
     Ok(CallOutput { output, output_base64, fuel, index, events: events.collect() })
 }
 
-/// Returns neither for empty bytes, which are not JSON and are pointless in base64.
+/// Returns `bytes` as JSON if they parse, or else as base64. Empty input yields neither.
 fn json_or_base64(bytes: &[u8]) -> (Option<Value>, Option<String>) {
     match serde_json::from_slice(bytes) {
         Ok(json) => (Some(json), None),

@@ -20,13 +20,13 @@ pub(super) fn actions() -> Vec<Operation> {
     ]
 }
 
-/// A switch of the semantics.
+/// A request to raise the semantics version.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SwitchInput {
-    /// The new number. It must be higher than the number in force.
+    /// The new semantics version. Must be higher than the current one.
     pub to: u32,
-    /// Continue without learners that are not responding or cannot run the new number.
+    /// Proceed even if some learners are not responding or do not support the new version.
     #[serde(default)]
     pub anyway: bool,
 }

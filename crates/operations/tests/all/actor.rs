@@ -241,7 +241,7 @@ fn examples_work() {
 }
 
 #[test]
-fn a_subscription_with_a_final_star_is_for_the_folder() {
+fn trailing_star_in_a_subscription_prefix_means_the_folder() {
     let keys = |prefix| json!({"actor": "a", "program": "sys", "topic": "kv", "prefix": prefix});
     for name in ["subscribe", "unsubscribe"] {
         assert_eq!(plan(name, keys("/a/*")).unwrap(), plan(name, keys("/a")).unwrap());

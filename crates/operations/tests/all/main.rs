@@ -1,4 +1,4 @@
-//! The registry, and the operations that become instructions.
+//! Tests for the registry and the replicated actions.
 #![allow(clippy::expect_used, clippy::unwrap_used)]
 
 mod actor;

@@ -1,4 +1,4 @@
-//! The registry: which operation a name means, and in which order things are checked.
+//! Tests name resolution and the order of checks in the registry.
 
 use althing_operations::{
     Authority, Caller, Context, Freshness, GrantTemplate, Operation, Registry, RegistryError,
@@ -123,7 +123,7 @@ fn a_duplicate_name_fails() {
 }
 
 #[test]
-fn names_of_the_wrong_kind_or_of_aliases_fail() {
+fn registering_a_wrong_kind_or_alias_name_fails() {
     let door = Arc::default();
     for operation in [
         get("action:kv.get.v1", &door),
@@ -137,7 +137,7 @@ fn names_of_the_wrong_kind_or_of_aliases_fail() {
 }
 
 #[test]
-fn an_input_that_takes_unknown_fields_fails() {
+fn input_type_must_deny_unknown_fields() {
     let run = |_, input: Careless| async move { Ok(Output { length: input.key.len() }) };
     let need = |_: &Careless| Ok(RequiredGrant::new("sys", "get"));
     let careless = Operation::query("query:kv.get.v1", "Careless.", grant(), need, run);
@@ -183,7 +183,7 @@ fn a_lagging_node_catches_up_to_the_read_freshness_before_denying() {
 }
 
 #[test]
-fn a_local_action_asks_for_its_grant_too() {
+fn local_action_requires_its_grant() {
     let refusal = Some(Error::denied("sys/get at /a: no grant"));
     let door = Arc::new(FakeAuthority { refusal: refusal.clone(), ..FakeAuthority::default() });
     let never = |_, input: Input| async move {
@@ -220,7 +220,7 @@ fn an_unknown_name_gets_suggestions() {
 }
 
 #[test]
-fn an_unknown_field_is_named() {
+fn error_identifies_the_unknown_field() {
     let name = "query:kv.get.v1";
     for (input, says) in [
         (json!({"key": "a", "kye": "b"}), "kye"),
@@ -289,7 +289,7 @@ fn freshness_as_json_and_as_text() {
 }
 
 #[test]
-fn a_grant_names_the_field_that_holds_its_path() {
+fn grant_template_shows_its_path_field() {
     let grant = GrantTemplate::new("sys", "put").at("path");
     assert_eq!(grant.to_string(), "sys/put at the path that the input gives (path)");
 }

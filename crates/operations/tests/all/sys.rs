@@ -1,4 +1,4 @@
-//! Each `sys` action against the messages of the protocol, in both directions.
+//! Tests that each `sys` action converts to and from the protocol messages.
 
 use althing_operations::{Descriptor, Registry, sys};
 use althing_protocol::{Error, Kind, PublicKey, Result, sys as instructions, v1};
@@ -321,7 +321,7 @@ fn members() {
             json!({"id": 2, "address": "pi:4100"}),
             set(v1::MemberSet { address: Some("pi:4100".into()), ..nothing() }),
         ),
-        // Sorted as the machine requires, regardless of the input order.
+        // Labels are sorted as the state machine requires, regardless of input order.
         (
             "set",
             json!({"id": 2, "given": {"rack": "2", "gpu": "yes"}}),
@@ -352,7 +352,7 @@ fn members() {
 }
 
 #[test]
-fn a_signed_image() {
+fn staging_accepts_a_publisher_signature() {
     let image = "cd".repeat(32);
     let publisher = "ab".repeat(32);
     let stage = |signature: &str| {

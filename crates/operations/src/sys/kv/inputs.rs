@@ -20,7 +20,7 @@ pub struct PutInput {
     pub lease: Option<String>,
     /// The fence that the lease must have. Default: any fence.
     pub fence: Option<u64>,
-    /// Whether the key disappears with the lease. Default, if there is a lease: true.
+    /// Whether the key is deleted when the lease ends. Defaults to true if a lease is given.
     pub bind: Option<bool>,
 }
 
@@ -62,7 +62,7 @@ pub struct KeyInput {
     pub key_base64: Option<String>,
 }
 
-/// The key to write, the state in which it must be now, and its new value.
+/// The key to write, its expected current state, and its new value.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CasInput {
@@ -70,7 +70,7 @@ pub struct CasInput {
     pub key: Option<String>,
     /// The key, in base64.
     pub key_base64: Option<String>,
-    /// The state in which the key must be now.
+    /// The key's expected current state.
     pub expected: Expected,
     /// The new value, as text. Exactly one of value and value_base64.
     pub value: Option<String>,
@@ -78,11 +78,11 @@ pub struct CasInput {
     pub value_base64: Option<String>,
 }
 
-/// The state in which the key must be now: exactly one of absent, value, value_base64 and modify.
+/// A key's expected current state. Set exactly one of absent, value, value_base64 and modify.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Expected {
-    /// The key does not exist. The only value is true.
+    /// Expect the key not to exist. Must be true if set.
     pub absent: Option<bool>,
     /// The key has this value, as text.
     pub value: Option<String>,
@@ -104,7 +104,7 @@ pub struct TxnInput {
     #[serde(default)]
     #[schemars(transform = without_default)]
     pub success: Vec<Step>,
-    /// Operations to run if one condition does not hold.
+    /// Operations to run if any condition fails.
     #[serde(default)]
     #[schemars(transform = without_default)]
     pub failure: Vec<Step>,
@@ -112,7 +112,7 @@ pub struct TxnInput {
     pub lease: Option<String>,
     /// The fence that the lease must have. Default: any fence.
     pub fence: Option<u64>,
-    /// Whether the keys that the transaction puts disappear with the lease. Default: false.
+    /// Whether the keys written by the transaction are deleted when the lease ends. Default: false.
     pub bind: Option<bool>,
 }
 
@@ -124,8 +124,7 @@ pub struct Condition {
     pub key: Option<String>,
     /// The key, in base64.
     pub key_base64: Option<String>,
-    /// How the key's current state must compare with the one given here. Less: the current one is
-    /// less.
+    /// The comparison operator, with the key's current state on the left and the given one on the right.
     #[serde(default)]
     #[schemars(transform = without_default)]
     pub comparison: Comparison,
@@ -139,19 +138,19 @@ pub struct Condition {
     pub modify: Option<u64>,
 }
 
-/// How a condition compares.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(transform = plain_enum)]
 pub enum Comparison {
-    /// The current state is the given one.
+    /// The current state equals the given one.
     #[default]
     Equal,
     /// The current state differs from the given one.
     NotEqual,
-    /// The current state is less.
+    /// The current state is less than the given one.
     Less,
-    /// The current state is greater.
+    /// The current state is greater than the given one.
     Greater,
 }
 

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 /// The prefix of every token's secret.
 pub const BEARER_PREFIX: &str = "althing_";
-/// The key of the token NAME has the role `token-NAME`, so every node knows its name.
+/// Role prefix for token names. The token NAME has the role `token-NAME`, so that every node can look up its name.
 pub const TOKEN_ROLE: &str = "token-";
 
 /// A token attribute, stored as a role of the token's key. Changes to grants do not affect it.
@@ -26,7 +26,7 @@ pub enum TokenRole<'a> {
 }
 
 impl<'a> TokenRole<'a> {
-    /// None for an ordinary role.
+    /// Parses a token attribute. Returns `None` for an ordinary role.
     pub fn parse(role: &'a str) -> Option<Self> {
         let name = role.strip_prefix(TOKEN_ROLE)?;
         let digits = name.strip_prefix("until-").filter(|digits| digits.len() >= 16);
@@ -49,7 +49,7 @@ const CHECKSUM_BYTES: usize = 4;
 /// Gives access to every node of a realm.
 #[derive(Clone)]
 pub struct AccessToken {
-    /// A client sends it as `authorization: Bearer SECRET`.
+    /// The bearer secret, sent as `authorization: Bearer SECRET`.
     secret: Zeroizing<String>,
     /// The realm, and its nodes' HTTPS `HOST:PORT` and keys. `None` in a token from an older version, or one that
     /// consists only of the secret.
@@ -64,32 +64,32 @@ impl AccessToken {
         Self { secret, nodes: Some((realm, nodes)) }
     }
 
-    /// The secret in `text`: clients may send the whole token.
+    /// Extracts the secret from `text`, which may be a full token.
     pub fn secret_in(text: &str) -> &str {
         text.split_once('.').map_or(text, |(secret, _)| secret)
     }
 
-    /// The key that a node signs with for the sender of `secret`.
+    /// Derives the caller's signing key from `secret`.
     pub fn key_of(secret: &str) -> SecretKey {
         SecretKey::from_seed(&Zeroizing::new(blake3::derive_key(KEY_DOMAIN, secret.as_bytes())))
     }
 
-    /// The part that a client sends.
+    /// Returns the bearer secret.
     pub fn secret(&self) -> &str {
         &self.secret
     }
 
-    /// The token's realm, if it names one.
+    /// Returns the realm id, if the token includes one.
     pub fn realm(&self) -> Option<RealmId> {
         self.nodes.as_ref().map(|(realm, _)| *realm)
     }
 
-    /// The nodes that it names.
+    /// Returns the nodes listed in the token.
     pub fn nodes(&self) -> &[Contact] {
         self.nodes.as_ref().map_or(&[], |(_, nodes)| nodes)
     }
 
-    /// The text. Anybody who has it may use the token.
+    /// Encodes the token as text. Anyone who has the text can use the token.
     pub fn text(&self) -> Zeroizing<String> {
         let Some((realm, nodes)) = &self.nodes else { return self.secret.clone() };
         let nodes = nodes.iter().map(Contact::encode).collect();

@@ -1,4 +1,4 @@
-//! Ids of actors, and builders of the instructions of the native program `actor`.
+//! Actor ids, and instruction builders for the native `actor` program.
 //!
 //! The error texts of this module are part of outcomes, so they are frozen.
 
@@ -6,7 +6,7 @@ use crate::{Error, Result, limits, v1};
 use prost::Message;
 use std::fmt;
 
-/// The native program that keeps the actors.
+/// Id of the native program that manages actors.
 pub const ACTOR: &str = "actor";
 
 /// A valid actor id: 1 to 128 characters of `a-z A-Z 0-9 . - _ /`. Slashes separate non-empty segments, so a grant can
@@ -18,7 +18,7 @@ impl ActorId {
     /// Checks `id`.
     ///
     /// # Errors
-    /// `invalid`, saying what an id looks like.
+    /// `invalid` if `id` is malformed. The message describes the valid format.
     pub fn new(id: impl Into<String>) -> Result<Self> {
         let id = id.into();
         let inner = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-' | b'_' | b'/');
@@ -97,7 +97,7 @@ pub fn send_every(args: &v1::ActorSendEvery) -> v1::Instruction {
     instruction("send_every", args)
 }
 
-/// Ends a timer.
+/// Cancels a timer.
 pub fn cancel(actor: impl Into<String>, timer: impl Into<String>) -> v1::Instruction {
     let args = v1::ActorTimerName { actor: actor.into(), timer: timer.into() };
     instruction("cancel", &args)
@@ -108,7 +108,7 @@ pub fn subscribe(topic: &v1::ActorTopic) -> v1::Instruction {
     instruction("subscribe", topic)
 }
 
-/// Ends a subscription.
+/// Removes a subscription.
 pub fn unsubscribe(topic: &v1::ActorTopic) -> v1::Instruction {
     instruction("unsubscribe", topic)
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Pauses that double, up to a limit. The caller does the waiting.
+/// Computes exponentially increasing delays, up to a limit. The caller does the sleeping.
 #[derive(Clone, Copy, Debug)]
 pub struct Backoff {
     first: Duration,
@@ -11,12 +11,12 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// Pauses from `first` up to `max`.
+    /// Creates a backoff that starts at `first` and is capped at `max`.
     pub const fn new(first: Duration, max: Duration) -> Self {
         Self { first, max, next: first }
     }
 
-    /// The pause after one more failure.
+    /// Returns the next delay and doubles the one after it.
     pub fn pause(&mut self) -> Duration {
         let doubled = self.max.min(self.next.saturating_mul(2));
         std::mem::replace(&mut self.next, doubled)
@@ -31,7 +31,7 @@ impl Backoff {
         self.pause()
     }
 
-    /// The work has succeeded, so the next pause is the first one again.
+    /// Resets the delay to its initial value. Call this after a success.
     pub fn reset(&mut self) {
         self.next = self.first;
     }
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_double_up_to_the_limit_and_reset_on_success() {
+    fn delay_doubles_up_to_the_limit_and_resets_on_success() {
         let seconds = Duration::from_secs;
         let mut backoff = Backoff::new(seconds(2), seconds(10));
         assert_eq!([(); 5].map(|()| backoff.pause().as_secs()), [2, 4, 8, 10, 10]);

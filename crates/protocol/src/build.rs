@@ -12,15 +12,16 @@ static COMMIT: OnceLock<String> = OnceLock::new();
 /// Between nodes and in JSON, it is a semantic version with metadata: `0.1.1+1a2b3c4d.unoptimised`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Build {
-    /// The version of its release.
+    /// The release version.
     pub version: Version,
-    /// None for a binary that was built outside a checkout, and for the version 0.1.0.
+    /// The git commit. `None` if built outside a checkout, and for version 0.1.0.
     pub commit: Option<String>,
-    /// Whether it was built with the profile for tests and the first `up`. The version 0.1.0 does not say.
+    /// Whether the build used the unoptimised profile meant for tests and the first `up`. Version 0.1.0 does not report
+    /// this.
     pub is_unoptimised: bool,
 }
 
-/// A later release has a greater version.
+/// A release version, ordered from oldest to newest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version {
     major: u32,
@@ -51,7 +52,7 @@ impl Build {
         }
     }
 
-    /// The form for other nodes and for JSON.
+    /// Formats the build as a semver string, for other nodes and JSON.
     pub fn to_semver(&self) -> String {
         match self.metadata().join(".").as_str() {
             "" => self.version.to_string(),
@@ -117,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_build_has_a_form_for_programs_and_one_for_people() {
+    fn build_has_semver_and_display_formats() {
         for (semver, for_people) in [
             ("0.1.0", "0.1.0"),
             ("0.1.1+1a2b3c4d", "0.1.1 (1a2b3c4d)"),

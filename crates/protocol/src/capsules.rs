@@ -1,34 +1,35 @@
-//! The part of capsules that needs no key: links, the clear part of a record, ids, and the instructions
-//! `sys/capsules.*`.
+//! Capsule formats that need no encryption key: links, a record's plaintext header, ids, and the `sys/capsules.*`
+//! instructions.
 
 use crate::{Hash, SYS, decode, sys::instruction, v1};
 
-/// The method of `sys` that calls a contract with the capsules that the contract may open.
+/// The `sys` method that calls a contract and gives it access to a list of capsules.
 pub const CALL: &str = "capsules.call";
-/// The method of `sys` that runs a transaction, and hands the keys in a mount to the mount's program.
+/// The `sys` method that runs a transaction, delegating keys inside a mount to the mount's program.
 pub const WRITE: &str = "capsules.write";
-/// The method of `sys` whose grant gives the original of a capsule under `on-read` transforms.
+/// The `sys` method whose grant allows reading a capsule's original, bypassing `on-read` transforms.
 pub const GET_RAW: &str = "get_raw";
 
-/// A prefix's rule is stored at this path followed by the prefix.
+/// Key prefix for policies, followed by the path prefix that a policy applies to.
 pub const POLICIES: &str = "/.althing/policies";
-/// The key at this path followed by NAME holds the id of the program that manages the tree under `/NAME`.
+/// Key prefix for mounts. The key for NAME holds the id of the program that manages `/NAME`.
 pub const MOUNTS: &str = "/.althing/mounts/";
-/// The record of a capsule written by a contract is sealed for a path under this one. No keys are stored there.
+/// Virtual path prefix for sealing the records of capsules written by contracts. No keys are stored under it.
 pub const WRITTEN: &str = "/.althing/written/";
 
 /// Maximum size of a capsule, in bytes.
 pub const CAPSULE_BYTES_MAX: u64 = 1 << 40;
-/// Maximum number of capsules that one instruction can name.
+/// Maximum number of capsules referenced by one instruction.
 pub const NAMED_MAX: usize = 64;
-/// Maximum number of capsules that one envelope's instructions can name in total.
+/// Maximum total number of capsules referenced by one envelope.
 pub const ENVELOPE_NAMED_MAX: usize = 256;
 
 /// Valid UTF-8 never starts with these bytes. The last byte is the version.
 const MAGIC: &[u8] = b"\xffcapsule\x01";
 const ID_DOMAIN: &[u8] = b"althing capsule id v1";
 
-/// The keyed hash of a chunk's plaintext. Equal data has equal prints, although each chunk has its own salt.
+/// A fingerprint: the keyed hash of a chunk's plaintext. It is the same for equal data, even though each chunk has its
+/// own salt.
 pub type Print = [u8; 16];
 
 /// A reference to a chunk.
@@ -36,9 +37,9 @@ pub type Print = [u8; 16];
 pub struct Link {
     /// The hash of the stored bytes.
     pub name: Hash,
-    /// None if other capsules must not share the chunk.
+    /// Deduplication fingerprint, or `None` if the chunk must not be shared with other capsules.
     pub print: Option<Print>,
-    /// Bytes of the capsule in the chunk, or in all chunks of the list.
+    /// Number of capsule bytes in this chunk, or in all the chunks it lists.
     pub size: u64,
     /// Whether the chunk lists other chunks.
     pub is_list: bool,
@@ -77,12 +78,13 @@ impl Link {
     }
 }
 
-/// The beginning of a record with `links`. The sealed details follow.
+/// Encodes a record's plaintext header, which holds `links` and precedes the sealed details.
 pub fn clear_part(links: &[Link]) -> Vec<u8> {
     [MAGIC, &(links.len() as u32).to_le_bytes(), &Link::encode_all(links)].concat()
 }
 
-/// If `value` looks like a record, its links and its sealed details. The seal is not checked.
+/// Splits a record into its links and sealed details, without verifying the seal. Returns `None` if `value` is not a
+/// record.
 pub fn split(value: &[u8]) -> Option<(Vec<Link>, &[u8])> {
     let (count, rest) = value.strip_prefix(MAGIC)?.split_first_chunk()?;
     let length = (u32::from_le_bytes(*count) as usize).checked_mul(Link::BYTES)?;
@@ -90,25 +92,25 @@ pub fn split(value: &[u8]) -> Option<(Vec<Link>, &[u8])> {
     Some((Link::decode_all(links)?, sealed))
 }
 
-/// If `value` looks like a record, the size of its capsule. The seal is not checked, so no key is needed.
+/// Returns the capsule size if `value` is a record. The seal is not verified, so no key is needed.
 pub fn claimed_size(value: &[u8]) -> Option<u64> {
     split(value)?.0.iter().try_fold(0_u64, |sum, link| sum.checked_add(link.size))
 }
 
-/// The id of the capsule whose record is sealed for `path`. Each put gives a new id.
+/// Computes the id of the capsule whose record is sealed for `path`. Every put produces a new id.
 pub fn id(path: &str, record: &[u8]) -> Hash {
     let mut hasher = blake3::Hasher::new();
     hasher.update(ID_DOMAIN).update(&(path.len() as u64).to_le_bytes());
     Hash(hasher.update(path.as_bytes()).update(record).finalize().into())
 }
 
-/// `path` and the folders above it, the longest first. The first of them with a rule decides.
+/// Iterates over `path` and its ancestors, longest first. The first one that has a policy takes effect.
 pub fn prefixes(path: &str) -> impl Iterator<Item = &str> {
     let above = path.rmatch_indices('/').map(|(at, _)| &path[..at.max(1)]);
     std::iter::once(path).chain(above)
 }
 
-/// If `key` is attached to a path, that path and the name of the key.
+/// Splits an attached key into the path it is attached to and its name. Returns `None` for other keys.
 pub fn attached(key: &str) -> Option<(&str, &str)> {
     key.split_once("/.vdfs/").or_else(|| Some((key.strip_suffix("/.vdfs")?, "")))
 }
@@ -118,8 +120,8 @@ pub fn is_reserved(path: &str) -> bool {
     crate::is_prefix(b"/.althing", path.as_bytes()) || attached(path).is_some()
 }
 
-/// Whether policies apply at `path`. No transform runs on a pinned module, so modules cannot form a cycle. A folder
-/// marker has no content.
+/// Returns whether policies apply at `path`. Reserved paths are exempt so that transforms never run on pinned modules,
+/// which could form a cycle. Folder markers are exempt because they have no content.
 pub fn has_policy(path: &str) -> bool {
     !is_reserved(path) && !path.ends_with('/')
 }
@@ -129,7 +131,7 @@ pub fn call(inner: v1::Instruction, capsules: Vec<String>) -> v1::Instruction {
     instruction(CALL, &v1::CapsulesCall { instruction: Some(inner), capsules })
 }
 
-/// If `outer` is a well-formed [`call`], its args.
+/// Decodes the arguments of `outer` if it is a well-formed [`call`].
 pub fn called(outer: &v1::Instruction) -> Option<v1::CapsulesCall> {
     let is_call = outer.program_id == SYS && outer.method == CALL;
     is_call.then(|| decode("args of sys", &outer.args).ok())?

@@ -1,46 +1,47 @@
-//! The causes of errors that programs act on.
+//! Machine-readable error causes.
 
 use std::fmt;
 
 /// Why a request failed, where the [`Kind`](crate::Kind) alone does not say what to do next. Most errors have none.
 ///
-/// Code decides by the cause, never by the message. Later versions add causes.
+/// Match on the cause, never on the message. Later versions may add causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Cause {
     /// The caller lacks a grant that an owner could give.
     MissingGrant,
-    /// The caller lacks a grant at the realm's own keys, which are for its owners.
+    /// The caller lacks a grant for the realm's internal keys, which are restricted to owners.
     OwnersOnly,
     /// An exclusive grant reserves the path for others.
     PrivateFolder,
-    /// The realm must switch to a later number of the semantics first.
+    /// The request requires a newer semantics version.
     SemanticsTooOld,
-    /// A disk has no room. The same request works once there is room.
+    /// A disk is full. The request can be retried once space is freed.
     DiskFull,
     /// The node has no such operation.
     UnknownOperation,
-    /// The input of an operation has a field, or a choice, that the node does not know.
+    /// The input has a field or enum variant that the node does not recognise.
     UnknownField,
-    /// `sys` has no such method at the semantics in force.
+    /// `sys` has no such method in the current semantics version.
     UnknownMethod,
-    /// The session is not open, so nothing was decided.
+    /// The session is not open, so the instruction did not run.
     SessionClosed,
     /// The session has already used this sequence number for another instruction.
     AlreadyDecided,
     /// Somebody else holds the lease, or the caller no longer does.
     LeaseConflict,
-    /// The two nodes continue the realm from different histories.
+    /// The two nodes have diverging histories of the realm.
     OtherHistory,
-    /// The node does not know the caller as a member.
+    /// The node does not recognise the caller as a member.
     UnknownMember,
-    /// The program `althing-models` is missing, or does not fit this binary.
+    /// The `althing-models` program is missing or incompatible with this binary.
     ModelsProgramMissing,
     /// A file could not be read or written on the machine that reports the error.
     LocalFile,
-    /// The member stays, because it may have the only good copy of some files.
+    /// The member was not removed, because it may have the only good copy of some files.
     WouldLoseFiles,
-    /// The member stays until the others have its files. The work goes on while the request is repeated.
+    /// The member cannot be removed until its files are handed over. The handover continues as long as the request is
+    /// retried.
     HandingOver,
 }
 
@@ -66,7 +67,7 @@ impl Cause {
         Self::HandingOver,
     ];
 
-    /// Its name in JSON, in gRPC metadata and between nodes.
+    /// Returns the name used in JSON, in gRPC metadata and between nodes.
     pub fn name(self) -> &'static str {
         match self {
             Self::MissingGrant => "missing-grant",
@@ -89,12 +90,12 @@ impl Cause {
         }
     }
 
-    /// The cause called `name`, unless only a later version knows it.
+    /// Looks up a cause by name. Returns `None` for causes added in later versions.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|cause| cause.name() == name)
     }
 
-    /// The cause of a refusal for lack of a grant at `path`.
+    /// Classifies a permission denial at `path`.
     pub fn of_denial(path: &[u8], is_reserved: bool) -> Self {
         if crate::is_prefix(OWNERS_FOLDER.as_bytes(), path) {
             Self::OwnersOnly
@@ -105,13 +106,13 @@ impl Cause {
         }
     }
 
-    /// Whether the realm's table of grants refused the caller, as opposed to a check of its token.
+    /// Returns whether this is an authorisation failure (grants) rather than an authentication failure (token).
     pub fn is_lack_of_grant(self) -> bool {
         matches!(self, Self::MissingGrant | Self::OwnersOnly | Self::PrivateFolder)
     }
 }
 
-/// The folder of the realm's own keys.
+/// The folder that holds the realm's internal keys.
 const OWNERS_FOLDER: &str = "/.althing";
 
 impl fmt::Display for Cause {
@@ -123,17 +124,17 @@ impl fmt::Display for Cause {
 /// Why a member cannot lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnfitCause {
-    /// Its realm has stopped.
+    /// The realm has stopped on this member.
     Stopped,
     /// Its disk is nearly full.
     DiskLow,
     /// Its clock differs from those of the majority.
     WrongClock,
-    /// It is waiting for the image of a program.
+    /// The member is waiting for a program image.
     AwaitsImage,
-    /// It is compiling the image of a program.
+    /// The member is compiling a program image.
     Compiling,
-    /// Any other reason, including those that only a later version knows.
+    /// Any other reason, including those added in later versions.
     Other,
 }
 
@@ -147,7 +148,7 @@ impl UnfitCause {
         Self::Other,
     ];
 
-    /// Its name in JSON and between nodes.
+    /// Returns the name used in JSON and between nodes.
     pub fn name(self) -> &'static str {
         match self {
             Self::Stopped => "stopped",
@@ -159,7 +160,8 @@ impl UnfitCause {
         }
     }
 
-    /// The cause that a member has sent as `name`, beside its `reason`. A released node sends an empty name.
+    /// Parses the cause `name` sent by a member. Released nodes send an empty name, so the cause is then inferred from
+    /// `reason`.
     pub fn received(name: &str, reason: &str) -> Self {
         if name.is_empty() {
             return crate::released::unfit_cause(reason);
@@ -173,7 +175,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_cause_is_found_by_its_name() {
+    fn cause_names_round_trip() {
         for &cause in Cause::ALL {
             assert_eq!(Cause::named(cause.name()), Some(cause));
         }

@@ -1,4 +1,4 @@
-//! A node's signature that a TLS certificate is its own.
+//! Signatures that bind a TLS certificate to a node's key.
 
 use crate::{Error, PublicKey, Result, SecretKey};
 
@@ -10,12 +10,12 @@ const CERTIFICATE_DOMAIN: &[u8] = b"althing certificate v1\0";
 pub struct CertificateClaim<'a>(pub &'a [u8]);
 
 impl CertificateClaim<'_> {
-    /// Signs it with the node's key.
+    /// Signs the claim with the node's key.
     pub fn sign(&self, node: &SecretKey) -> [u8; 64] {
         node.sign(&self.message())
     }
 
-    /// Checks by ZIP-215 rules that `node` signed it.
+    /// Verifies the signature of `node`, using ZIP-215 rules.
     ///
     /// # Errors
     /// `denied` if the signature is invalid.

@@ -1,4 +1,4 @@
-//! The hash chains, and what is derived from an entry's bytes.
+//! Hash chains and other values derived from log entries.
 
 use crate::{Hash, RealmId};
 use blake3::{
@@ -21,12 +21,12 @@ pub fn realm_id(genesis: &[u8]) -> RealmId {
     RealmId(*Hasher::new_from_context_key(&REALM_ID).update(genesis).finalize().as_bytes())
 }
 
-/// Chain over entries: `previous`, the index, and the entry's bytes as stored.
+/// Extends the entry chain by hashing `previous`, the index and the entry's stored bytes.
 pub fn next_entry_chain(previous: &Hash, index: u64, entry: &[u8]) -> Hash {
     link(&ENTRY_CHAIN, previous, index, entry)
 }
 
-/// Chain over results: `previous`, the index, and the encoded [`Result`](crate::v1::Result).
+/// Extends the result chain by hashing `previous`, the index and the encoded [`Result`](crate::v1::Result).
 pub fn next_result_chain(previous: &Hash, index: u64, result: &[u8]) -> Hash {
     link(&RESULT_CHAIN, previous, index, result)
 }
@@ -36,15 +36,14 @@ pub fn actor_chain_start(actor: &str) -> Hash {
     Hash(*Hasher::new_from_context_key(&ACTOR_CHAIN).update(actor.as_bytes()).finalize().as_bytes())
 }
 
-/// Chain over the steps of an actor: `previous`, and the encoded [`ActorStep`](crate::v1::ActorStep) as
-/// stored.
+/// Extends an actor's step chain by hashing `previous` and the stored [`ActorStep`](crate::v1::ActorStep).
 pub fn next_actor_chain(previous: &Hash, step: &[u8]) -> Hash {
     let hash =
         Hasher::new_from_context_key(&ACTOR_CHAIN).update(&previous.0).update(step).finalize();
     Hash(*hash.as_bytes())
 }
 
-/// The seed of the instruction at `position` of an entry.
+/// Derives the random seed for the instruction at `position` in an entry.
 pub fn entry_seed(seed: &[u8], index: u64, position: u32) -> [u8; 32] {
     *Hasher::new_from_context_key(&SEED)
         .update(&index.to_le_bytes())

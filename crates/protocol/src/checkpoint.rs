@@ -5,7 +5,7 @@ use ed25519_zebra::{Signature, VerificationKey};
 
 const CHECKPOINT_DOMAIN: &[u8] = b"althing checkpoint v1\0";
 
-/// The three values of a checkpoint.
+/// The hashes that a checkpoint attests to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckpointValues {
     /// The index of the last entry covered.
@@ -28,7 +28,7 @@ impl CheckpointValues {
     /// Verifies a signature by ZIP-215 rules, and returns the node that signed.
     ///
     /// # Errors
-    /// `invalid` when it is malformed, `denied` when it is not that node's or signs something else.
+    /// `invalid` if the signature is malformed, `denied` if it does not match the node or the values.
     pub fn verify(
         &self,
         realm: &RealmId,
@@ -54,7 +54,7 @@ impl CheckpointValues {
         }
     }
 
-    /// Every part has a fixed length, so no two claims share a message.
+    /// Builds the message to sign. All parts have a fixed length, so the encoding is unambiguous.
     fn message(&self, realm: &RealmId) -> Vec<u8> {
         let index = self.index.to_le_bytes();
         let [entries, results, state] =

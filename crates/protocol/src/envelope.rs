@@ -11,11 +11,11 @@ const BATCH_DOMAIN: &[u8] = b"althing signed batch v1\0";
 /// A decoded and checked [`Body`](v1::Body): names and sizes are within their limits.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch {
-    /// The realm it is for.
+    /// The target realm.
     pub realm: RealmId,
-    /// Who signed it.
+    /// The signer's public key.
     pub author: PublicKey,
-    /// The author's session; 0 opens one.
+    /// The author's session id, or 0 to open a new session.
     pub session: u64,
     /// Sequence number of the first instruction.
     pub sequence: u64,
@@ -55,7 +55,7 @@ impl Batch {
         })
     }
 
-    /// The bytes an author signs, without the domain.
+    /// Encodes the body to be signed, without the domain separator.
     pub fn encode(self) -> Vec<u8> {
         v1::Body {
             realm: self.realm.0.to_vec(),
@@ -68,17 +68,17 @@ impl Batch {
     }
 }
 
-/// For an entry that does not switch the semantics.
+/// Wraps an envelope for an entry that does not change the semantics version.
 impl From<v1::Envelope> for v1::Signed {
     fn from(envelope: v1::Envelope) -> Self {
         Self { envelope: Some(envelope), ..Self::default() }
     }
 }
 
-/// Signs `batch`. The author of the batch must be `key`'s public half.
+/// Signs `batch`, whose author must be the public key of `key`.
 ///
 /// # Panics
-/// In debug builds, when it is not.
+/// In debug builds, if the author does not match `key`.
 pub fn sign(key: &SecretKey, batch: Batch) -> v1::Envelope {
     debug_assert_eq!(batch.author, key.public());
     let body = batch.encode();
@@ -86,7 +86,7 @@ pub fn sign(key: &SecretKey, batch: Batch) -> v1::Envelope {
     v1::Envelope { body, signature }
 }
 
-/// Checks one signature: that of `author` over the body as received.
+/// Verifies the signature of `author` over the body as received.
 ///
 /// # Errors
 /// `denied` when the signature is not the author's.

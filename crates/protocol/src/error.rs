@@ -11,15 +11,15 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// The request is malformed or breaks a limit; sending it again is pointless.
+    /// The request is malformed or exceeds a limit. Do not retry.
     Invalid,
-    /// The thing named does not exist.
+    /// The requested resource does not exist.
     NotFound,
     /// A grant is missing.
     Denied,
-    /// The state is not what the request assumed.
+    /// The request conflicts with the current state.
     Conflict,
-    /// A limit on use is reached; later it may work.
+    /// A rate or resource limit was reached. Retrying later may succeed.
     Exhausted,
     /// An actor's contract was violated.
     ContractViolation,
@@ -67,7 +67,7 @@ impl fmt::Display for Kind {
     }
 }
 
-/// An error with a kind, and a message that names the thing, the reason and the remedy.
+/// An error with a kind, and a message that gives the subject, the reason and the remedy.
 #[derive(Clone, Debug, Eq, thiserror::Error)]
 #[error("{kind}: {message}")]
 pub struct Error {
@@ -77,11 +77,11 @@ pub struct Error {
     pub message: String,
     /// When to try again, in milliseconds.
     pub retry_after_ms: Option<u64>,
-    /// A more exact cause than the kind, if a program could act on it.
+    /// A machine-readable cause that is more specific than the kind, if any.
     pub cause: Option<Cause>,
 }
 
-/// The cause does not count, because an outcome in the log does not store it.
+/// Ignores the cause, because outcomes in the log do not store it.
 impl PartialEq for Error {
     fn eq(&self, other: &Self) -> bool {
         self.kind == other.kind
@@ -134,12 +134,12 @@ impl Error {
         internal Internal,
     }
 
-    /// The same error, with the name of a `thing` in front of its message.
+    /// Prefixes the message with `thing`.
     pub fn at(self, thing: impl fmt::Display) -> Self {
         self.reworded(format!("{thing}: {}", self.message))
     }
 
-    /// The same error, with another message.
+    /// Returns a copy with a different message.
     pub fn reworded(&self, message: impl Into<String>) -> Self {
         Self {
             retry_after_ms: self.retry_after_ms,
@@ -148,17 +148,18 @@ impl Error {
         }
     }
 
-    /// The same error, with its cause.
+    /// Sets the cause.
     pub fn because(self, cause: Cause) -> Self {
         Self { cause: Some(cause), ..self }
     }
 
-    /// Whether it has this cause.
+    /// Returns whether the error has the given cause.
     pub fn is(&self, cause: Cause) -> bool {
         self.cause == Some(cause)
     }
 
-    /// Whether the message is about `thing`, a path or a name that the caller has sent. Never pass it a phrase.
+    /// Returns whether the message contains `thing`, a path or name from the request. Do not use this to match on
+    /// wording.
     pub fn mentions(&self, thing: &str) -> bool {
         self.message.contains(thing)
     }
@@ -178,30 +179,29 @@ impl Error {
         json!({ "error": fields })
     }
 
-    /// The same error, with a time after which to try again.
+    /// Sets the retry delay.
     pub fn retry_after_ms(mut self, ms: u64) -> Self {
         self.retry_after_ms = Some(ms);
         self
     }
 }
 
-/// The two halves of a message of the form `thing: reason; remedy`, for a caller that shows them apart or has a
-/// better remedy.
+/// A `thing: reason; remedy` message split in two, for callers that display the parts separately or replace the remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessageParts<'a> {
-    /// The thing, and the reason for its failure.
+    /// What failed, and why.
     pub reason: &'a str,
-    /// What to do about it, if the message says so.
+    /// The suggested fix, if any.
     pub remedy: Option<&'a str>,
 }
 
 impl<'a> MessageParts<'a> {
-    /// The remedy is everything after the first semicolon.
+    /// Splits `message` at the first semicolon.
     pub fn of(message: &'a str) -> Self {
         Self::from_split(message, message.split_once("; "))
     }
 
-    /// The remedy is only the last clause. For a message whose reason may have semicolons too.
+    /// Splits `message` at the last semicolon, for reasons that may contain semicolons.
     pub fn with_last_clause(message: &'a str) -> Self {
         Self::from_split(message, message.rsplit_once("; "))
     }
@@ -214,12 +214,13 @@ impl<'a> MessageParts<'a> {
     }
 }
 
-/// `message` without `thing` in front, for a caller that names the thing itself. This undoes [`Error::at`].
+/// Strips the `thing: ` prefix from `message`, for callers that display the subject separately. The inverse of
+/// [`Error::at`].
 pub fn without_subject<'a>(message: &'a str, thing: &str) -> &'a str {
     message.strip_prefix(thing).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(message)
 }
 
-/// A failure is part of an outcome, so it never has the cause.
+/// Drops the cause, because outcomes do not store it.
 impl From<&Error> for v1::Failure {
     fn from(error: &Error) -> Self {
         let kind = match error.kind {
@@ -264,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_survives_the_wire() {
+    fn every_kind_round_trips_through_the_wire_format() {
         for kind in Kind::ALL {
             let error = Error::new(kind, "thing: reason; remedy").retry_after_ms(7);
             assert_eq!(Error::from(&v1::Failure::from(&error)), error);

@@ -1,26 +1,28 @@
-//! The scope of a grant, and the grants that keep a path private.
+//! Grant matching, and the reservations that keep a path private.
 //!
 //! An exclusive grant reserves its path only until it expires. So a private path also has a *reservation*: a permanent
 //! exclusive grant to a subject that never acts. Every released node honours it.
 
 use crate::{RequiredGrant, is_prefix, v1::Grant};
 
-/// The subject of reservations. `sys` acts only in the name of an author, and no other program can have its id.
+/// The subject used for reservations. It never acts: `sys` always runs on behalf of an author, and no other program can
+/// use its id.
 pub const NOBODY: &str = "program:sys";
-/// A grant that names this method also gives access to history from before the grant. `*` does not include it.
+/// Pseudo-method that extends a grant to history from before the grant. `*` does not include it.
 pub const PAST: &str = "past";
-/// A grant that names this method gives no access to history. `*` does not include it.
+/// Pseudo-method that excludes history from a grant. `*` does not include it.
 pub const PRESENT: &str = "present";
-/// A grant of this method to [`NOBODY`] marks, by its id, the entry that opened a private path.
+/// Pseudo-method granted to [`NOBODY`] as a marker. The grant's id records the entry at which a path stopped being
+/// private.
 pub const OPENED: &str = "opened";
 
 impl Grant {
-    /// Whether the grant has not ended at `now_us`.
+    /// Returns whether the grant is unexpired at `now_us`.
     pub fn is_live(&self, now_us: u64) -> bool {
         self.expires_us == 0 || now_us < self.expires_us
     }
 
-    /// Whether the grant is for this method, at whatever path.
+    /// Returns whether the grant matches `program` and `method`, ignoring the path.
     pub fn is_for(&self, program: &str, method: &str) -> bool {
         // This runs several times per instruction, and short strings split faster as bytes.
         let mut own = self.method.as_bytes().split(|byte| *byte == b'|');
@@ -33,7 +35,7 @@ impl Grant {
         self.is_for(&need.program, &need.method) && is_prefix(&self.prefix, &need.path)
     }
 
-    /// Whether the grant only keeps its path private.
+    /// Returns whether the grant exists only to keep its path private.
     pub fn is_reservation(&self) -> bool {
         self.exclusive && self.subject == NOBODY
     }
@@ -47,8 +49,7 @@ impl Grant {
     }
 }
 
-/// The reservations to add to `grants` so that private paths stay private once the grants with the ids `ending` are
-/// gone.
+/// Returns the reservations needed to keep paths private after the grants with the ids in `ending` are removed.
 pub fn reservations(grants: &[(u64, Grant)], ending: &[u64], now_us: u64) -> Vec<Grant> {
     let part =
         |ends| grants.iter().filter(move |(id, _)| ending.contains(id) == ends).map(|(_, it)| it);

@@ -16,12 +16,12 @@ pub struct Head {
 }
 
 impl Head {
-    /// Signs it for `realm`.
+    /// Signs the head for `realm`.
     pub fn sign(&self, realm: &RealmId, key: &SecretKey) -> [u8; 64] {
         key.sign(&self.message(realm))
     }
 
-    /// Checks by ZIP-215 rules that `node` signed it for `realm`.
+    /// Verifies that `node` signed the head for `realm`, using ZIP-215 rules.
     ///
     /// # Errors
     /// `denied` if the signature is invalid.
@@ -32,7 +32,7 @@ impl Head {
         if node.has_signed(&self.message(realm), signature) { Ok(()) } else { Err(refused()) }
     }
 
-    /// Every part has a fixed length, so no two heads share a message.
+    /// Builds the message to sign. All parts have a fixed length, so the encoding is unambiguous.
     fn message(&self, realm: &RealmId) -> Vec<u8> {
         let index = self.index.to_le_bytes();
         let [entries, results] = [&self.entry_chain, &self.result_chain].map(Hash::as_bytes);

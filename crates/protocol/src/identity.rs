@@ -62,12 +62,12 @@ bytes32! {
 }
 
 bytes32! {
-    /// A realm: the hash of its genesis.
+    /// A realm's id: the hash of its genesis.
     RealmId, "realm id"
 }
 
 bytes32! {
-    /// An ed25519 public key: an author, a node, a founder.
+    /// The ed25519 public key of an author, node or founder.
     PublicKey, "public key"
 }
 

@@ -9,10 +9,10 @@ use std::fmt;
 /// The native program that every realm has.
 pub const SYS: &str = "sys";
 
-/// A valid program id: 1 to 64 of `a-z 0-9 - _`, a letter first.
+/// A valid program id: 1 to 64 characters from `a-z 0-9 - _`, starting with a letter.
 ///
-/// A keyspace is named after its program; the internal ones of `sys` have a dot, so no program
-/// can name them.
+/// Keyspaces are named after their program. The internal `sys` keyspaces contain a dot, so they cannot collide with a
+/// program id.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProgramId(String);
 
@@ -20,7 +20,7 @@ impl ProgramId {
     /// Checks `id`.
     ///
     /// # Errors
-    /// `invalid`, saying what an id looks like.
+    /// `invalid` if `id` is malformed. The message describes the valid format.
     pub fn new(id: impl Into<String>) -> Result<Self> {
         let id = id.into();
         let inner = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
@@ -53,7 +53,7 @@ impl v1::Outcome {
     /// The output of the instruction.
     ///
     /// # Errors
-    /// The failure of the instruction.
+    /// The instruction's error, if it failed.
     pub fn into_output(self) -> Result<Vec<u8>> {
         match self.result {
             Some(v1::outcome::Result::Output(output)) => Ok(output),
@@ -64,7 +64,7 @@ impl v1::Outcome {
 }
 
 impl v1::Condition {
-    /// Holds while the entry `modify` is the last one that wrote `key`. 0 stands for no such key.
+    /// Creates a condition that `key` was last written by entry `modify`. 0 means that the key does not exist.
     pub fn unchanged(key: impl Into<Vec<u8>>, modify: u64) -> Self {
         let target = Some(v1::condition::Target::Modify(modify));
         Self { key: key.into(), comparison: v1::condition::Comparison::Equal.into(), target }
@@ -117,7 +117,7 @@ impl v1::Instruction {
 }
 
 impl v1::Payload {
-    /// The instruction this payload stands for; legacy operations become `sys` instructions.
+    /// Converts the payload to an instruction. Legacy operations become `sys` instructions.
     ///
     /// # Errors
     /// `invalid` when the payload is empty.
@@ -153,17 +153,17 @@ pub mod sys {
         instruction("put", &v1::Put { key: key.into(), value: value.into() })
     }
 
-    /// Deletes a key, if it is there.
+    /// Deletes a key if it exists.
     pub fn delete(key: impl Into<Vec<u8>>) -> v1::Instruction {
         instruction("delete", &v1::Delete { key: key.into() })
     }
 
-    /// Writes a key if it is as expected.
+    /// Writes a key only if it is in the expected state.
     pub fn compare_and_swap(args: &v1::CompareAndSwap) -> v1::Instruction {
         instruction("compare_and_swap", args)
     }
 
-    /// Several reads and writes, all or nothing.
+    /// Runs several reads and writes atomically.
     pub fn txn(args: &v1::Txn) -> v1::Instruction {
         instruction("txn", args)
     }
@@ -193,17 +193,17 @@ pub mod sys {
         instruction("role_add", member)
     }
 
-    /// Takes a role from a key.
+    /// Removes a role from a key.
     pub fn role_remove(member: &v1::RoleMember) -> v1::Instruction {
         instruction("role_remove", member)
     }
 
-    /// Makes an image the next version of a program.
+    /// Stages an image as a program's next version.
     pub fn stage(args: &v1::Stage) -> v1::Instruction {
         instruction("stage", args)
     }
 
-    /// Runs the staged image from this entry on.
+    /// Activates the staged image, starting with this entry.
     pub fn activate(args: &v1::Activate) -> v1::Instruction {
         instruction("activate", args)
     }
@@ -233,7 +233,7 @@ pub mod sys {
         instruction("program_rules", args)
     }
 
-    /// Lets one machine join.
+    /// Creates an invitation for one machine.
     pub fn member_invite(args: &v1::MemberInvite) -> v1::Instruction {
         instruction("member_invite", args)
     }
@@ -243,13 +243,12 @@ pub mod sys {
         instruction("member_uninvite", &v1::MemberUninvite { invite: invite.0.to_vec() })
     }
 
-    /// Makes a machine that was invited a member; [`JoinToken::join`](crate::JoinToken::join) makes
-    /// the args.
+    /// Admits an invited machine as a member. Build the arguments with [`JoinToken::join`](crate::JoinToken::join).
     pub fn member_join(args: &v1::MemberJoin) -> v1::Instruction {
         instruction("member_join", args)
     }
 
-    /// Changes a member's role, priority, address or given labels.
+    /// Changes a member's role, priority, address or assigned labels.
     pub fn member_set(args: &v1::MemberSet) -> v1::Instruction {
         instruction("member_set", args)
     }
@@ -259,7 +258,7 @@ pub mod sys {
         instruction("member_report", args)
     }
 
-    /// Ends a membership.
+    /// Removes a member.
     pub fn member_remove(id: u64) -> v1::Instruction {
         instruction("member_remove", &v1::MemberId { id })
     }
@@ -271,7 +270,7 @@ pub mod sys {
         member_set(&v1::MemberSet { id, given: Some(v1::Labels { labels }), ..Default::default() })
     }
 
-    /// Ends the membership of the author.
+    /// Removes the signing member from the realm.
     pub fn member_leave() -> v1::Instruction {
         instruction("member_leave", &v1::MemberLeave {})
     }

@@ -1,15 +1,15 @@
-//! Builders of the instructions `sys/jobs.*`, their grants, and the rules that machine and workers share.
+//! Builders and grants for the `sys/jobs.*` instructions, and logic shared by the state machine and workers.
 
 use crate::{RequiredGrant, SYS, limits, sys::instruction, v1};
 use data_encoding::HEXLOWER;
 use std::{borrow::Cow, fmt};
 use v1::{JobState, job_requirement::Test};
 
-/// The grant for requests. Its paths are the job type and each place.
+/// The grant to request jobs. It is checked against the job type and each output path.
 pub const REQUEST: &str = "jobs.request";
 /// The grant to have workers compile and run a package that no owner has installed. Its path is the package.
 pub const PACKAGE: &str = "jobs.package";
-/// The one grant for all methods of a worker.
+/// The grant that covers all worker methods.
 pub const CLAIM: &str = "jobs.claim";
 /// The grant to cancel one's own jobs.
 pub const CANCEL: &str = "jobs.cancel";
@@ -17,25 +17,25 @@ pub const CANCEL: &str = "jobs.cancel";
 pub const RETRY: &str = "jobs.retry";
 /// The grant to set and remove one's own schedules. Its path is the name of the schedule.
 pub const SCHEDULE: &str = "jobs.schedule";
-/// The grant for the rules of the queue, and for jobs and schedules of other authors.
+/// The grant to configure the queue and to manage other authors' jobs and schedules.
 pub const MANAGE: &str = "jobs.manage";
 /// The grant for all queries.
 pub const READ: &str = "jobs.read";
 
-/// The task NAME is installed if the key `TASKS/NAME` exists.
+/// Folder of installed tasks. The task NAME is installed if the key `TASKS/NAME` exists.
 pub const TASKS: &str = "/.althing/tasks";
 
-/// Asks for a job.
+/// Submits a job.
 pub fn request(args: &v1::JobRequest) -> v1::Instruction {
     instruction(REQUEST, args)
 }
 
-/// Describes a worker of the author.
+/// Registers or refreshes one of the author's workers.
 pub fn offer(args: &v1::JobOffer) -> v1::Instruction {
     instruction("jobs.offer", args)
 }
 
-/// Takes the next jobs that fit a worker.
+/// Claims the next jobs that a worker can run.
 pub fn claim(args: &v1::JobClaim) -> v1::Instruction {
     instruction(CLAIM, args)
 }
@@ -45,7 +45,7 @@ pub fn renew(args: &v1::JobHeld) -> v1::Instruction {
     instruction("jobs.renew", args)
 }
 
-/// Reports on an attempt, and renews its lease.
+/// Reports an attempt's progress and renews its lease.
 pub fn progress(args: &v1::JobProgress) -> v1::Instruction {
     instruction("jobs.progress", args)
 }
@@ -60,12 +60,12 @@ pub fn fail(args: &v1::JobFail) -> v1::Instruction {
     instruction("jobs.fail", args)
 }
 
-/// Ends an open job.
+/// Cancels an open job.
 pub fn cancel(id: u64) -> v1::Instruction {
     instruction(CANCEL, &v1::JobId { id })
 }
 
-/// Gives a dead or cancelled job all its attempts again. Ends the wait of a delayed job.
+/// Requeues a dead or cancelled job with its attempts reset, or skips a delayed job's wait.
 pub fn retry(id: u64) -> v1::Instruction {
     instruction(RETRY, &v1::JobId { id })
 }
@@ -80,7 +80,7 @@ pub fn schedule(args: &v1::JobSchedule) -> v1::Instruction {
     instruction(SCHEDULE, args)
 }
 
-/// Removes a schedule. Its jobs stay.
+/// Removes a schedule, keeping the jobs it created.
 pub fn unschedule(name: impl Into<String>) -> v1::Instruction {
     instruction("jobs.unschedule", &v1::JobScheduleName { name: name.into() })
 }
@@ -90,7 +90,7 @@ pub fn package_path(job_type: &str) -> String {
     if job_type.starts_with('/') { job_type.to_owned() } else { format!("{TASKS}/{job_type}") }
 }
 
-/// A worker gives itself this label while it fails each job of a type. The value is that type.
+/// Label that a worker sets while all its jobs of one type are failing. The value is the job type.
 pub const FAILING: &str = "failing";
 
 /// Whether the selector of a limit or pause matches jobs with this type and these requirements.
@@ -105,7 +105,7 @@ pub fn selects(selector: &str, job_type: &str, requires: &[v1::JobRequirement]) 
 }
 
 impl v1::JobSpec {
-    /// A job of this type with the usual attempts and back-off.
+    /// Creates a job spec with the default attempts and backoff.
     pub fn of(job_type: impl Into<String>) -> Self {
         Self { job_type: job_type.into(), attempts: 3, backoff_us: 10_000_000, ..Self::default() }
     }
@@ -116,7 +116,7 @@ impl v1::JobSpec {
         let mut needs = vec![at(REQUEST, &self.job_type)];
         needs.extend(self.places.iter().map(|place| at(REQUEST, place)));
         needs.extend(self.inputs.iter().map(|input| at("get", input)));
-        // No owner has chosen such a package, so the author decides each byte of the result.
+        // The package was not installed by an owner, so the author fully controls the result.
         if self.job_type.starts_with('/') {
             needs.extend([at(PACKAGE, &self.job_type), at("get", &self.job_type)]);
             needs.extend(self.places.iter().map(|place| at("put", place)));
@@ -126,7 +126,7 @@ impl v1::JobSpec {
 }
 
 impl v1::Job {
-    /// Whether the job may be the reason why its workers fell silent.
+    /// Returns whether the job is suspected of crashing its workers.
     pub fn is_suspect(&self) -> bool {
         self.lost >= 2
     }
@@ -154,7 +154,7 @@ impl v1::JobWorker {
         }
     }
 
-    /// Whether the worker has stopped, or has missed two offers.
+    /// Returns whether the worker has stopped, or has missed two of its periodic offers.
     pub fn is_away(&self, now_us: u64) -> bool {
         self.offer.as_ref().is_none_or(|offer| offer.slots == 0)
             || now_us.saturating_sub(self.offered_us) > limits::WORKER_OFFER_EVERY_US * 5 / 2
@@ -172,12 +172,12 @@ impl fmt::Display for v1::JobRequirement {
 }
 
 impl JobState {
-    /// The states of a job that has not ended.
+    /// The non-terminal states.
     pub const OPEN: [Self; 4] = [Self::Queued, Self::Delayed, Self::Blocked, Self::Running];
     /// The three terminal states.
     pub const ENDS: [Self; 3] = [Self::Done, Self::Dead, Self::Cancelled];
 
-    /// Whether a job in this state has not ended.
+    /// Returns whether a job in this state is unfinished.
     pub fn is_open(self) -> bool {
         Self::OPEN.contains(&self)
     }
@@ -197,7 +197,7 @@ impl JobState {
 }
 
 impl v1::JobCounts {
-    /// The number for `state`.
+    /// Returns the count for `state`.
     pub fn of(&self, state: JobState) -> u64 {
         self.by_state.get(state as usize).copied().unwrap_or(0)
     }

@@ -13,10 +13,10 @@ const PREFIX: &str = "althing-join-1.";
 const CHECKSUM: &str = "althing join token v1";
 const CHECKSUM_BYTES: usize = 4;
 
-/// A member that takes requests to join.
+/// A member that accepts join requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// `HOST:PORT` at which it is reached.
+    /// The member's `HOST:PORT`.
     pub address: String,
     /// The key that the peer must prove it holds.
     pub key: PublicKey,
@@ -38,9 +38,9 @@ impl Contact {
 pub struct JoinToken {
     /// The realm.
     pub realm: RealmId,
-    /// Secret half of the invitation's key.
+    /// The invitation's secret key.
     pub secret: SecretKey,
-    /// Members to ask: 1 to [`limits::JOIN_CONTACTS_MAX`].
+    /// Members to contact: 1 to [`limits::JOIN_CONTACTS_MAX`].
     pub contacts: Vec<Contact>,
 }
 

@@ -1,15 +1,14 @@
-//! Builders of the instructions `sys/leases.*`, and the rules of a lease.
+//! Builders for the `sys/leases.*` instructions, and lease validation.
 //!
 //! The error texts of this module are part of outcomes, so they are frozen.
 
 use crate::{Error, PublicKey, RequiredGrant, Result, SYS, limits, sys::instruction, v1};
 
-/// The one grant for all methods. Its path is the name of the lease.
+/// The grant that covers all lease instructions. Its path is the lease name.
 pub const HOLD: &str = "leases.hold";
-/// The grant for the list of leases.
+/// The grant to list leases.
 pub const READ: &str = "leases.read";
-/// The event for each key that disappears with its lease. The data is the holder's 64 hex digits, a space
-/// and the key.
+/// Event emitted for each key deleted when its lease ends. The data is the holder's 64 hex digits, a space and the key.
 pub const KEY_DELETED: &str = "leases.key_deleted";
 
 /// The grant for the lease `name`.
@@ -27,7 +26,7 @@ pub fn renew(args: &v1::LeaseHeld) -> v1::Instruction {
     instruction("leases.renew", args)
 }
 
-/// Ends a lease now.
+/// Releases a lease.
 pub fn release(args: &v1::LeaseHeld) -> v1::Instruction {
     instruction("leases.release", args)
 }
@@ -47,7 +46,7 @@ pub fn check_ttl(ttl_us: u64) -> Result<()> {
 }
 
 impl v1::Lease {
-    /// The lease that the entry `index` gives at `now_us`.
+    /// Creates a lease granted by entry `index` at `now_us`.
     pub fn new(holder: &PublicKey, index: u64, now_us: u64, ttl_us: u64) -> Self {
         let ends_us = now_us.saturating_add(ttl_us);
         Self { holder: holder.0.to_vec(), fence: index, ttl_us, ends_us }
@@ -58,7 +57,7 @@ impl v1::Lease {
         self.ends_us = now_us.saturating_add(self.ttl_us);
     }
 
-    /// Why `key` does not hold this lease with `fence` at `now_us`. None if the key holds it.
+    /// Returns why `key` does not hold this lease with `fence` at `now_us`, or `None` if it does.
     pub fn objection(&self, key: &PublicKey, fence: u64, now_us: u64) -> Option<String> {
         if fence != self.fence {
             Some(format!("the lease has the fence {}, not {fence}", self.fence))

@@ -1,6 +1,6 @@
 //! Definitions shared by all of Althing: messages, identities, signatures, limits and errors.
 //!
-//! No I/O, no clock, no randomness. The bytes are described in `docs/formats.md`.
+//! No I/O, clock or randomness. The binary formats are described in `docs/formats.md`.
 
 mod access_token;
 pub mod actor;

@@ -1,246 +1,250 @@
-//! Limits on everything that an author, client or guest can grow. Units come last.
+//! Limits on every size and count that an author, client or guest controls. Units are suffixes in the names.
 
 use crate::{Error, Result};
 use std::{fmt::Display, ops::RangeInclusive};
 
-/// Args of one instruction, in bytes.
+/// Maximum size of an instruction's arguments, in bytes.
 pub const INSTRUCTION_BYTES_MAX: usize = 1 << 20;
-/// Payloads under one signature.
+/// Maximum number of payloads in one signed batch.
 pub const BATCH_PAYLOADS_MAX: usize = 256;
-/// An encoded envelope, in bytes: four instructions of the largest size, or many small ones.
+/// Maximum size of an encoded envelope, in bytes: four maximum-size instructions, or many small ones.
 pub const ENVELOPE_BYTES_MAX: usize = 4 << 20;
-/// A key, without its keyspace, in bytes.
+/// Maximum key length in bytes, excluding the keyspace.
 pub const KEY_BYTES_MAX: usize = 4 << 10;
-/// A value, in bytes.
+/// Maximum value size, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
-/// A stored value, including the revisions that `sys` prepends, in bytes.
+/// Maximum size of a stored value in bytes, including the revisions that `sys` prepends.
 pub const STORED_VALUE_BYTES_MAX: usize = VALUE_BYTES_MAX + (1 << 10);
-/// Keys and values that one instruction may write, in bytes.
+/// Maximum bytes of keys and values written by one instruction.
 pub const SCOPE_WRITES_BYTES_MAX: usize = 64 << 20;
-/// Output or error text of one instruction, with its events, in bytes.
+/// Maximum size of an instruction's output or error text plus its events, in bytes.
 pub const OUTCOME_BYTES_MAX: usize = 64 << 10;
-/// Events that one instruction may emit.
+/// Maximum number of events per instruction.
 pub const EVENTS_MAX: usize = 256;
-/// An event's topic, in bytes.
+/// Maximum length of an event topic, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 256;
-/// A program's id, in bytes.
+/// Maximum length of a program id, in bytes.
 pub const PROGRAM_ID_BYTES_MAX: usize = 64;
-/// A method's name, in bytes.
+/// Maximum length of a method name, in bytes.
 pub const METHOD_BYTES_MAX: usize = 128;
-/// The text of an error that reaches clients or the log, in bytes.
+/// Maximum length of an error message sent to clients or stored in the log, in bytes.
 pub const ERROR_TEXT_BYTES_MAX: usize = 2 << 10;
-/// Pairs that one page of a scan returns.
+/// Maximum number of key-value pairs per scan page.
 pub const SCAN_PAIRS_MAX: usize = 1_000;
-/// Keys and values that one page of a scan returns, in bytes.
+/// Maximum bytes of keys and values per scan page.
 pub const SCAN_BYTES_MAX: usize = 1 << 20;
-/// Keys that one call of `delete-prefix` deletes.
+/// Maximum number of keys deleted per `delete-prefix` call.
 pub const DELETE_PREFIX_KEYS_MAX: usize = 10_000;
-/// Depth of nested program calls below an instruction's own program.
+/// Maximum depth of nested program calls, not counting the instruction's own program.
 pub const CALL_DEPTH_MAX: u32 = 8;
-/// Conditions in a transaction, and operations in each branch.
+/// Maximum number of conditions in a transaction, and of operations in each branch.
 pub const TXN_OPS_MAX: usize = 128;
-/// Outcomes kept per session, so the largest distance between the sequence numbers in flight.
+/// Number of outcomes retained per session, which bounds the range of in-flight sequence numbers.
 pub const SESSION_WINDOW: u64 = 1_024;
-/// Open sessions per author; opening one more closes the one used least recently.
+/// Maximum open sessions per author. Opening another closes the least recently used one.
 pub const SESSIONS_PER_AUTHOR_MAX: usize = 64;
-/// A session's label, in bytes.
+/// Maximum length of a session label, in bytes.
 pub const SESSION_LABEL_BYTES_MAX: usize = 128;
-/// Grants and role memberships in a realm, each.
+/// Maximum number of grants in a realm. Applies separately to role memberships.
 pub const GRANTS_MAX: usize = 4_096;
-/// Members over a realm's lifetime. Removed members count, because ids are never reused.
+/// Maximum number of members over a realm's lifetime. Removed members count, because ids are never reused.
 pub const MEMBERS_MAX: usize = 1_024;
-/// Voters at a time: a write waits for more than half of them.
+/// Maximum number of voters. Every write waits for a majority of them.
 pub const VOTERS_MAX: usize = 9;
 /// The default leader priority, which leaves room above and below.
 pub const PRIORITY_DEFAULT: u32 = 100;
-/// Invitations that are neither used nor expired.
+/// Maximum number of pending invitations.
 pub const INVITES_MAX: usize = 64;
-/// A node's address, `HOST:PORT`, in bytes.
+/// Maximum length of a node's `HOST:PORT` address, in bytes.
 pub const NODE_ADDRESS_BYTES_MAX: usize = 260;
-/// Labels that a member reports, and labels it is given, each.
+/// Maximum labels per member. Applies separately to self-reported and assigned labels.
 pub const LABELS_MAX: usize = 16;
-/// A label's name, in bytes.
+/// Maximum length of a label name, in bytes.
 pub const LABEL_NAME_BYTES_MAX: usize = 64;
-/// A label's value, in bytes.
+/// Maximum length of a label value, in bytes.
 pub const LABEL_VALUE_BYTES_MAX: usize = 128;
-/// Members that a join token names.
+/// Maximum number of members listed in a join token.
 pub const JOIN_CONTACTS_MAX: usize = 8;
-/// Nodes listed in an access token: enough for all voters.
+/// Maximum number of nodes listed in an access token: enough for all voters.
 pub const ACCESS_CONTACTS_MAX: usize = VOTERS_MAX;
-/// An access token's text, in bytes.
+/// Maximum length of an access token, in bytes.
 pub const ACCESS_TOKEN_BYTES_MAX: usize = 8 << 10;
-/// A join token's text, in bytes.
+/// Maximum length of a join token, in bytes.
 pub const JOIN_TOKEN_BYTES_MAX: usize = 8 << 10;
-/// Programs in a realm.
+/// Maximum number of programs in a realm.
 pub const PROGRAMS_MAX: usize = 1_024;
 /// Images kept per program for rollback, besides the active and staged ones.
 pub const PROGRAM_VERSIONS_MAX: usize = 8;
-/// Publishers of a program.
+/// Maximum number of publishers per program.
 pub const PUBLISHERS_MAX: usize = 16;
 /// Keys deleted per instruction when removing a program.
 pub const REMOVE_KEYS_MAX: usize = 10_000;
 /// Keys and values read and deleted per instruction when removing a program, in bytes.
 pub const REMOVE_BYTES_MAX: usize = 16 << 20;
-/// A component, in bytes.
+/// Maximum component size, in bytes.
 pub const IMAGE_BYTES_MAX: usize = 64 << 20;
-/// A contract's description of its calls and queries, in bytes.
+/// Maximum size of a contract's description of its calls and queries, in bytes.
 pub const DESCRIPTION_BYTES_MAX: usize = 256 << 10;
-/// One chunk of an upload, in bytes.
+/// Maximum size of an upload chunk, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 1 << 20;
 /// Fuel per call if the manifest sets none.
 pub const FUEL_DEFAULT: u64 = 50_000_000;
-/// Fuel of one call, at most: under a second on the slowest board we support.
+/// Maximum fuel per call: under a second on the slowest supported board.
 pub const FUEL_MAX: u64 = 500_000_000;
 /// Linear memory per call if the manifest sets none, in bytes.
 pub const GUEST_MEMORY_BYTES_DEFAULT: u64 = 64 << 20;
-/// Linear memory of one call, at most, in bytes.
+/// Maximum linear memory per call, in bytes.
 pub const GUEST_MEMORY_BYTES_MAX: u64 = 256 << 20;
-/// Log lines that one call may write, in bytes; the rest is dropped, and the drop is noted.
+/// Maximum log output per call, in bytes. The excess is dropped, with a note.
 pub const GUEST_LOG_BYTES_MAX: usize = 16 << 10;
-/// Text of a manifest's version or description, in bytes.
+/// Maximum length of a manifest's version or description, in bytes.
 pub const MANIFEST_TEXT_BYTES_MAX: usize = 1 << 10;
 /// Entries between checkpoints.
 pub const CHECKPOINT_INTERVAL: u64 = 32_768;
 
-/// An actor's id, in bytes.
+/// Maximum length of an actor id, in bytes.
 pub const ACTOR_ID_BYTES_MAX: usize = 128;
-/// Actors in a realm.
+/// Maximum number of actors in a realm.
 pub const ACTORS_MAX: u64 = 1_000_000;
-/// An actor's state as canonical JSON, in bytes.
+/// Maximum size of an actor's state as canonical JSON, in bytes.
 pub const ACTOR_STATE_BYTES_MAX: usize = 512 << 10;
-/// A message to an actor as canonical JSON, in bytes.
+/// Maximum size of an actor message as canonical JSON, in bytes.
 pub const ACTOR_MESSAGE_BYTES_MAX: usize = 64 << 10;
 /// Messages that an actor may send while handling one message.
 pub const ACTOR_SENDS_MAX: usize = 64;
-/// The same, in bytes of ids and messages.
+/// Maximum bytes of ids and messages that an actor may send while handling one message.
 pub const ACTOR_SENDS_BYTES_MAX: usize = 256 << 10;
-/// Messages that wait for one actor.
+/// Maximum number of queued messages per actor.
 pub const ACTOR_WAITING_MAX: u64 = 1_024;
 /// Messages that may already be queued when an actor receives a synchronous request.
 pub const ACTOR_REQUEST_WAITING_MAX: u64 = 64;
-/// Messages queued for one program's actors. A program also never queues more messages or bytes than remain free in the
-/// realm, so there is always room for other programs.
+/// Maximum number of messages queued for one program's actors. A program is also capped at the realm's remaining free
+/// messages and bytes, so it cannot starve other programs.
 pub const PROGRAM_WAITING_MAX: u64 = 16_384;
-/// Messages that wait in a realm.
+/// Maximum number of queued messages in a realm.
 pub const ACTORS_WAITING_MAX: u64 = 262_144;
-/// The same, in bytes.
+/// Maximum total size of the queued messages in a realm, in bytes.
 pub const ACTORS_WAITING_BYTES_MAX: u64 = 64 << 20;
 /// Fuel that counts as one turn in the actor queue. Each such amount delays the program's next slot by a turn.
 pub const ACTOR_TURN_FUEL: u64 = 10_000_000;
-/// Length of a chain in which each message triggers the next. An endless chain needs a timer.
+/// Maximum length of a chain in which each message triggers the next. An endless loop must use a timer.
 pub const ACTOR_HOPS_MAX: u32 = 1_024;
 /// Messages that one message may cause, directly or indirectly. Messages sent together share the remaining budget.
 pub const ACTOR_CAUSED_MAX: u32 = 16_384;
-/// Dead letters that a realm keeps; the oldest go first.
+/// Maximum dead letters retained per realm. The oldest are evicted first.
 pub const ACTOR_LETTERS_MAX: u64 = 10_000;
-/// Dead letters kept per program; the oldest go first.
+/// Maximum dead letters retained per program. The oldest are evicted first.
 pub const PROGRAM_LETTERS_MAX: u64 = 2_000;
 /// Past states kept per actor, which a rollback can restore without the caller supplying them. One more state is kept
 /// for each upgrade.
 pub const ACTOR_STATES_KEPT: u64 = 32;
-/// Timers of one actor.
+/// Maximum number of timers per actor.
 pub const ACTOR_TIMERS_EACH_MAX: usize = 64;
-/// Timers in a realm. As with mail, a program never has more timers or bytes than remain free.
+/// Maximum number of timers in a realm. As with messages, a program is also capped at the remaining free timers and
+/// bytes.
 pub const ACTOR_TIMERS_MAX: u64 = 16_384;
 /// Total size of timer messages, in bytes.
 pub const ACTOR_TIMERS_BYTES_MAX: u64 = 16 << 20;
-/// Minimum retry delay of a periodic timer when there was no room for its message, in microseconds.
+/// Minimum retry delay for a periodic timer that found the queue full, in microseconds.
 pub const ACTOR_TIMER_RETRY_US: u64 = 10_000_000;
-/// A timer's name, in bytes.
+/// Maximum length of a timer name, in bytes.
 pub const ACTOR_TIMER_BYTES_MAX: usize = 64;
 /// The shortest period of a timer, in microseconds.
 pub const ACTOR_PERIOD_US_MIN: u64 = 100_000;
-/// Subscriptions of a realm.
+/// Maximum number of subscriptions in a realm.
 pub const ACTOR_SUBSCRIPTIONS_MAX: u64 = 4_096;
-/// Actors that one event reaches.
+/// Maximum number of actors that one event is delivered to.
 pub const ACTOR_SUBSCRIBERS_MAX: usize = 256;
-/// The key prefix of a subscription, in bytes.
+/// Maximum length of a subscription's key prefix, in bytes.
 pub const ACTOR_PREFIX_BYTES_MAX: usize = 3 << 10;
-/// Messages generated from one entry's events and changed keys.
+/// Maximum number of messages generated from one entry's events and key changes.
 pub const ENTRY_TOPIC_MESSAGES_MAX: usize = 4_096;
-/// The same, in bytes.
+/// Maximum total size of the messages generated from one entry's events and key changes, in bytes.
 pub const ENTRY_TOPIC_BYTES_MAX: usize = 16 << 20;
-/// Prefix and subscription lookups for one entry's events and changed keys.
+/// Maximum prefix and subscription lookups for one entry's events and key changes.
 pub const ENTRY_TOPIC_LOOKS_MAX: usize = 131_072;
 /// Extra bytes that an entry may write, beyond its instructions' limit, to record which subscriptions missed a message.
 /// Enough for all subscriptions.
 pub const ENTRY_NOTES_BYTES_MAX: usize = 32 << 20;
-/// Messages delivered after an entry's instructions.
+/// Maximum number of messages delivered after an entry's instructions.
 pub const ENTRY_DELIVERIES_MAX: usize = 64;
 /// Fuel budget for deliveries and migrations after an entry's instructions or in a tick. None starts once it is spent,
 /// so it is exceeded by at most one run.
 pub const DELIVERIES_FUEL_MAX: u64 = 200_000_000;
-/// The corresponding write budget in bytes, counted separately for deliveries and migrations.
+/// Write budget per entry or tick, in bytes. Applies separately to deliveries and migrations.
 pub const DELIVERIES_WRITES_BYTES_MAX: usize = 16 << 20;
-/// Messages delivered by a tick.
+/// Maximum number of messages delivered per tick.
 pub const TICK_DELIVERIES_MAX: usize = 256;
-/// Bytes of writes that the families of `sys` share in a tick.
+/// Write budget per tick shared by the `sys` instruction families, in bytes.
 pub const TICK_FAMILIES_BYTES_MAX: usize = 8 << 20;
-/// Timers that one tick fires.
+/// Maximum number of timers fired per tick.
 pub const TICK_TIMERS_MAX: usize = 256;
-/// Bytes of writes after which a tick fires no more timers.
+/// Write budget for firing timers in one tick, in bytes.
 pub const TICK_TIMERS_BYTES_MAX: usize = 4 << 20;
-/// Actors that one tick migrates, or cleans up after an upgrade.
+/// Maximum number of actors migrated, or cleaned up after an upgrade, per tick.
 pub const TICK_MIGRATIONS_MAX: usize = 256;
-/// Steps of a history that one call replays.
+/// Maximum number of history steps replayed per call.
 pub const ACTOR_REPLAY_STEPS_MAX: usize = 1_000;
-/// Nesting depth of JSON.
+/// Maximum JSON nesting depth.
 pub const JSON_DEPTH_MAX: usize = 64;
 
-/// The shortest lease, in microseconds.
+/// Minimum lease TTL, in microseconds.
 pub const LEASE_US_MIN: u64 = 1_000_000;
-/// The longest lease between two renewals, in microseconds.
+/// Maximum lease TTL, in microseconds.
 pub const LEASE_US_MAX: u64 = 24 * 3_600_000_000;
-/// Named leases in a realm.
+/// Maximum number of named leases in a realm.
 pub const LEASES_MAX: u64 = 16_384;
-/// Keys that disappear with one lease. Each key becomes an event of one instruction.
+/// Maximum number of keys bound to one lease. Deleting them emits an event per key within one instruction.
 pub const LEASE_KEYS_MAX: usize = 128;
-/// The same, in bytes of keys.
+/// Maximum total length of the keys bound to one lease, in bytes.
 pub const LEASE_KEYS_BYTES_MAX: usize = 16 << 10;
-/// A name or a note of a lease, job type, worker, group or schedule, and an idempotency key, in bytes.
+/// Maximum length in bytes of idempotency keys, and of names and notes for leases, job types, workers, groups and
+/// schedules.
 pub const NAME_BYTES_MAX: usize = 256;
 
-/// Type, arguments, inputs, places and requirements of a job, in bytes. A claim's outcome carries them.
+/// Maximum size of a job spec (type, arguments, inputs, places and requirements), in bytes. It must fit in a claim's
+/// outcome.
 pub const JOB_SPEC_BYTES_MAX: usize = 32 << 10;
-/// Inputs of a job, and jobs that it waits for, each.
+/// Maximum number of inputs per job. Applies separately to its dependencies.
 pub const JOB_INPUTS_MAX: usize = 256;
-/// Places of a job, and requirements, each.
+/// Maximum number of output paths per job. Applies separately to its requirements.
 pub const JOB_PLACES_MAX: usize = 16;
-/// Attempts of a job.
+/// Maximum number of attempts per job.
 pub const JOB_ATTEMPTS_MAX: u32 = 1_000;
-/// The wait between two attempts, in microseconds.
+/// Maximum delay between attempts, in microseconds.
 pub const JOB_BACKOFF_US_MAX: u64 = 6 * 3_600_000_000;
-/// The answer of a job, in bytes.
+/// Maximum size of a job's return value, in bytes.
 pub const JOB_VALUE_BYTES_MAX: usize = 16 << 10;
-/// A job's printed output, as stored by the realm or sent in one report, in bytes.
+/// Maximum bytes of a job's log output stored by the realm or sent in one report.
 pub const JOB_LOG_BYTES_MAX: usize = 16 << 10;
-/// The checkpoint of a job, in bytes.
+/// Maximum size of a job checkpoint, in bytes.
 pub const JOB_CHECKPOINT_BYTES_MAX: usize = 256 << 10;
-/// Open jobs in a realm. One author has at most half of this, of the bytes and of the lanes.
+/// Maximum number of open jobs in a realm. One author may use at most half of this limit, of [`JOBS_OPEN_BYTES_MAX`]
+/// and of [`JOB_LANES_MAX`].
 pub const JOBS_OPEN_MAX: u64 = 2_000_000;
-/// The same, in bytes of their specs.
+/// Maximum total size of all open jobs' specs, in bytes.
 pub const JOBS_OPEN_BYTES_MAX: u64 = 1 << 30;
-/// Different sets of author, type and requirements among the open jobs. A claim reads them all.
+/// Maximum distinct combinations of author, type and requirements among open jobs. Every claim scans them all.
 pub const JOB_LANES_MAX: u64 = 1_024;
 /// Jobs that a realm may keep in each terminal state.
 pub const JOBS_KEPT_MAX: u64 = 1_000_000;
-/// Jobs that one claim takes.
+/// Maximum number of jobs per claim.
 pub const CLAIM_JOBS_MAX: u32 = 128;
-/// Limits and pauses of the queue, and limits of one claim, each.
+/// Maximum number of selectors. Applies separately to queue limits, queue pauses and a claim's limits.
 pub const JOB_LIMITS_MAX: usize = 64;
-/// Workers that a realm knows. One key has at most a quarter of them.
+/// Maximum number of registered workers. One key may own at most a quarter of them.
 pub const WORKERS_MAX: usize = 256;
-/// The offer of a worker, in bytes.
+/// Maximum size of a worker's offer, in bytes.
 pub const WORKER_OFFER_BYTES_MAX: usize = 64 << 10;
-/// A worker repeats its offer this often, in microseconds.
+/// Interval at which a worker refreshes its offer, in microseconds.
 pub const WORKER_OFFER_EVERY_US: u64 = 120_000_000;
-/// Schedules in a realm.
+/// Maximum number of schedules in a realm.
 pub const SCHEDULES_MAX: usize = 256;
-/// A firing that is later than this is missed, in microseconds.
+/// Delay after which a schedule's firing counts as missed, in microseconds.
 pub const SCHEDULE_LATE_US_MAX: u64 = 60_000_000;
-/// Missed firings of one schedule that become jobs in a row.
+/// Maximum number of consecutive missed firings that a schedule catches up on.
 pub const SCHEDULE_MISSED_MAX: u32 = 1_000;
-/// A cron expression, in bytes: enough to list every value of every field.
+/// Maximum length of a cron expression, in bytes: enough to list every value of every field.
 pub const CRON_BYTES_MAX: usize = 1 << 10;
 
 /// Returns `value` if it is in `range`.

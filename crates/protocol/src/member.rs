@@ -6,7 +6,7 @@ use crate::{Error, PublicKey, RealmId, Result, SecretKey, limits, v1};
 use prost::Message;
 use std::{collections::BTreeMap, fmt, net::IpAddr, str::FromStr};
 
-/// The role that the key of every member holds, and no other key.
+/// The role held by all members' keys, and only by them.
 pub const NODE_ROLE: &str = "node";
 
 const JOIN_DOMAIN: &[u8] = b"althing member join v1\0";
@@ -49,12 +49,12 @@ impl FromStr for v1::MemberRole {
 }
 
 impl v1::Member {
-    /// Whether it is still a member.
+    /// Returns whether the member has not been removed.
     pub fn is_current(&self) -> bool {
         self.removed == 0
     }
 
-    /// Whether it is a member that votes.
+    /// Returns whether this is a current voting member.
     pub fn is_voter(&self) -> bool {
         self.is_current() && self.role() == v1::MemberRole::Voter
     }
@@ -67,7 +67,7 @@ impl v1::Member {
 }
 
 impl v1::MemberJoin {
-    /// The same, signed with the secret half of the invitation's key.
+    /// Signs the join request with the invitation's secret key.
     pub(crate) fn signed(self, realm: &RealmId, secret: &SecretKey) -> Self {
         let signature = secret.sign(&self.message(realm)).to_vec();
         Self { signature, ..self }
@@ -96,10 +96,10 @@ impl v1::MemberJoin {
     }
 }
 
-/// Checks the address at which other members reach a node: a host, and a port that is not 0.
+/// Validates a peer address, which needs a host and a non-zero port.
 ///
 /// # Errors
-/// `invalid`, saying what an address looks like.
+/// `invalid` if the address is malformed. The message describes the valid format.
 pub fn check_address(address: &str) -> Result<()> {
     let refused = |why: &str| {
         let shown: String = address.chars().take(limits::NODE_ADDRESS_BYTES_MAX).collect();
@@ -130,7 +130,7 @@ fn is_name(host: &str) -> bool {
 }
 
 impl v1::Label {
-    /// The labels of a map, in the order of their names.
+    /// Converts a map to a list of labels, sorted by name.
     pub fn list(labels: BTreeMap<String, String>) -> Vec<Self> {
         labels.into_iter().map(|(name, value)| Self { name, value }).collect()
     }

@@ -1,8 +1,8 @@
-//! Prefixes as people type them. The realm compares bytes, so a star that was meant as a wildcard matches nothing.
+//! Parses user-entered prefixes. The realm compares raw bytes, so a `*` meant as a wildcard would match nothing.
 
 use crate::{Error, Result};
 
-/// The only wildcard of grants: all subdomains of a host, as in `https://*.example.com`.
+/// The only wildcard that grants support: all subdomains of a host, as in `https://*.example.com`.
 const SUBDOMAINS: &str = "://*.";
 
 /// Parses a prefix typed by a user. A trailing `/*` means the folder, and `\*` is a literal star.
@@ -12,7 +12,7 @@ const SUBDOMAINS: &str = "://*.";
 pub fn read(typed: &str) -> Result<String> {
     let folder = match typed.strip_suffix("/*") {
         Some("") => "/",
-        // `https://*` names no folder, and the rest of it would cover every host.
+        // `https://*` is not a folder, and stripping the `/*` would match every host.
         Some(folder) if !folder.ends_with(":/") => folder,
         _ => typed,
     };
@@ -24,7 +24,7 @@ pub fn read(typed: &str) -> Result<String> {
     Ok(folder.replace(r"\*", "*"))
 }
 
-/// The text that [`read`] turns into `prefix`.
+/// Escapes `prefix`. The inverse of [`read`].
 pub fn escape(prefix: &str) -> String {
     prefix
         .split(SUBDOMAINS)

@@ -7,7 +7,7 @@ use ed25519_zebra::{Signature, VerificationKey};
 
 const IMAGE_DOMAIN: &[u8] = b"althing image v1\0";
 
-/// The claim that a publisher signs. It names no realm, because a package is published once for all realms.
+/// The claim that a publisher signs. It is not bound to a realm, because a package is published once for all realms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ImageClaim<'a> {
     /// Id of the program.
@@ -19,7 +19,7 @@ pub struct ImageClaim<'a> {
 }
 
 impl ImageClaim<'_> {
-    /// Signs it.
+    /// Signs the claim.
     pub fn sign(&self, key: &SecretKey) -> v1::ImageSignature {
         let signature = key.sign(&self.message()).to_vec();
         v1::ImageSignature { publisher: key.public().0.to_vec(), signature }
@@ -28,7 +28,7 @@ impl ImageClaim<'_> {
     /// Verifies a signature by ZIP-215 rules, and returns the publisher that signed.
     ///
     /// # Errors
-    /// `invalid` when it is malformed, `denied` when it is not that publisher's or signs something else.
+    /// `invalid` if the signature is malformed, `denied` if it does not match the publisher or the claim.
     pub fn verify(&self, signature: &v1::ImageSignature) -> Result<PublicKey> {
         let publisher = PublicKey::try_from(signature.publisher.as_slice())
             .map_err(|e| Error::invalid(format!("publisher of {self}: {}", e.message)))?;
@@ -50,7 +50,8 @@ impl ImageClaim<'_> {
         }
     }
 
-    /// A program id contains no zero byte and an image hash is 32 bytes, so no two claims share a message.
+    /// Builds the message to sign. It is unambiguous because program ids contain no zero byte and image hashes are
+    /// always 32 bytes.
     fn message(&self) -> Vec<u8> {
         let program = self.program.as_bytes();
         let version = self.version.as_bytes();

@@ -11,7 +11,7 @@ const RESERVED: &str = "; an exclusive grant reserves it for others";
 const GRANT_COMMAND: &str = "; who may grant runs: ";
 const HOLDS_NO_GRANT: &str = " holds no grant in this realm; who may grant runs";
 
-/// The cause of an error of which only `kind` and `message` are known.
+/// Infers an error's cause from its `kind` and `message`.
 pub fn cause(kind: Kind, message: &str) -> Option<Cause> {
     let has = |phrase| message.contains(phrase);
     let begins = |phrase| message.starts_with(phrase);
@@ -30,7 +30,7 @@ pub fn cause(kind: Kind, message: &str) -> Option<Cause> {
         Kind::Conflict if has(": this realm runs semantics ") && has("` switches it") => {
             Cause::SemanticsTooOld
         }
-        // A guest chooses its own error text, so phrases in it mean nothing.
+        // Guests control their own error text, so it must not be matched against these phrases.
         Kind::GuestFailed | Kind::ContractViolation => return None,
         _ if has("has another history") => Cause::OtherHistory,
         _ if has("belongs to no member that this node knows") => Cause::UnknownMember,
@@ -48,7 +48,7 @@ fn denial_cause(message: &str) -> Option<Cause> {
     Some(Cause::of_denial(path.as_bytes(), without_note.is_some()))
 }
 
-/// The words after the colon are serde's, which has no typed error for this.
+/// Detects an unknown field from serde's message text, because serde has no typed error for it.
 fn is_unknown_field(message: &str) -> bool {
     let reason = message.strip_prefix("input of ").and_then(|rest| rest.split_once(": "));
     reason.is_some_and(|(_, reason)| reason.starts_with("unknown "))
@@ -59,28 +59,28 @@ fn method_in(message: &str) -> Option<&str> {
     Some(method)
 }
 
-/// The method that an error of [`Cause::UnknownMethod`] is about.
+/// Extracts the method name from a [`Cause::UnknownMethod`] error.
 pub fn unknown_method(error: &Error) -> Option<&str> {
     method_in(&error.message).filter(|_| error.is(Cause::UnknownMethod))
 }
 
-/// The session that an error of [`Cause::SessionClosed`] is about.
+/// Extracts the session id from a [`Cause::SessionClosed`] error.
 pub fn closed_session(error: &Error) -> Option<u64> {
     let (session, _) = error.message.strip_prefix("session ")?.split_once(' ')?;
     session.parse().ok().filter(|_| error.is(Cause::SessionClosed))
 }
 
-/// The grant that a refusal names.
+/// The missing grant reported by a `denied` error.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct MissingGrant {
     /// Program and method, like `sys/put`.
     pub name: String,
-    /// The command that gives it, safe to paste into a shell.
+    /// The command that adds the grant, safe to paste into a shell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
 }
 
-/// The grant that `error` names, if the table of grants has refused the caller.
+/// Extracts the missing grant from `error`, if it is an authorisation failure.
 pub fn missing_grant(error: &Error) -> Option<MissingGrant> {
     if !error.cause.is_some_and(Cause::is_lack_of_grant) {
         return None;
@@ -88,13 +88,13 @@ pub fn missing_grant(error: &Error) -> Option<MissingGrant> {
     let (reason, command) = error.message.split_once(GRANT_COMMAND)?;
     let (_, grant) = reason.split_once(LACKS_GRANT)?;
     let name = grant.split([' ', ';']).next()?.to_owned();
-    // Another person may have chosen the path. If it has the same words, a part of it could pass for the command.
+    // The path is untrusted. If it contains the marker phrase, part of it could be mistaken for the command.
     let command = (!command.contains(GRANT_COMMAND)).then(|| for_shell(command));
     Some(MissingGrant { name, command })
 }
 
-/// A denial ends with a command whose path may be any file's name, and the realm writes `\'` and `\xc3` there.
-/// A shell reads those only in `$'...'`; elsewhere `\'` would end the quotes.
+/// Makes the command at the end of a denial shell-safe. Its path can be any file name, with escapes like `\'` and
+/// `\xc3`. Shells interpret those only in `$'...'`; otherwise `\'` would close the quotes.
 fn for_shell(text: &str) -> String {
     let parts = text.strip_suffix('\'').and_then(|text| text.rsplit_once(" --prefix '"));
     match parts.filter(|(_, path)| path.contains('\\')) {
@@ -103,13 +103,13 @@ fn for_shell(text: &str) -> String {
     }
 }
 
-/// `error` as a terminal shows it, with the frozen texts that people meet most put into plain words.
+/// Formats `error` for a terminal, rewording the most common frozen messages.
 pub fn for_terminal(error: &Error) -> String {
     let mut text = for_shell(&error.to_string());
     if error.cause.is_some_and(Cause::is_lack_of_grant) {
         text = text.replacen("; who may grant runs", "; to allow it, an owner can run", 1);
     }
-    // An actor in Python can only end a call by a trap, which explains nothing. The line that it logged last does.
+    // A Python actor can only fail by trapping, which is uninformative, so show its last log line instead.
     if let Some((before, rest)) = text.split_once("handle trapped: unreachable code")
         && let Some((_, reason)) = rest.split_once("; it logged: ")
     {
@@ -118,7 +118,7 @@ pub fn for_terminal(error: &Error) -> String {
     text
 }
 
-/// Whether a guest has ended with a panic or an abort. Such an error cannot have the guest's own words.
+/// Returns whether a guest panicked or aborted. Such errors cannot carry a message from the guest.
 pub fn is_panic(error: &Error) -> bool {
     error.kind == Kind::GuestFailed && error.message.contains("trapped: unreachable code")
 }
@@ -126,13 +126,13 @@ pub fn is_panic(error: &Error) -> bool {
 /// A readable name for the holder of a key.
 #[derive(Clone, Copy, Debug)]
 pub enum Holder<'a> {
-    /// The token of this name.
+    /// A token, by name.
     Token(&'a str),
-    /// The extension of this name.
+    /// An extension, by name.
     Extension(&'a str),
 }
 
-/// A refusal of the realm, with the name of the `holder` in place of its `key`, also in the command at its end.
+/// Replaces `key` with the name of its `holder` in a denial, including in the suggested command.
 pub fn naming_holder(refusal: Error, key: &PublicKey, holder: Holder<'_>) -> Error {
     let subject = format!("key {key}");
     let in_command = format!("key:{key}");
@@ -157,7 +157,7 @@ pub fn naming_upload(error: Error, name: &str) -> Error {
     }
 }
 
-/// Why a released node cannot lead, from the `reason` that it gives.
+/// Infers why a released node cannot lead from its `reason` text.
 pub fn unfit_cause(reason: &str) -> UnfitCause {
     const PHRASES: [(&str, UnfitCause); 5] = [
         ("stopped", UnfitCause::Stopped),

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
-/// The key of the extension NAME has the role `extension-NAME`, so every node knows its name.
+/// Role prefix for extension names. The extension NAME has the role `extension-NAME`, so that every node can look up
+/// its name.
 pub const EXTENSION_ROLE: &str = "extension-";
 
-/// A method of a program, at a path.
+/// The permission that a call needs: a program, a method and a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequiredGrant {
     /// The program called.

@@ -1,4 +1,4 @@
-//! Decoding that accepts one encoding of a message only.
+//! Protobuf decoding that accepts only the canonical encoding.
 
 use crate::{Error, Result};
 use prost::Message;

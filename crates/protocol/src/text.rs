@@ -37,7 +37,7 @@ pub fn text_of(what: &str, bytes: Vec<u8>) -> Result<String> {
     }
 }
 
-/// The text of a file that a person wrote.
+/// Reads and decodes a user-written text file.
 ///
 /// # Errors
 /// File system errors; `invalid` if the encoding is not recognised.
@@ -84,7 +84,7 @@ pub fn parser_words(text: &str, error: impl Display) -> String {
     format!("{}{gap}line {line} has {found}", words.trim_end())
 }
 
-/// The name of the character, and the remedy. U+2019 is left out, because it is also the apostrophe.
+/// Describes a lookalike character and how to fix it. U+2019 is excluded, because it is also the apostrophe.
 fn lookalike(c: char) -> Option<String> {
     let (name, remedy) = match c {
         '\u{a0}' | '\u{202f}' => ("a no-break space", "type a plain space"),
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn another_encoding_is_named_with_the_remedy() {
+    fn unsupported_encoding_is_reported_with_a_remedy() {
         for (bytes, words) in [
             (&b"K\xe4se"[..], "byte 2 is 0xE4, as in Windows-1252"),
             (b"\xff\xfea", "damaged UTF-16"),

@@ -1,9 +1,9 @@
-//! Failures of TLS in plain words.
+//! User-friendly explanations of TLS errors.
 
 /// Explains `error` and suggests a fix, if it is a TLS failure. Never includes the server's names. `trusted` says where
 /// the user configures certificates.
 pub fn tls_failure(error: &dyn std::error::Error, trusted: &str) -> Option<String> {
-    // Each library wraps the error of rustls in its own way, but all of them show it in `Debug`.
+    // Match on the `Debug` output, because each library wraps rustls errors differently.
     let names = format!("{error:?}");
     let has = |marks: &[&str]| marks.iter().any(|mark| names.contains(mark));
     let words = if has(&["(UnknownIssuer", "(CaUsedAsEndEntity", "(BadSignature"]) {

@@ -1,4 +1,4 @@
-//! Canonical JSON: one text for one value, so that hashes are equal everywhere (RFC 8785).
+//! Canonical JSON (RFC 8785): each value has exactly one encoding, so hashes match on all nodes.
 //!
 //! The error texts of this module are part of outcomes, so they are frozen.
 
@@ -15,7 +15,7 @@ use serde_json::Value;
 /// Extra nesting allowed for the input that wraps a message. The total stays below serde_json's limit.
 const LEVELS_AROUND: usize = 32;
 
-/// The canonical form of the JSON `text`, which errors call `what`.
+/// Canonicalises the JSON `text`. `what` identifies it in errors.
 ///
 /// # Errors
 /// `invalid` for malformed JSON, nesting deeper than [`JSON_DEPTH_MAX`], and JSON that parsers could interpret
@@ -37,7 +37,7 @@ pub fn canonical_value(what: &str, value: &Value) -> Result<Vec<u8>> {
     canonical(what, value.to_string().as_bytes())
 }
 
-/// Refuses a `text` that is not canonical.
+/// Checks that `text` is canonical.
 ///
 /// # Errors
 /// As for [`canonical`], and if `text` differs from its canonical form.
@@ -51,7 +51,7 @@ pub fn check_canonical(what: &str, text: &[u8]) -> Result<()> {
     )))
 }
 
-/// The value of the JSON `text`.
+/// Parses the JSON `text` strictly.
 ///
 /// # Errors
 /// As [`canonical`].
@@ -96,7 +96,7 @@ mod tests {
             ("\"\\u0041\\/\\u00e9\"", "\"A/é\""),
             ("\"\\ud83d\\ude00\"", "\"😀\""),
             ("\"\\u0007\"", "\"\\u0007\""),
-            // Keys are in the order of their UTF-16 units: U+1F600 is before U+FB33.
+            // Keys are sorted by UTF-16 code units, so U+1F600 comes before U+FB33.
             ("{\"\u{fb33}\":1,\"\u{1f600}\":2}", "{\"\u{1f600}\":2,\"\u{fb33}\":1}"),
             ("\"12345678901234567890123\"", "\"12345678901234567890123\""),
             ("\"\\\"12345678901234567890123\"", "\"\\\"12345678901234567890123\""),

@@ -13,7 +13,7 @@ const EXACT_MAX: u64 = 1 << 53;
 pub(super) enum Integers {
     /// Integers that a double represents exactly.
     Doubles,
-    /// Those, and all from -2^63 to 2^64 - 1.
+    /// Integers that a double represents exactly, plus all from -2^63 to 2^64 - 1.
     Bits64,
 }
 
@@ -51,7 +51,7 @@ fn is_of_number(byte: u8) -> bool {
     byte.is_ascii_digit() || matches!(byte, b'.' | b'e' | b'E' | b'+' | b'-')
 }
 
-/// Bytes of the string that `text` begins with, with its quotes.
+/// Returns the byte length of the string literal at the start of `text`, including quotes.
 fn string_len(text: &[u8]) -> usize {
     let mut at = 1;
     while at < text.len() {

@@ -17,7 +17,7 @@ pub(super) enum Form<'a> {
     Number(Number),
     Text(Cow<'a, str>),
     List(Vec<Self>),
-    /// In canonical order.
+    /// Object fields, in canonical order.
     Fields(Vec<Field<'a>>),
 }
 
@@ -38,7 +38,7 @@ impl From<Form<'_>> for Value {
     }
 }
 
-/// The value of `text`.
+/// Parses `text`, enforcing the depth and integer limits.
 pub(super) fn strict<'a>(
     what: &str,
     text: &'a [u8],
@@ -54,7 +54,7 @@ pub(super) fn strict<'a>(
     if read.is_err() || state.has_unsure.get() {
         numbers::check(what, text, integers)?;
     }
-    // serde_json's messages vary by version, and this error ends up in outcomes.
+    // Use our own wording: serde_json's messages vary by version, and this error is stored in outcomes.
     read.map_err(|e| {
         let reason = state.reason.take().unwrap_or_else(|| match e.is_eof() {
             true => "ends too early to be JSON".to_owned(),
@@ -70,13 +70,13 @@ fn is_json(text: &[u8]) -> bool {
     std::str::from_utf8(text).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
 }
 
-/// The settings of one read, and its findings.
+/// Options and mutable state for one parse.
 struct ReadState {
     depth_max: usize,
     integers: Integers,
     /// Whether some number can only be validated by checking its original digits.
     has_unsure: Cell<bool>,
-    /// Why the text was refused here.
+    /// The error message, if our visitor rejected the input.
     reason: Cell<Option<String>>,
 }
 
@@ -161,7 +161,7 @@ impl<'de> Visitor<'de> for Strict<'_> {
         Ok(self.number(self.state.integers.take(value), value.into()))
     }
 
-    /// A fraction, or an integer of many digits.
+    /// Handles fractions, and integers too large for 64 bits.
     fn visit_f64<E: serde::de::Error>(self, value: f64) -> Result<Form<'de>, E> {
         match Number::from_f64(value) {
             Some(number) => Ok(self.number(false, number)),
@@ -182,7 +182,7 @@ impl<'de> Visitor<'de> for Strict<'_> {
         let below = self.below()?;
         let mut fields = Vec::new();
         while let Some((key, value)) = items.next_entry_seed(below, below)? {
-            // The parser refuses any other key before it comes here.
+            // Unreachable in practice, because the parser rejects non-string keys first.
             let Form::Text(key) = key else { return Err(self.refuse("is no JSON".to_owned())) };
             fields.push((key, value));
         }

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 #[derive(Clone, Debug)]
 struct Expected {
     text: String,
-    /// The canonical form. None: it is refused.
+    /// The canonical form, or `None` if the text must be rejected.
     form: Option<String>,
     /// Whether it is accepted when 64-bit integers are allowed.
     is_read: bool,
@@ -43,7 +43,7 @@ fn shortest(number: f64) -> (String, i32) {
     unreachable!("17 digits are enough")
 }
 
-/// A number as JavaScript writes it.
+/// Formats a number as JavaScript does.
 fn javascript(number: f64) -> String {
     if number == 0.0 {
         return "0".to_owned();
@@ -66,7 +66,7 @@ fn javascript(number: f64) -> String {
     format!("{sign}{shown}")
 }
 
-/// An integer is understood when its digits are those of the nearest double.
+/// Builds a case for an integer, which is valid only if it round-trips through a double.
 fn integer(is_negative: bool, digits: u128) -> Expected {
     let digits_shown = digits.to_string();
     let sign = if is_negative { "-" } else { "" };
@@ -80,7 +80,7 @@ fn integer(is_negative: bool, digits: u128) -> Expected {
     Expected { text: format!("{sign}{digits_shown}"), form, is_read }
 }
 
-/// A number with a point or an exponent is the nearest double, if there is one.
+/// Builds a case for a number with a decimal point or exponent, which rounds to the nearest double if finite.
 fn fraction(text: String) -> Expected {
     let number: f64 = text.parse().unwrap();
     let form = number.is_finite().then(|| javascript(number));
@@ -142,7 +142,7 @@ fn part() -> impl Strategy<Value = (String, Vec<u16>)> {
     ]
 }
 
-/// A string, and its units.
+/// Generates a JSON string and its UTF-16 code units.
 fn string() -> impl Strategy<Value = (Expected, Vec<u16>)> {
     prop::collection::vec(part(), 0..5).prop_map(|parts| {
         let text =
@@ -171,7 +171,7 @@ fn space() -> impl Strategy<Value = String> {
     prop_oneof![3 => Just(String::new()), 1 => "[ \t\r\n]{1,2}"]
 }
 
-/// Parts of a list or of an object, between `open` and `close`.
+/// Joins array items or object fields between `open` and `close`.
 fn around(open: char, parts: &[Expected], space: &str, close: char) -> Expected {
     let texts: Vec<_> = parts.iter().map(|part| format!("{space}{}", part.text)).collect();
     let forms: Option<Vec<_>> = parts.iter().map(|part| part.form.as_deref()).collect();
@@ -273,12 +273,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 2_000, ..ProptestConfig::default() })]
 
     #[test]
-    fn texts_are_read_as_the_standard_says(expected in texts()) {
+    fn parsing_documents_conforms_to_the_standard(expected in texts()) {
         check(&expected);
     }
 
     #[test]
-    fn numbers_are_read_as_the_standard_says(expected in numbers()) {
+    fn parsing_numbers_conforms_to_the_standard(expected in numbers()) {
         check(&expected);
     }
 }

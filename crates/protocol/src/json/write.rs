@@ -44,7 +44,7 @@ fn number(out: &mut Vec<u8>, number: &Number) {
     }
 }
 
-/// A finite number as JavaScript writes it.
+/// Formats a finite number as JavaScript does.
 pub(super) fn double(buffer: &mut ryu_js::Buffer, number: f64) -> &str {
     buffer.format_finite(number)
 }

@@ -1,4 +1,4 @@
-//! The texts here are those of the released binaries. They never change.
+//! These tests use error messages copied from released binaries. Do not change them.
 
 use super::*;
 
@@ -91,7 +91,7 @@ fn similar_texts_have_no_cause() {
 }
 
 #[test]
-fn the_path_and_the_note_of_a_denial_give_its_cause() {
+fn denial_cause_is_inferred_from_its_path_and_note() {
     assert_eq!(denial("/photos", "").cause, Some(Cause::MissingGrant));
     assert_eq!(denial("/.althings", "").cause, Some(Cause::MissingGrant));
     assert_eq!(denial("/photos", RESERVED).cause, Some(Cause::PrivateFolder));
@@ -100,7 +100,7 @@ fn the_path_and_the_note_of_a_denial_give_its_cause() {
 }
 
 #[test]
-fn the_command_of_a_denial_is_safe_to_paste() {
+fn suggested_grant_command_is_shell_safe() {
     let command = |path| missing_grant(&denial(path, "")).and_then(|grant| grant.command);
     let start = "althing grant key:3f sys/put --prefix";
     assert_eq!(command("/a b"), Some(format!("{start} '/a b'")));
@@ -118,7 +118,7 @@ fn unfit_causes_are_inferred_from_the_reasons_of_released_members() {
 }
 
 #[test]
-fn a_terminal_says_who_can_allow_a_denied_call() {
+fn terminal_message_explains_who_can_grant_access() {
     let denial = Error::denied(
         "key 3f lacks a grant for sys/put; who may grant runs: althing grant key:3f sys/put",
     );

@@ -22,7 +22,7 @@ fn the_token_format_is_stable() {
     assert_eq!(key, KEY, "no node would know the tokens that were given out");
 }
 
-/// The key derived from that secret. It must never change.
+/// The key derived from the fixture token's secret. It must never change.
 const KEY: &str = "ee66b90c452aeefbc26dc422a4a1b6fe979c496606993833e2500b7eec8b93b9";
 
 #[test]

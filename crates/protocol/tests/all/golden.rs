@@ -35,7 +35,7 @@ fn entry() -> Vec<u8> {
 }
 
 #[test]
-fn an_envelope() {
+fn envelope_encoding_is_stable() {
     let envelope = envelope();
     let expected = concat!(
         "0a200909090909090909090909090909090909090909090909090909090909090909",
@@ -54,7 +54,7 @@ fn an_envelope() {
 }
 
 #[test]
-fn chains_and_seeds() {
+fn chain_hashes_and_seeds_are_stable() {
     let start = Hash(realm_id(b"genesis").0);
     assert_eq!(
         start.to_string(),
@@ -75,7 +75,7 @@ fn chains_and_seeds() {
 }
 
 #[test]
-fn a_published_image() {
+fn image_signature_is_stable() {
     let image = Hash::of(b"component");
     let claim = ImageClaim { program: "counter", image: &image, version: "1.2" };
     let signature = claim.sign(&key());
@@ -85,7 +85,7 @@ fn a_published_image() {
         "ed25519 is deterministic: domain or message changed"
     );
     assert_eq!(claim.verify(&signature), Ok(key().public()));
-    // The same bytes, put together by hand: docs/formats.md has them.
+    // Build the signed message manually, as specified in docs/formats.md.
     let message =
         [&b"althing image v1\0counter\0"[..], image.as_bytes().as_slice(), b"1.2"].concat();
     let signed = ed25519_zebra::Signature::from(<[u8; 64]>::try_from(signature.signature).unwrap());
@@ -94,7 +94,7 @@ fn a_published_image() {
 }
 
 #[test]
-fn a_signed_checkpoint() {
+fn checkpoint_signature_is_stable() {
     let realm = RealmId([9; 32]);
     let values = CheckpointValues {
         index: 0x0123_4567_89ab_cdef,
@@ -109,7 +109,7 @@ fn a_signed_checkpoint() {
         "ed25519 is deterministic: domain or message changed"
     );
     assert_eq!(values.verify(&realm, &signature), Ok(key().public()));
-    // The same bytes, put together by hand: docs/formats.md has them.
+    // Build the signed message manually, as specified in docs/formats.md.
     let index = [0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23, 0x01];
     let message =
         [&b"althing checkpoint v1\0"[..], &[9; 32], &index, &[[1; 32], [2; 32], [3; 32]].concat()]
@@ -144,7 +144,7 @@ fn a_signed_checkpoint() {
 }
 
 #[test]
-fn instructions_that_manage_a_program() {
+fn program_management_encoding_is_stable() {
     let rules = v1::ProgramRules {
         program: "counter".into(),
         owner: Some(vec![0xab; 32]),
@@ -168,7 +168,7 @@ fn instructions_that_manage_a_program() {
 }
 
 #[test]
-fn a_message_has_one_encoding() {
+fn non_canonical_encodings_are_rejected() {
     let bytes = entry();
     decode::<v1::Entry>("entry", &bytes).unwrap();
     // An unknown field, and an explicitly encoded default.

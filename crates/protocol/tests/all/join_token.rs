@@ -76,9 +76,9 @@ fn any_truncation_is_detected() {
     }
 }
 
-/// The bytes that are signed, put together by hand: docs/formats.md has them.
+/// Builds the signed message manually, as specified in docs/formats.md.
 #[test]
-fn the_signature_of_a_join() {
+fn join_signature_matches_the_documented_format() {
     let join = join();
     let invite = SecretKey::from_seed(&[7; 32]).public();
     let key = SecretKey::from_seed(&[2; 32]);
@@ -101,7 +101,7 @@ fn the_signature_of_a_join() {
 }
 
 #[test]
-fn a_join_is_for_one_realm_and_one_machine() {
+fn join_request_is_bound_to_one_realm_and_machine() {
     let good = join();
     assert_eq!(good.verify(&RealmId([9; 32])), Ok(()));
     assert_eq!(good.verify(&RealmId([8; 32])).unwrap_err().kind, Kind::Denied);
@@ -120,7 +120,7 @@ fn a_join_is_for_one_realm_and_one_machine() {
 
 proptest! {
     #[test]
-    fn any_changed_character_is_found(at: prop::sample::Index, to in "[ -~]") {
+    fn any_changed_character_is_detected(at: prop::sample::Index, to in "[ -~]") {
         let text = token(2).text();
         let at = at.index(text.len());
         let to = to.as_bytes()[0];
@@ -131,7 +131,7 @@ proptest! {
     }
 
     #[test]
-    fn any_two_characters_swapped_are_found(at in 0_usize..200) {
+    fn swapped_characters_are_detected(at in 0_usize..200) {
         let text = token(2).text();
         prop_assume!(at + 1 < text.len() && text.as_bytes()[at] != text.as_bytes()[at + 1]);
         let mut changed = text.as_bytes().to_vec();

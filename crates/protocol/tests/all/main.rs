@@ -1,4 +1,4 @@
-//! The bytes that are signed, stored and sent.
+//! Tests for the signing, storage and wire formats.
 #![allow(clippy::expect_used, clippy::unwrap_used)]
 
 mod access_token;

@@ -1,9 +1,9 @@
-//! Prefixes as people type them.
+//! Tests parsing of user-entered prefixes.
 
 use althing_protocol::{Kind, prefix};
 
 #[test]
-fn a_final_star_means_the_folder() {
+fn trailing_star_matches_the_folder() {
     for (typed, meant) in [
         ("/a/*", "/a"),
         ("/*", "/"),
@@ -29,7 +29,7 @@ fn any_other_star_is_rejected_with_a_hint_to_escape_it() {
 }
 
 #[test]
-fn an_escaped_prefix_is_read_as_itself() {
+fn escaped_prefix_round_trips() {
     for stored in ["/a", "*", "/*", "/a/*", r"/a\*", r"/a\\**", "https://*.example.com/*"] {
         assert_eq!(prefix::read(&prefix::escape(stored)).unwrap(), stored);
     }

@@ -31,7 +31,7 @@ proptest! {
 
     /// Any input that decodes as a batch re-encodes to the same bytes, and garbage causes no panic.
     #[test]
-    fn rubbish_is_refused_or_canonical(body in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_rejected_or_canonical(body in proptest::collection::vec(any::<u8>(), 0..200)) {
         let envelope = v1::Envelope { body: body.clone(), signature: vec![0; 64] };
         if let Ok(batch) = Batch::decode(&envelope) {
             prop_assert_eq!(batch.encode(), body);
@@ -40,7 +40,7 @@ proptest! {
 }
 
 #[test]
-fn a_signature_holds_for_its_author_and_body_only() {
+fn signature_is_bound_to_its_author_and_body() {
     let (key, envelope) = envelope(3, "x");
     verify(&envelope, &key.public()).unwrap();
     let other = SecretKey::from_seed(&[4; 32]).public();

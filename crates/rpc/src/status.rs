@@ -1,4 +1,4 @@
-//! Our errors as gRPC statuses, and back, without loss.
+//! Lossless conversion between our errors and gRPC statuses.
 
 use althing_protocol::{Error, Kind};
 use std::error::Error as _;
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_survives() {
+    fn every_kind_round_trips() {
         for kind in Kind::ALL {
             for retry_after_ms in [None, Some(0), Some(7), Some(u64::MAX)] {
                 let message = "key \"/ä/\u{0}\n%41\": reason; remedy";
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_survives_http_headers() {
+    fn every_kind_round_trips_through_http_headers() {
         for kind in Kind::ALL {
             let error = Error::new(kind, "größer\nals % 100\u{1f980}").retry_after_ms(3);
             let mut headers = tonic::codegen::http::HeaderMap::new();
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn every_cause_survives() {
+    fn every_cause_round_trips() {
         for &cause in althing_protocol::Cause::ALL {
             let error = Error::conflict("in any words").because(cause);
             assert_eq!(from_status(&to_status(&error)).cause, Some(cause));

@@ -1,7 +1,7 @@
-//! Puts the checkout's commit into a binary.
+//! Embeds the current git commit in a binary.
 //!
-//! A build script would recompile all tests of that binary after each commit. The crate `git-version` also watches
-//! git's index, which a plain `git status` rewrites.
+//! This is a macro because a build script would recompile all of the binary's tests after each commit. The
+//! `git-version` crate is unsuitable because it watches git's index, which even `git status` rewrites.
 
 use proc_macro::TokenStream;
 use std::{env, path::Path, process::Command};
@@ -18,7 +18,8 @@ pub fn commit(_: TokenStream) -> TokenStream {
     format!("{{ {includes} {commit:?} }}").parse().unwrap_or_default()
 }
 
-/// A packed branch has no file and the reflog can be off, so both are watched.
+/// Lists the git files that change with the commit. Includes both the branch ref and the reflog, because the ref may be
+/// packed and the reflog disabled.
 fn files_that_name_the_commit() -> Vec<String> {
     let branch = git(&["symbolic-ref", "HEAD"]);
     ["HEAD", "logs/HEAD", "reftable/tables.list"]

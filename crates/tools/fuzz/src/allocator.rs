@@ -15,7 +15,7 @@ struct Limited {
     bytes_max: AtomicUsize,
 }
 
-/// From now on, a larger allocation fails. Rust then prints its size and aborts.
+/// Makes all later allocations above `bytes_max` fail. Rust then prints the size and aborts.
 pub(crate) fn limit(bytes_max: usize) {
     ALLOCATOR.bytes_max.store(bytes_max, Relaxed);
 }
@@ -23,7 +23,7 @@ pub(crate) fn limit(bytes_max: usize) {
 // SAFETY: each call either reports a failure, or goes to the system's allocator unchanged.
 unsafe impl GlobalAlloc for Limited {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // The backtrace of a panic needs more memory than a parser may have.
+        // Lift the limit while panicking, because the backtrace needs more memory than a parser is allowed.
         if layout.size() > self.bytes_max.load(Relaxed) && !std::thread::panicking() {
             return ptr::null_mut();
         }

@@ -25,11 +25,12 @@ impl Target {
     /// Checks the seeds. Under `cargo xtask fuzz`, then hands the process over to libFuzzer.
     pub fn run(self) {
         for seed in &self.seeds {
-            // Otherwise a change of the format would silently keep the fuzzer at the parser's first check.
+            // Seeds must stay valid, or a format change would silently leave the fuzzer stuck at the parser's first
+            // check.
             assert!((self.check)(seed), "the parser rejects the seed {}", seed.escape_ascii());
             assert!(seed.len() <= self.input_bytes_max, "the fuzzer would truncate a seed");
         }
-        // Not `#[cfg]`, so that the usual lints see all of this crate.
+        // Use `cfg!` instead of `#[cfg]` so that this code is always linted.
         if cfg!(feature = "libfuzzer")
             && let Err(error) = libfuzzer::run(&self)
         {
@@ -40,6 +41,6 @@ impl Target {
 
 /// A read size for `input`. It varies between inputs, but is deterministic so that failures reproduce.
 pub fn piece_bytes(input: &[u8]) -> usize {
-    // Thousands of tiny pieces would only cost time.
+    // Scale with the input size, because thousands of tiny reads would only waste time.
     1 + input.len() % 13 + input.len() / 512
 }

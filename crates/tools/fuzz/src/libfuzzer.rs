@@ -14,14 +14,14 @@ use std::{
     time::Duration,
 };
 
-/// Holds libFuzzer's flags, and the folders to fuzz from or the files to repeat.
+/// Environment variable with libFuzzer's flags, and the corpus folders or the input files to replay.
 const ARGS: &str = "ALTHING_FUZZ_ARGS";
 const INPUT_TIME_MAX: Duration = Duration::from_secs(20);
 const SIGNAL_STACK_BYTES: usize = 1 << 20;
 
 type Check = fn(&[u8]) -> bool;
 
-/// libFuzzer passes no context to its callback.
+/// The target's check. It is global because libFuzzer passes no context to its callback.
 static CHECK: OnceLock<Check> = OnceLock::new();
 static INPUTS_DONE: AtomicU64 = AtomicU64::new(0);
 
@@ -40,7 +40,7 @@ pub(crate) fn run(target: &Target) -> io::Result<()> {
         fs::write(format!("corpus/seed-{number}"), seed)?;
     }
     let args = env::var(ARGS).unwrap_or_else(|_| "corpus".into());
-    // At libFuzzer's usual pace, inputs would hardly outgrow the seeds in ten minutes.
+    // With the default `-len_control`, inputs would barely outgrow the seeds in ten minutes.
     let line = format!("fuzzer -len_control=20 -max_len={} {args}", target.input_bytes_max);
     let mut words = Vec::new();
     for word in line.split_whitespace() {
@@ -61,7 +61,7 @@ pub(crate) fn run(target: &Target) -> io::Result<()> {
 unsafe extern "C" fn check_input(data: *const u8, size: usize) -> c_int {
     // SAFETY: libFuzzer allocates a copy of the input for this call, even of an empty one.
     let input = unsafe { slice::from_raw_parts(data, size) };
-    // A panic hook would also report the panics that a parser catches by itself.
+    // Use `catch_unwind`, because a panic hook would also fire for panics that the parser catches itself.
     if panic::catch_unwind(|| CHECK.wait()(input)).is_err() {
         process::abort();
     }
@@ -69,7 +69,8 @@ unsafe extern "C" fn check_input(data: *const u8, size: usize) -> c_int {
     0
 }
 
-/// After a stack overflow, libFuzzer saves the input on the stack for signals. Rust's own is too small for that.
+/// Enlarges the signal stack. libFuzzer runs on it to save the input after a stack overflow, and Rust's default is too
+/// small.
 fn enlarge_signal_stack() -> io::Result<()> {
     let memory = vec![0_u8; SIGNAL_STACK_BYTES].leak();
     let stack =
@@ -81,7 +82,7 @@ fn enlarge_signal_stack() -> io::Result<()> {
     }
 }
 
-/// libFuzzer's own `-timeout` works only on the main thread, and a test runs on another.
+/// Aborts if an input hangs. libFuzzer's `-timeout` works only on the main thread, which tests do not run on.
 fn abort_on_hang() {
     loop {
         let before = INPUTS_DONE.load(Relaxed);

@@ -17,17 +17,17 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `count` machines that vote.
+    /// Starts a cluster of `count` voters.
     pub async fn of(count: usize) -> Self {
         Self::with(count, &[]).await
     }
 
-    /// `count` machines that vote, with these settings each.
+    /// Starts a cluster of `count` voters, each with `settings`.
     pub async fn with(count: usize, settings: &[&str]) -> Self {
         Self::on((0..count).map(|_| Machine::new(settings)).collect()).await
     }
 
-    /// These machines; the first founds the realm.
+    /// Starts a cluster on `machines`. The first one creates the realm.
     pub async fn on(machines: Vec<Machine>) -> Self {
         let mut machines = machines.into_iter();
         let mut founder = machines.next().unwrap();
@@ -53,7 +53,7 @@ impl Cluster {
         self.invite(role, &[], machine).await
     }
 
-    /// As [`add`](Self::add), for a machine that may also change the reserved keys.
+    /// Like [`add`](Self::add), but the machine becomes an owner and may change reserved keys.
     pub async fn add_owner(&mut self, machine: Machine) -> usize {
         self.invite("voter", &["--owner"], machine).await
     }
@@ -81,7 +81,7 @@ impl Cluster {
         join_all(self.machines.iter_mut().map(Machine::status)).await
     }
 
-    /// The index of the machine that claims leadership, once no other machine knows of a later leader.
+    /// Waits for a leader that no other machine considers superseded, and returns its index.
     pub async fn leader(&mut self) -> usize {
         let mut found = None;
         until("a node leads", async || {
@@ -96,7 +96,7 @@ impl Cluster {
         found.unwrap()
     }
 
-    /// Makes the machine at `place` the leader.
+    /// Transfers leadership to the machine at index `place`.
     pub async fn hand_over(&mut self, place: usize) {
         let id = self.machines[place].number("member").await.to_string();
         until("the leadership moves", async || {
@@ -129,7 +129,7 @@ impl Cluster {
         write_ballast(&client, 32).await;
     }
 
-    /// Waits until all machines that run follow the same leader in the same term.
+    /// Waits until all running machines follow the same leader in the same term.
     pub async fn agree_on_leader(&mut self) {
         until("all nodes know the same leader", async || {
             let statuses = self.statuses().await.into_iter().zip(&self.machines);
@@ -153,7 +153,7 @@ impl Cluster {
         places.find(|place| *place != leader && self.machines[*place].runs()).unwrap()
     }
 
-    /// Waits until all machines that run have applied the same entries, with the same results.
+    /// Waits until all running machines have applied the same entries with the same results.
     pub async fn agree(&mut self) {
         until("all nodes agree", async || {
             let statuses = self.statuses().await.into_iter().zip(&self.machines);
@@ -168,14 +168,14 @@ impl Cluster {
         .await;
     }
 
-    /// Has every machine that runs recompute its chains, signatures and state.
+    /// Verifies the chains, signatures and state on every running machine.
     pub fn verify(&self) {
         for machine in self.machines.iter().filter(|machine| machine.runs()) {
             assert_eq!(machine.user.json(&["log", "verify"])["agrees"], true);
         }
     }
 
-    /// A client of each machine that runs.
+    /// Connects a client to each running machine.
     pub async fn clients(&self, options: Options) -> Vec<Client> {
         let running = self.machines.iter().filter(|machine| machine.runs());
         join_all(running.map(|machine| machine.client(&self.key, options.clone()))).await

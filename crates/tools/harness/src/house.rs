@@ -1,4 +1,4 @@
-//! A user with one node, and commands as lines of text.
+//! A single-node test fixture that runs commands given as strings.
 
 use crate::{Ran, Running, User, until};
 use althing_testing::checkout;
@@ -23,7 +23,7 @@ impl House {
         Self::of(User::new(), &[])
     }
 
-    /// A house whose node has `config` as its whole configuration.
+    /// Starts a node with `config` as its entire config file.
     pub fn configured(config: &str) -> Self {
         let user = User::new();
         user.says(&["init"]);
@@ -37,13 +37,13 @@ impl House {
         house
     }
 
-    /// A house whose `node` runs already.
+    /// Wraps an already running `node`.
     pub fn with_node(user: User, node: Running) -> Self {
         let url = fs::read_to_string(user.path("data/address")).unwrap().trim().to_owned();
         Self { node: Some(node), user, url }
     }
 
-    /// Starts the node, at a new port.
+    /// Starts the node on a new port.
     pub fn up(&mut self, flags: &[&str]) {
         let (node, said) = self.user.up_with(flags);
         (self.node, self.url) = (Some(node), said["address"].as_str().unwrap().to_owned());
@@ -78,7 +78,7 @@ impl House {
         self.command(line).output().unwrap().into()
     }
 
-    /// The output of a command that must succeed.
+    /// Runs a command, asserts success and returns its stdout.
     #[track_caller]
     pub fn bytes(&self, line: &str) -> Vec<u8> {
         let output = self.command(line).output().unwrap();
@@ -97,7 +97,7 @@ impl House {
         serde_json::from_str(&self.says(&format!("--json {line}"))).unwrap()
     }
 
-    /// The command must end with `code`, and print `text`.
+    /// Asserts that the command exits with `code` and prints `text`.
     #[track_caller]
     pub fn ends(&self, line: &str, code: i32, text: &str) {
         let ran = self.run(line);
@@ -110,7 +110,7 @@ impl House {
         until(&format!("{line}: {text}"), || self.run(line).out.contains(text).then_some(()));
     }
 
-    /// Makes a capsule.
+    /// Stores `bytes` as a capsule at `path`.
     #[track_caller]
     pub fn put(&self, path: &str, bytes: impl AsRef<[u8]>) {
         let ran = self.user.run_with(&["capsule", "put", "-", path], bytes.as_ref());
@@ -127,7 +127,7 @@ impl House {
         fs::read(self.user.path(file)).unwrap()
     }
 
-    /// Makes a file of random bytes.
+    /// Writes a file of random bytes and returns them.
     pub fn random(&self, file: &str, size: usize) -> Vec<u8> {
         let mut bytes = vec![0; size];
         rand::fill(&mut bytes[..]);
@@ -135,13 +135,13 @@ impl House {
         bytes
     }
 
-    /// Copies a file of the checkout into the home.
+    /// Copies a file from the checkout into the user's home directory.
     pub fn take(&self, from: &str, to: &str) {
         let from = checkout().join(from);
         fs::copy(from, self.user.path(to)).expect("`cargo xtask guests` builds the transforms");
     }
 
-    /// Runs `job submit` with the arguments in `line`, and returns the job's number.
+    /// Runs `job submit` with the arguments in `line`, and returns the job id.
     #[track_caller]
     pub fn submit(&self, line: &str) -> u64 {
         self.json(&format!("job submit {line}"))["id"].as_u64().unwrap()
@@ -155,7 +155,7 @@ impl House {
     }
 }
 
-/// Spaces divide arguments. A text in single quotes is one argument.
+/// Splits a command line on spaces, keeping single-quoted text as one argument.
 pub fn words(line: &str) -> Vec<&str> {
     let parts = line.split('\'').zip([false, true].into_iter().cycle());
     let each = parts.flat_map(|(part, is_quoted)| match is_quoted {

@@ -2,10 +2,10 @@
 //!
 //! | to test | use |
 //! |---|---|
-//! | commands | [`User`], who has a home of their own |
+//! | commands | [`User`], with a temporary home directory |
 //! | commands against one node | [`House`] |
 //! | nodes that are killed, paused or upgraded | [`Machine`], and [`Cluster`] for several |
-//! | cables that are cut | [`Network`] |
+//! | network partitions | [`Network`] |
 //! | a page of the manual | [`page::follow`] |
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a panic fails the test")]
 #![allow(missing_docs, reason = "only our own tests use this crate")]

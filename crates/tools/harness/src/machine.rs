@@ -1,4 +1,4 @@
-//! One machine of a realm: a home, a loopback address of its own, and the process that runs there.
+//! A test machine: a home directory, a dedicated loopback address and a node process.
 //!
 //! The address is stable across restarts. No other process can take one of its ports by accident, because outgoing
 //! connections originate from 127.0.0.1.
@@ -23,7 +23,7 @@ use tempfile::TempDir;
 
 pub const HTTP_PORT: u16 = 3000;
 const PEERS_PORT: u16 = 3001;
-/// Lines of a node's log that a failed test shows.
+/// Number of node log lines printed when a test fails.
 const LOG_LINES: usize = 40;
 
 /// Options for polling: no retries, short timeouts.
@@ -47,7 +47,7 @@ pub struct Machine {
     pub address: Ipv4Addr,
     /// Settings other than the listen addresses.
     settings: Vec<String>,
-    /// Where other machines reach it. None leaves that to the node.
+    /// The peer listen address, or `None` to let the node choose.
     peers: Option<SocketAddr>,
     /// A wrapper command for the node. Empty to run it directly.
     launcher: Vec<String>,
@@ -55,7 +55,7 @@ pub struct Machine {
     child: Option<Child>,
     process: Process,
     watcher: Option<Client>,
-    /// Outside the home directory, whose disk a test may fill up.
+    /// Log directory. Kept outside the home directory, whose disk a test may fill.
     logs: TempDir,
 }
 
@@ -76,14 +76,14 @@ impl Machine {
         }
     }
 
-    /// Has its node run by `launcher`, where other machines reach it at `peers`.
+    /// Runs the node through `launcher`, with `peers` as its peer address.
     pub fn elsewhere(mut self, launcher: Vec<String>, peers: Ipv4Addr) -> Self {
         self.launcher = launcher;
         self.peers = Some((peers, PEERS_PORT).into());
         self
     }
 
-    /// Starts its node without `--peers`. The node then takes a port on all addresses, so it needs a network of its own.
+    /// Omits `--peers`. The node then binds all addresses, so it needs an isolated network.
     pub(crate) fn without_peers_flag(mut self) -> Self {
         self.peers = None;
         self
@@ -114,7 +114,7 @@ impl Machine {
         self.process == Process::Running
     }
 
-    /// Starts the node, and waits until it answers.
+    /// Starts the node and waits until it responds.
     pub async fn start(&mut self) {
         self.begin(&["up"]);
         self.until_it_answers().await;
@@ -131,7 +131,7 @@ impl Machine {
         self.runs()
     }
 
-    /// Makes it a member of the token's realm, and waits until it answers.
+    /// Joins the token's realm and waits until the node responds.
     pub async fn join(&mut self, token: &str) {
         self.begin(&["join", token]);
         self.until_it_answers().await;
@@ -225,7 +225,7 @@ impl Machine {
         until_some(&format!("the status has {name}"), number).await
     }
 
-    /// A connection that tries for as long as the options say.
+    /// Connects a client, with the retries and timeouts in `options`.
     pub async fn client(&self, key: &SecretKey, options: Options) -> Client {
         let endpoint = Endpoint::discover(&self.data()).unwrap();
         Client::connect_with(&endpoint, Some(key.clone()), options).await.unwrap()
@@ -252,7 +252,7 @@ impl Machine {
         self.files("capsules/chunks")
     }
 
-    /// The bytes of all chunks.
+    /// Returns the total size of all stored chunks.
     pub fn stored(&self) -> usize {
         self.chunks().iter().map(|file| file.metadata().unwrap().len() as usize).sum()
     }
@@ -316,7 +316,7 @@ impl Machine {
 impl Drop for Machine {
     fn drop(&mut self) {
         if let Some(child) = &mut self.child {
-            // Nothing to do when it has ended already.
+            // Ignore errors, because the process may already have exited.
             let _ = child.kill();
             let _ = child.wait();
         }

@@ -29,7 +29,7 @@ impl Network {
     pub fn of(count: usize) -> Self {
         static MADE: AtomicUsize = AtomicUsize::new(0);
         let made = MADE.fetch_add(1, Ordering::Relaxed);
-        // A name of an interface has 15 characters at most.
+        // Interface names are limited to 15 characters.
         let network = Self { bridge: format!("al{}{}", id(), (b'a' + made as u8) as char), count };
         network.build().expect("a network to cut needs root and `ip netns`");
         network
@@ -86,7 +86,7 @@ impl Network {
         ip(&format!("-n {space} address add {address}/24 dev {CABLE}")).unwrap();
     }
 
-    /// The same command, in the namespace of a machine.
+    /// Wraps `command` to run in a machine's network namespace.
     pub fn inside(&self, place: usize, command: Command) -> Command {
         launched(&["ip", "netns", "exec", &self.space(place)].map(str::to_owned), command)
     }
@@ -102,12 +102,12 @@ impl Network {
         });
     }
 
-    /// Pulls the cable of a machine.
+    /// Disconnects a machine from the network.
     pub fn cut(&self, place: usize) {
         ip(&format!("link set {} down", self.end(place))).unwrap();
     }
 
-    /// Plugs it in again.
+    /// Reconnects a machine to the network.
     pub fn plug_in(&self, place: usize) {
         ip(&format!("link set {} up", self.end(place))).unwrap();
     }
@@ -139,7 +139,7 @@ impl Drop for Network {
     }
 }
 
-/// Where other machines reach the machine in `place`.
+/// Returns the peer IP address of the machine at index `place`.
 pub fn address(place: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 61, 0, 1 + place as u8)
 }
@@ -168,7 +168,7 @@ fn forward_into(space: &str, at: SocketAddr) {
             loop {
                 let (mut client, _) = listener.accept().await.unwrap();
                 tokio::spawn(async move {
-                    // A node that is dead refuses, and the client sees its connection end.
+                    // If the node is down, connecting fails and the client's connection is closed.
                     let mut node = TcpStream::connect(at).await?;
                     copy_bidirectional(&mut client, &mut node).await
                 });

@@ -58,7 +58,8 @@ pub fn follow_as(user: &User, page: &str) {
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")), &mut ports);
     user.write("page.sh", &script);
     let mut shell = shell(user);
-    // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
+    // Share the build directory: the SDK's dependencies dominate a first Rust build and are the same for all new
+    // projects.
     if builds_rust(&commands) {
         shell.env("CARGO_BUILD_BUILD_DIR", claim_rust_builds());
     }
@@ -74,7 +75,7 @@ fn builds_rust(commands: &str) -> bool {
         && !code.any(|line| line.contains("--lang js") || line.contains("--lang python"))
 }
 
-/// A shell with the environment of `user`, that finds the `althing` under test.
+/// Builds a shell command with the environment of `user` and the `althing` under test on its `PATH`.
 fn shell(user: &User) -> Command {
     let mut shell = Command::new("sh");
     for (name, value) in user.command(&[]).get_envs() {
@@ -92,7 +93,7 @@ fn shell(user: &User) -> Command {
     shell
 }
 
-/// The lines of all shell blocks of a page, without those that build or install.
+/// Extracts the commands from a page's shell blocks, skipping build and install commands.
 pub fn commands(page: &str) -> Vec<String> {
     let blocks = page.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("\n```").next());
     let lines = blocks.flat_map(str::lines);
@@ -136,8 +137,8 @@ fn with_free_ports(script: &str, held: &mut BTreeMap<String, (u16, File)>) -> St
     })
 }
 
-/// A free port, and the lock that keeps other pages from it. From 32,768 on, the kernel could give the port to another
-/// test before the page listens.
+/// Reserves a free port with a lock file. Stays below the ephemeral range (32,768 and up), where the kernel could
+/// assign the port to another test first.
 fn reserve_port() -> (u16, File) {
     let locks = checkout().join("target/tmp/ports");
     fs::create_dir_all(&locks).unwrap();

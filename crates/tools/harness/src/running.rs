@@ -19,7 +19,7 @@ impl Running {
         Self { child, lines }
     }
 
-    /// The id of its process.
+    /// Returns the process id.
     pub fn id(&self) -> u32 {
         self.child.id()
     }
@@ -43,7 +43,7 @@ impl Running {
         assert!(status.success(), "{status}");
     }
 
-    /// Interrupts it like a terminal does, and waits for its end.
+    /// Sends SIGINT and waits for the command to exit.
     pub fn interrupt(mut self) {
         let pid = rustix::process::Pid::from_child(&self.child);
         rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
@@ -54,7 +54,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // Nothing to do when it has ended already.
+        // Ignore errors, because the process may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

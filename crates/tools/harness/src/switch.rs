@@ -1,4 +1,4 @@
-//! The switch of a realm to semantics 2.
+//! Helpers for switching a realm to semantics version 2.
 
 use crate::{Cluster, Machine};
 use althing_testing::until;
@@ -25,13 +25,13 @@ impl Machine {
         self.refuses_switch(&["2"], "conflict", words);
     }
 
-    /// Waits until the leader has heard from all members that the switch needs.
+    /// Waits until all members required for the switch have reported to the leader.
     pub async fn until_ready_to_switch(&self, flags: &[&str]) {
         let dry_run = [&["semantics", "2", "--dry-run"], flags].concat();
         until("the realm can switch", async || self.user.run(&dry_run).code == 0).await;
     }
 
-    /// Switches as soon as the realm can. Returns the command's output.
+    /// Waits until the realm is ready, then switches. Returns the command's output.
     pub async fn switch(&self, flags: &[&str]) -> Value {
         self.until_ready_to_switch(flags).await;
         self.user.json(&[&["semantics", "2"], flags].concat())
@@ -39,7 +39,7 @@ impl Machine {
 }
 
 impl Cluster {
-    /// The semantics number, which all machines that run must have.
+    /// Returns the semantics version, asserting that all running machines agree.
     pub async fn semantics(&mut self) -> u64 {
         self.agree().await;
         let mut numbers = Vec::new();

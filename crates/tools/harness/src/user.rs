@@ -1,4 +1,4 @@
-//! A user with a home of their own, and the node they run.
+//! A test user with a temporary home directory and a node.
 
 use crate::Running;
 use althing_testing::checkout;
@@ -21,11 +21,12 @@ pub struct User {
     pub binary: PathBuf,
     /// `ALTHING_CACHE`, which shares compiled guests between tests. `None` in tests of compilation.
     pub cache: Option<PathBuf>,
-    /// Whether compiling, OCR and other work keep their low priority. Then they get almost no time while other tests run.
+    /// Whether compilation, OCR and other background work keep their low priority, which starves them while other tests
+    /// run.
     pub yields: bool,
 }
 
-/// What a command printed, and how it ended.
+/// A finished command's output and exit code.
 #[derive(Debug)]
 pub struct Ran {
     pub code: i32,
@@ -65,7 +66,7 @@ impl User {
                 .env("ALTHING_NODE_BACKGROUND_NICENESS", "0")
                 .env("ALTHING_AI_OCR_NICENESS", "0");
         }
-        // No test may claim a name on the network of the machine that runs it.
+        // Tests must not announce mDNS names on the host's network.
         if self.binary == present_binary() {
             command.env("ALTHING_HTTP_ANNOUNCE", "false");
         }
@@ -81,7 +82,7 @@ impl User {
         command
     }
 
-    /// Runs a command to its end.
+    /// Runs a command to completion.
     pub fn run(&self, args: &[&str]) -> Ran {
         Ran::from(self.command(args).output().unwrap())
     }
@@ -115,7 +116,7 @@ impl User {
         (ran.code, text("kind"), text("message"))
     }
 
-    /// Runs `althing ARGS` on a terminal, where the user has `typed` ahead. All output counts as stdout.
+    /// Runs `althing ARGS` in a pseudo-terminal with `typed` as input. All output is captured as stdout.
     pub fn run_on_terminal(&self, args: &str, typed: &str) -> Ran {
         let plain = self.command(&[]);
         let mut script = Command::new("script");
@@ -131,7 +132,7 @@ impl User {
         child.wait_with_output().unwrap().into()
     }
 
-    /// Runs a command whose stdout nobody reads.
+    /// Runs a command with a closed pipe as its stdout.
     pub fn run_unheard(&self, args: &[&str]) -> Ran {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
@@ -172,14 +173,14 @@ impl User {
         assert_eq!(again["state"], "unchanged");
     }
 
-    /// Gives the node one driver, in Rust, which starts at once, and no other plugin.
+    /// Installs a single, fast-starting Rust driver as the node's only plugin.
     pub fn give_sensor(&self) {
         self.decline_shipped_plugins();
         fs::copy(althing_testing::built("plugins/bme280"), self.path("data/plugins/bme280.wasm"))
             .unwrap();
     }
 
-    /// Marks the shipped plugins as installed before, so that the node builds none of them.
+    /// Marks the shipped plugins as previously installed, so that the node does not build them.
     pub fn decline_shipped_plugins(&self) {
         let shipped = fs::read_dir(checkout().join("packages/plugins")).unwrap();
         let names = shipped
@@ -195,7 +196,7 @@ impl User {
     }
 }
 
-/// The binary under test. Cargo puts it into the folder above the binaries of tests.
+/// Returns the binary under test, which Cargo puts one directory above the test binaries.
 pub fn present_binary() -> PathBuf {
     env::current_exe().unwrap().ancestors().nth(2).unwrap().join("althing")
 }
@@ -210,7 +211,7 @@ pub fn wasi_tools() -> PathBuf {
     checkout().join("target/tools/wasi")
 }
 
-/// Lets cargo build `project` in the folder that all new projects share. The SDK's dependencies are the same for all.
+/// Points `project` at a shared cargo build directory, because all new projects have the same SDK dependencies.
 pub fn share_rust_builds(project: &Path) {
     if !project.join("Cargo.toml").exists() {
         return;
@@ -220,8 +221,8 @@ pub fn share_rust_builds(project: &Path) {
     symlink(shared.canonicalize().unwrap(), project.join("build/cargo")).unwrap();
 }
 
-/// Waits for that folder, and holds it until this test ends. The projects of different tests have equal names, and
-/// would replace each other's files.
+/// Locks the shared build directory until this test ends. Projects in different tests have the same names and would
+/// overwrite each other's files.
 pub(crate) fn claim_rust_builds() -> PathBuf {
     thread_local!(static CLAIM: OnceCell<File> = const { OnceCell::new() });
     let shared = checkout().join("target/guests/authors");

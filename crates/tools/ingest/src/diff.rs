@@ -9,7 +9,7 @@ use althing_protocol::{Error, Result};
 use futures::{Stream, StreamExt as _, stream::Peekable};
 use std::{cmp::Ordering, path::Path, pin::Pin};
 
-/// A pair that the realm holds.
+/// A key-value pair stored in the realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StoredPair {
     pub key: Vec<u8>,
@@ -29,11 +29,11 @@ impl StoredPair {
 pub(crate) enum Change {
     /// In the tree only.
     Added(Record),
-    /// In both, and not the same.
+    /// In both the tree and the realm, but different.
     Changed(Record),
     /// In the realm only.
     Deleted(Vec<u8>),
-    /// In both, and the same.
+    /// Identical in the tree and the realm.
     Unchanged(Record),
     /// Left untouched in the realm: a capsule, an attached key, or a key whose local path was unreadable.
     Withheld,
@@ -41,7 +41,7 @@ pub(crate) enum Change {
     Problem(Problem),
 }
 
-/// The comparison. Both streams must be in ascending order of keys, without repetition.
+/// A streaming diff. Both inputs must be in strictly ascending key order.
 pub(crate) struct Diff<W: Stream, K: Stream> {
     walked: Pin<Box<Peekable<W>>>,
     kept: Pin<Box<Peekable<K>>>,
@@ -72,7 +72,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<StoredPair>>> Diff<W, K> 
     /// Errors from reading the realm; `internal` if its keys are out of order; `conflict` for an unmounted disk.
     ///
     /// # Panics
-    /// When the tree's side is not in order.
+    /// If the tree's keys are out of order.
     pub(crate) async fn next(&mut self) -> Result<Option<Change>> {
         loop {
             let kept = match self.kept.as_mut().peek().await {
@@ -259,20 +259,20 @@ mod tests {
     }
 
     #[test]
-    fn a_failing_realm_ends_the_comparison() {
+    fn realm_read_error_aborts_the_diff() {
         let error = Error::unavailable("gone");
         assert_eq!(diff(vec![found("a", 1)], vec![Err(error.clone())]), Err(error));
     }
 
     #[test]
-    fn a_realm_out_of_order_is_refused() {
+    fn unsorted_realm_keys_are_rejected() {
         let error = diff(vec![], vec![kept("b", 1), kept("a", 1)]).unwrap_err();
         assert_eq!(error.kind, althing_protocol::Kind::Internal);
     }
 
     #[test]
     #[should_panic(expected = "out of order")]
-    fn a_tree_out_of_order_is_refused() {
+    fn unsorted_tree_keys_are_rejected() {
         let _ = diff(vec![found("b", 1), found("a", 1)], vec![]);
     }
 

@@ -7,7 +7,7 @@ use althing_operations::{Freshness, text::text_or_base64};
 use althing_protocol::{Kind, Result, limits};
 use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
 
-/// The pairs whose keys begin with `prefix`. An error is the last item.
+/// Streams the key-value pairs under `prefix`. An error ends the stream.
 pub(crate) fn below<'a>(
     client: &'a Client,
     read: Freshness,
@@ -29,7 +29,7 @@ pub(crate) fn below<'a>(
     pages.try_flatten()
 }
 
-/// The pair of `key`, if there is one.
+/// Reads the key-value pair at `key`, if it exists.
 pub(crate) fn at(
     client: &Client,
     read: Freshness,

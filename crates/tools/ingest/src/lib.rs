@@ -61,15 +61,15 @@ pub struct Options {
     pub without: Option<PathBuf>,
     /// Whether to send batches to tagger.
     pub tags: bool,
-    /// Tagger gets all files, also those that did not change.
+    /// Send all files to tagger, including unchanged ones.
     pub retag: bool,
-    /// Nothing is sent.
+    /// Report changes without applying them.
     pub dry_run: bool,
-    /// How fresh the reads of the realm are.
+    /// Required freshness for reads from the realm.
     pub read: Freshness,
-    /// With contents: the capsules of files that are gone are deleted.
+    /// With `--contents`, delete capsules whose local files no longer exist.
     pub delete: bool,
-    /// With contents: a file replaces a capsule that came from elsewhere.
+    /// With `--contents`, overwrite capsules written by other sources.
     pub replace: bool,
     /// Allows deletions even if they suggest an unmounted disk.
     pub allows_mass_delete: bool,
@@ -87,7 +87,7 @@ impl Options {
     }
 }
 
-/// An ingest under way.
+/// Syncs a directory tree's metadata to the realm.
 pub struct Ingest {
     options: Options,
     client: Arc<Client>,
@@ -95,7 +95,7 @@ pub struct Ingest {
 }
 
 impl Ingest {
-    /// Sends nothing yet.
+    /// Creates the ingest without contacting the node.
     pub fn new(options: Options, client: Arc<Client>) -> Self {
         let sender = Sender::new(Arc::clone(&client), options.tags);
         Self { options, client, sender }
@@ -126,13 +126,13 @@ impl Ingest {
         Ok(summary)
     }
 
-    /// Refuses the deletions below `path` if most of the whole tree is gone, or their disk is.
+    /// Rejects deletions under `path` if most of the tree is missing or their disk is unmounted.
     async fn check_deletions(&self, path: &Path, reach: Reach) -> Result<()> {
         let root = &self.options.root;
         if self.options.allows_mass_delete {
             return Ok(());
         }
-        // The comparison refuses a folder that has lost its disk.
+        // Diffing an ancestor folder fails if its disk has been unmounted.
         for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root)) {
             self.count(folder, Reach::Alone).await?;
         }
@@ -140,11 +140,11 @@ impl Ingest {
             return Ok(());
         }
         let whole = self.count(root, Reach::Below).await?;
-        // The root itself is always there.
+        // Do not count the root, which always exists.
         guard::check_share(root, whole.deleted, whole.scanned.saturating_sub(1))
     }
 
-    /// Compares, and sends nothing.
+    /// Counts the differences without applying them.
     async fn count(&self, path: &Path, reach: Reach) -> Result<Summary> {
         let mut diff = diff(&self.options, &self.client, path, reach);
         let mut summary = Summary::default();
@@ -228,7 +228,7 @@ impl Ingest {
     }
 }
 
-/// The comparison of the files at `path` with their records.
+/// Creates a diff between the files at `path` and their records.
 fn diff<'a>(
     options: &Options,
     client: &'a Client,

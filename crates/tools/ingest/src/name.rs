@@ -1,4 +1,4 @@
-//! Names of files as keys.
+//! Maps file paths to keys.
 //!
 //! A key is `PREFIX/<absolute path>`, with a trailing slash for a directory. So a depth-first walk with siblings
 //! ordered by [`segment`] yields keys in byte order: everything under `a/` stays together, and `a.b`, which sorts
@@ -13,8 +13,8 @@ use std::{
     path::{Component, Path},
 };
 
-/// A name as UTF-8 without control characters, reversibly: `\` is `\\`, a control character or a
-/// byte that is not UTF-8 is `\xNN`.
+/// Reversibly escapes a file name as printable UTF-8: `\` becomes `\\`, and control characters and invalid bytes become
+/// `\xNN`.
 pub(crate) fn escape(name: &OsStr) -> String {
     let mut escaped = String::with_capacity(name.len());
     for chunk in name.as_bytes().utf8_chunks() {
@@ -35,7 +35,7 @@ pub(crate) fn segment(name: &OsStr, directory: bool) -> String {
     escape(name) + if directory { "/" } else { "" }
 }
 
-/// An absolute path as text: the names escaped, a slash before each; nothing for the root.
+/// Formats an absolute path with each component escaped. The root becomes an empty string.
 pub(crate) fn path(path: &Path) -> String {
     let mut text = String::with_capacity(path.as_os_str().len());
     for component in path.components() {
@@ -47,7 +47,7 @@ pub(crate) fn path(path: &Path) -> String {
     text
 }
 
-/// The keyspace of an ingest.
+/// The key prefix that an ingest writes under.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prefix(String);
 
@@ -55,7 +55,7 @@ impl Prefix {
     /// Validates the prefix. A leading slash is required, and trailing slashes are ignored.
     ///
     /// # Errors
-    /// `invalid`, saying what a prefix looks like.
+    /// `invalid` if the prefix is malformed. The message describes the valid format.
     pub fn new(prefix: &str) -> Result<Self> {
         let trimmed = prefix.trim_end_matches('/');
         if !trimmed.starts_with('/') || trimmed.contains("//") {
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn common_names_stay_as_they_are() {
+    fn common_names_are_not_escaped() {
         assert_eq!(escape(OsStr::new("Übersicht 100%.txt")), "Übersicht 100%.txt");
         assert_eq!(escape(OsStr::from_bytes(b"a\xff\n\\x")), r"a\xff\x0a\\x");
     }

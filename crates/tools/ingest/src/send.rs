@@ -18,14 +18,14 @@ use tokio::{sync::OnceCell, task::JoinSet};
 
 /// The program that tags files.
 pub const TAGGER: &str = "tagger";
-/// Changes in one batch.
+/// Maximum number of changes per batch.
 const BATCH_CHANGES_MAX: usize = 128;
 /// Bytes of keys and values per batch. Fits easily in a message, even with base64 and tagger's copy.
 const BATCH_BYTES_MAX: usize = 256 << 10;
 /// Maximum number of concurrent batches.
 const IN_FLIGHT_MAX: usize = 16;
 
-/// Changes that go together.
+/// Changes that are submitted together.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     files: Vec<File>,
@@ -35,7 +35,7 @@ pub(crate) struct Batch {
 }
 
 impl Batch {
-    /// A file that is new or changed.
+    /// Adds a new or changed file.
     pub(crate) fn put(&mut self, record: Record) {
         self.bytes += record.key.len() + record.value.len();
         self.instructions.push(sys::put(record.key, record.value));
@@ -64,7 +64,7 @@ impl Batch {
         self.len() >= BATCH_CHANGES_MAX || self.bytes >= BATCH_BYTES_MAX
     }
 
-    /// The call of tagger for this batch.
+    /// Builds the tagger instruction for this batch.
     fn tagging(&self) -> Result<v1::Instruction> {
         let upserts = self.files.iter().map(|File { path, size, modified_us, kind, .. }| {
             // Tagger does not support times before the epoch.
@@ -85,7 +85,7 @@ struct Files<'a> {
     removes: &'a [String],
 }
 
-/// A file as tagger takes it.
+/// A file in tagger's input format.
 #[derive(Serialize)]
 struct Tagged<'a> {
     path: &'a str,
@@ -132,7 +132,7 @@ impl Sender {
         self.under_way = JoinSet::new();
     }
 
-    /// Waits until at most `left` batches are under way.
+    /// Waits until at most `left` batches are in flight.
     pub(crate) async fn wait_until(&mut self, left: usize) -> Result<Untagged> {
         let mut untagged = Vec::new();
         while self.under_way.len() > left

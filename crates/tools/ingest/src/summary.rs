@@ -4,7 +4,7 @@ use super::{diff::Change, walk::Problem};
 use serde::Serialize;
 use std::time::Duration;
 
-/// Problems that are named in the summary; the rest is counted.
+/// Maximum number of problems listed in the summary. The rest are only counted.
 const PROBLEMS_NAMED_MAX: usize = 100;
 
 /// What an ingest did, or with `dry_run` would do.
@@ -28,13 +28,13 @@ pub struct Summary {
     pub deleted: u64,
     /// Files that were already up to date.
     pub unchanged: u64,
-    /// Files that were left out because somebody has moved them to a private folder.
+    /// Files skipped because they were moved to a private folder in the realm.
     pub hidden: u64,
     /// Files that could not be ingested.
     pub errors: u64,
     /// The time that the pass took.
     pub seconds: f64,
-    /// The first of the errors.
+    /// Details of the first errors.
     pub problems: Vec<Problem>,
 }
 
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn problems_are_counted_and_the_first_named() {
+    fn all_problems_are_counted_but_only_the_first_are_listed() {
         let mut summary = Summary::default();
         for n in 0..PROBLEMS_NAMED_MAX + 5 {
             summary.count(&Change::Problem(Problem { path: n.to_string(), reason: "no".into() }));

@@ -1,4 +1,4 @@
-//! A directory tree as records in the order of their keys.
+//! Walks a directory tree, yielding records in key order.
 
 use super::name::{self, Prefix};
 use althing_capsules::{attached::PART, path::is_reserved};
@@ -43,7 +43,7 @@ pub(crate) enum FileKind {
     Other,
 }
 
-/// A file as it goes into the realm.
+/// A file's key and value as stored in the realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
     pub key: String,
@@ -99,7 +99,7 @@ impl Walk {
         Self { prefix, top: top.to_owned(), without, entries }
     }
 
-    /// The records, read ahead on a thread for blocking work.
+    /// Streams the records, reading ahead on a blocking thread.
     pub(crate) fn stream(mut self) -> impl Stream<Item = Walked> {
         const CHUNK: usize = 256;
         let (sender, mut receiver) = mpsc::channel(4);
@@ -166,7 +166,7 @@ impl Iterator for Walk {
     }
 }
 
-/// The reason why no record may have `key`.
+/// Returns why `key` cannot be stored, if it cannot.
 fn refusal(key: &str) -> Option<String> {
     let bytes = key.len();
     let limit = limits::KEY_BYTES_MAX;
@@ -197,7 +197,7 @@ fn record(key: String, path: String, entry: &DirEntry, metadata: &Metadata) -> R
             .saturating_add(metadata.mtime_nsec() / 1_000),
         mode: metadata.mode() & 0o7777,
     };
-    // A struct of texts and numbers always has a JSON form.
+    // Serialising a struct of strings and numbers cannot fail.
     let mut value = serde_json::to_vec(&file).unwrap_or_default();
     let above = || entry.path().parent()?.metadata().ok();
     if kind == FileKind::Directory && above().is_some_and(|above| above.dev() != metadata.dev()) {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_symlink_as_top_is_not_followed() {
+    fn symlink_at_the_root_is_not_followed() {
         let dir = tempfile::tempdir().unwrap();
         let link = dir.path().canonicalize().unwrap().join("link");
         std::os::unix::fs::symlink("/", &link).unwrap();
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nodes_own_data_is_left_out() {
+    fn node_data_directory_is_excluded() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
         fs::create_dir_all(root.join("data/realm")).unwrap();
@@ -287,7 +287,7 @@ mod tests {
     fn an_overlong_key_is_reported_and_its_subtree_skipped() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
-        // Every control character takes four bytes of a key, so the path itself stays legal.
+        // Control characters escape to four bytes, so the key exceeds its limit while the path stays valid.
         let segment = "\x01".repeat(250);
         let deep = (0..5).fold(root.clone(), |path, _| path.join(&segment));
         fs::create_dir_all(deep.join("below")).unwrap();
@@ -322,7 +322,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
         #[test]
-        fn keys_come_in_byte_order_and_none_is_missing(tree in trees()) {
+        fn walk_yields_all_keys_in_byte_order(tree in trees()) {
             let dir = tempfile::tempdir().unwrap();
             let root = dir.path().canonicalize().unwrap();
             let prefix = Prefix::new("/files").unwrap();

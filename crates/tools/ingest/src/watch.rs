@@ -23,7 +23,7 @@ use tokio::{
 const DEBOUNCE: Duration = Duration::from_millis(200);
 /// Maximum delay while events keep arriving.
 const WAIT_MAX: Duration = Duration::from_secs(2);
-/// More paths than this are cheaper to find by walking the tree.
+/// Above this many changed paths, a full rescan is cheaper.
 const PATHS_MAX: usize = 1_024;
 /// How often to check that the root is still the watched folder.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -76,7 +76,7 @@ impl Touched {
         }
         let reach = match event.kind {
             EventKind::Access(AccessKind::Close(AccessMode::Write)) => Reach::Alone,
-            // Reading changes nothing, and our own walks read.
+            // Ignore reads, which change nothing and are also triggered by our own scans.
             EventKind::Access(_) => return,
             EventKind::Modify(ModifyKind::Data(_) | ModifyKind::Metadata(_)) => Reach::Alone,
             _ => Reach::Below,
@@ -121,7 +121,7 @@ pub struct Watch {
     begun: Instant,
 }
 
-/// The system watches folders, not paths. If one of these facts changes, a path may name another folder.
+/// Detects when the root path refers to a different folder, because OS watches follow folders rather than paths.
 #[derive(PartialEq)]
 struct RootIdentity {
     root: Option<String>,
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_is_noticed() {
+    async fn file_change_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
         let mut watch = Watch::start(&root, None).unwrap();
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_watch_follows_its_path_to_another_folder() {
+    async fn watch_restarts_when_the_root_folder_is_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let home = dir.path().canonicalize().unwrap();
         let root = home.join("disk/in");

@@ -8,10 +8,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The number of folders that a mark covers, from the root down.
+/// Maximum number of ancestor folders recorded per file, counted from the root.
 const DEPTH_MAX: usize = 16;
 
-/// The identities of the folders above `file`, with spaces between them. Blocks.
+/// Returns the space-separated identities of the ancestor folders of `file`. Blocks.
 pub(super) fn mark(root: &Path, file: &Path) -> String {
     Vec::from_iter(above(root, file).map_while(guard::identity)).join(" ")
 }
@@ -21,7 +21,7 @@ fn above<'a>(root: &Path, file: &'a Path) -> impl Iterator<Item = &'a Path> + us
     Vec::from_iter(upwards).into_iter().rev().take(DEPTH_MAX)
 }
 
-/// The files that were put from a folder whose path now names another folder.
+/// File counts for a folder that has been replaced since its files were uploaded.
 #[derive(Default)]
 pub(super) struct ReplacedFolder {
     missing: u64,
@@ -48,7 +48,7 @@ pub(super) fn replaced(root: &Path, plan: &Plan) -> BTreeMap<PathBuf, ReplacedFo
         let other = folders.find(|&(folder, then)| {
             let now =
                 identities.entry(folder.to_owned()).or_insert_with(|| guard::identity(folder));
-            // Marks of older versions have the inode alone.
+            // Older versions recorded only the inode.
             now.as_deref().is_some_and(|now| now != then && now.split('.').next() != Some(then))
         });
         if let Some((folder, _)) = other {

@@ -1,4 +1,4 @@
-//! A folder's capsules in the realm, and the marks that identify the ones this ingest wrote.
+//! Lists a folder's capsules in the realm, and uses metadata markers to identify those written by this ingest.
 
 use super::local::{self, Stamp};
 use althing_capsules::{
@@ -16,20 +16,20 @@ const SOURCE: &str = althing_capsules::INGEST_SOURCE;
 const STAMP: &str = "ingest-stamp";
 const FOLDER: &str = "ingest-folder";
 
-/// The facts about a capsule that an ingest needs.
+/// The capsule metadata that an ingest needs.
 pub(super) struct StoredCapsule {
     pub revision: u64,
     pub size: u64,
     pub hash: Option<String>,
     /// Whether an ingest of this folder on this machine put the capsule at this path.
     pub is_own: bool,
-    /// [`Stamp::text`] at that time.
+    /// The file's [`Stamp::text`] at upload time.
     pub stamp: String,
-    /// The [mark](super::folders::mark) of the folders at that time.
+    /// The ancestor folders' [mark](super::folders::mark) at upload time.
     pub folders: String,
 }
 
-/// Makes and reads the marks of one folder and prefix.
+/// Creates and reads the ownership markers for one folder and prefix.
 pub(super) struct Marks(Vec<u8>);
 
 impl Marks {
@@ -39,7 +39,7 @@ impl Marks {
         Self([machine.as_bytes(), root, prefix.as_bytes()].join(&0))
     }
 
-    /// Covers `path`, because a capsule that a person copies or moves keeps its metadata.
+    /// Computes the ownership marker. It includes `path`, because copied or moved capsules keep their metadata.
     fn source(&self, path: &str) -> String {
         Hash::of(&[&self.0, path.as_bytes()].join(&0)).to_string()
     }

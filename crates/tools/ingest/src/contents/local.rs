@@ -1,4 +1,4 @@
-//! The files of this machine: whether they have changed, are complete, or are gone. All functions block.
+//! Checks whether local files have changed, are fully written, or were deleted. All functions block.
 
 use althing_protocol::{Result, file_error};
 use std::{
@@ -10,7 +10,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// A file counts as complete only after it has stayed the same for this time.
+/// How long a file must be unchanged before it counts as fully written.
 const QUIET: Duration = Duration::from_secs(2);
 
 /// A snapshot of a file's size and timestamps.
@@ -39,7 +39,7 @@ impl Stamp {
         format!("{size} {seconds}.{nanos:09} {}", changed.as_nanos())
     }
 
-    /// The rest of the quiet time. If a file server's clock is ahead, the whole time.
+    /// Returns the remaining quiet period, or all of it if the file server's clock is ahead.
     pub(super) fn wait(&self) -> Duration {
         QUIET.saturating_sub(UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(self.changed))
     }
@@ -57,7 +57,7 @@ pub(super) fn being_written(root: &Path) -> HashSet<PathBuf> {
         .collect()
 }
 
-/// BLAKE3 of the file, as a capsule shows it.
+/// Returns the file's BLAKE3 hash, formatted as in capsule metadata.
 pub(super) fn hash(path: &Path) -> Result<String> {
     let mut hasher = blake3::Hasher::new();
     let read = File::open(path).and_then(|file| hasher.update_reader(file));
@@ -72,12 +72,12 @@ pub(super) fn is_gone(path: &Path) -> bool {
     }
 }
 
-/// Refuses a folder that is gone, or cannot be read.
+/// Fails if the folder is missing or unreadable.
 pub(super) fn check_folder(path: &Path) -> Result<()> {
     fs::read_dir(path).map(drop).map_err(|error| file_error(path, &error))
 }
 
-/// Tells two machines apart that have a folder at the same path.
+/// Returns a machine id, to distinguish identical folder paths on different machines.
 pub(super) fn machine() -> String {
     let id = fs::read_to_string("/etc/machine-id").ok().filter(|id| !id.trim().is_empty());
     id.or_else(|| fs::read_to_string("/proc/sys/kernel/hostname").ok()).unwrap_or_default()

@@ -1,7 +1,7 @@
-//! The files of a folder as capsules: `ingest --contents`.
+//! `ingest --contents`: uploads a folder's files as capsules.
 //!
-//! Phones and other folders write below the same prefix. So an ingest marks its capsules ([`held`]), and changes
-//! only these. [`plan`] finds the differences, and this module sends them.
+//! Phones and other ingests may write under the same prefix, so an ingest marks its own capsules ([`held`]) and
+//! modifies only those. [`plan`] computes the differences, and this module applies them.
 
 mod folders;
 mod held;
@@ -33,9 +33,9 @@ enum Done {
     Added,
     Changed,
     Deleted,
-    /// A program still writes to the file.
+    /// The file is still being written.
     Unfinished,
-    /// Somebody has moved the file to a private folder.
+    /// The file's capsule was moved to a private folder.
     Hidden,
     Nothing,
 }
@@ -50,18 +50,18 @@ pub trait CapsuleWriter {
     fn remove(&self, input: RemoveInput) -> impl Future<Output = Result<()>>;
 }
 
-/// An ingest of contents.
+/// Syncs a folder's file contents to the realm.
 pub struct Contents<'a, W> {
     options: &'a Options,
     client: &'a Client,
     writer: &'a W,
     marks: Marks,
-    /// The stamps of the files that the node has refused as hidden. A watch would send them again at each rescan.
+    /// Stamps of files that the node rejected as hidden, so that watch mode does not upload them again on every rescan.
     hidden: Mutex<HashMap<PathBuf, Stamp>>,
 }
 
 impl<'a, W: CapsuleWriter> Contents<'a, W> {
-    /// Sends nothing yet.
+    /// Creates the ingest without contacting the node.
     pub fn new(options: &'a Options, client: &'a Client, writer: &'a W) -> Self {
         let marks = Marks::new(&options.root, &options.prefix.to_string());
         Self { options, client, writer, marks, hidden: Mutex::default() }
@@ -82,10 +82,10 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         let open = self.settle(&plan.puts).await;
         let puts = plan.puts.iter().map(async |put| (&put.file, self.put(put, &open).await));
         tally.all(puts).await?;
-        // Deletions come last, so the realm always has the bytes of a renamed file.
+        // Delete last, so that a renamed file's contents are never missing from the realm.
         let missing = plan.missing.iter().filter(|_| self.options.delete);
         let deletions = missing.map(async |(file, path, held)| {
-            // The puts may have taken hours.
+            // Recheck the root, because the uploads may have taken hours.
             if guard::identity(root) != identity {
                 return (file, Err(guard::refusal(root, REPLACED)));
             }
@@ -96,7 +96,8 @@ impl<'a, W: CapsuleWriter> Contents<'a, W> {
         Ok(tally.summary)
     }
 
-    /// The guard runs before any put, because a stray file on a mount point may have the name of a real one.
+    /// Plans a pass and checks for an unmounted disk before any upload, because a stray file in the mount point could
+    /// overwrite a real one of the same name.
     async fn guarded_plan(&self, touched: Touched) -> Result<Plan> {
         let root = &self.options.root;
         let is_whole = touched == Touched::Everything;
@@ -204,7 +205,8 @@ struct Tally<'a> {
     summary: Summary,
     listener: Listener<'a>,
     done: u64,
-    /// Partial passes come from a watch, which is notified when an unfinished file is complete.
+    /// Whether this is a full pass. Partial passes come from watch mode, which is notified when an unfinished file is
+    /// complete.
     is_whole: bool,
 }
 
@@ -252,7 +254,7 @@ impl Tally<'_> {
     }
 }
 
-/// Whether the other files would fail too.
+/// Returns whether `error` is node-wide, so that the other files would fail too.
 fn is_of_node(file: &Path, error: &Error) -> bool {
     let is_of_file = error.is(Cause::PrivateFolder)
         || error.is(Cause::LocalFile) && error.mentions(&file.to_string_lossy());

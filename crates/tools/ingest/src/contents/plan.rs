@@ -1,4 +1,4 @@
-//! The differences between the files of a folder and their capsules.
+//! Computes the differences between a folder's files and their capsules.
 
 use super::{
     Options,
@@ -14,7 +14,7 @@ use std::{
 };
 use walkdir::WalkDir;
 
-/// The work of one pass.
+/// The changes to make in one pass.
 #[derive(Default)]
 pub(super) struct Plan {
     pub scanned: u64,
@@ -22,9 +22,9 @@ pub(super) struct Plan {
     pub puts: Vec<Put>,
     /// The capsules from this ingest whose files are gone, with their local and realm paths.
     pub missing: Vec<(PathBuf, String, StoredCapsule)>,
-    /// Each file that is unchanged since its put, with the mark of its folders.
+    /// Files unchanged since upload, each with its recorded ancestor folder identities.
     pub intact: Vec<(PathBuf, String)>,
-    /// The same for each file that replaces its own capsule.
+    /// Modified files that will replace their capsules, each with its recorded ancestor folder identities.
     pub changed: Vec<(PathBuf, String)>,
     /// Links, pipes and devices.
     pub others: Vec<PathBuf>,
@@ -37,7 +37,7 @@ pub(super) struct Put {
     pub file: PathBuf,
     pub path: String,
     pub stamp: Stamp,
-    /// The revision of the capsule to replace; 0 for a free path.
+    /// Revision of the capsule to replace, or 0 if there is none.
     pub revision: u64,
 }
 
@@ -78,7 +78,7 @@ impl Plan {
         }));
     }
 
-    /// None if the realm has the bytes of `file`. Takes the file's capsule out of `held`.
+    /// Compares `file` with its capsule, which is removed from `held`. Returns `None` if no upload is needed.
     fn compare(
         &mut self,
         options: &Options,

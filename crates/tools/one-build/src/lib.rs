@@ -1,7 +1,7 @@
-//! Lets all commands of cargo share one build. This crate has no code.
+//! Unifies dependency features so that all cargo commands share one build. This crate has no code.
 //!
-//! Cargo gives a dependency only the features that the selected packages ask for, and compiles it anew for each other
-//! set. So the manifest of this crate asks for every feature that any member asks for, and each member names this crate
-//! among its `dev-dependencies`. If a crate serves both macros and programs, equal features let cargo compile it once.
+//! Cargo enables only the features that the selected packages request, and recompiles a dependency for each distinct
+//! set. So this crate's manifest enables every feature used in the workspace, and each member lists it in
+//! `dev-dependencies`. Matching features also let cargo compile a crate once for both macros and regular code.
 //!
-//! If a line is missing, a test of `xtask` fails and names the line.
+//! An `xtask` test reports any line missing from the manifest.

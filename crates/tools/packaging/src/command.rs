@@ -9,7 +9,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Runs `command` to its end, with its output on stderr. `remedy` is the advice in the error if the command fails.
+/// Runs `command` to completion, sending its output to stderr. On failure, the error includes `remedy`.
 pub(crate) fn run(command: &mut Command, remedy: &str) -> Result<()> {
     let name = name(command);
     // On a terminal, cargo shows its own progress.
@@ -33,7 +33,7 @@ pub(crate) fn works(command: &mut Command) -> bool {
     command.status().is_ok_and(|status| status.success())
 }
 
-/// The name of a temporary folder would tell the user nothing.
+/// Labels a command with its name and working directory, omitting temporary directories, whose names are meaningless.
 fn name_and_place(command: &Command) -> String {
     let place = command.get_current_dir().and_then(Path::file_name).map(OsStr::to_string_lossy);
     match place.filter(|place| !place.starts_with(".tmp")) {
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_names_a_project_and_no_temporary_folder() -> std::io::Result<()> {
+    fn progress_shows_the_project_folder_but_not_temporary_ones() -> std::io::Result<()> {
         let mut python = Command::new("/usr/bin/python");
         let temporary = tempfile::tempdir()?;
         assert_eq!(name_and_place(python.current_dir("guests/counter")), "python in counter");

@@ -1,8 +1,8 @@
 //! The description of a contract: its calls and queries with their arguments, as JSON in a custom section
 //! of its component.
 //!
-//! The SDKs for Python and JavaScript write the JSON themselves, when they build a contract. The SDK for Rust leaves
-//! the text of the contract's enums in the core module, because a macro sees no more than that.
+//! The Python and JavaScript SDKs write the JSON at build time. The Rust SDK embeds the source of the contract's enums
+//! in the core module, because that is all a macro can see.
 
 mod attributes;
 mod methods;
@@ -17,21 +17,21 @@ use std::{fs, ops::Range, path::Path};
 use wasm_encoder::{ComponentSection as _, CustomSection};
 use wasmparser::{Parser, Payload};
 
-/// The file in which the tools of the SDKs leave the JSON, in the directory `made`.
+/// Name of the JSON file that the SDK build tools write to their output directory.
 const FILE: &str = "description";
-/// The custom section of a core module in which `contract!` leaves the text of its enums.
+/// Custom section in which `contract!` embeds the source of its enums.
 const SOURCE_SECTION: &str = "althing:source";
 /// Bytes of a module before its first section.
 const HEADER_BYTES: usize = 8;
 
-/// The JSON that a tool left in `made`, if it left any.
+/// Reads the description that a build tool wrote to `made`, if any.
 pub(crate) fn read(made: &Path) -> Result<Option<Vec<u8>>> {
     let file = made.join(FILE);
     if_exists(fs::read(&file)).map_err(|error| file_error(&file, &error))
 }
 
-/// Removes the text of a contract's enums from its core module, and converts the text to JSON. If the contract cannot
-/// be described, the user gets the reason, and the build goes on.
+/// Removes the embedded enum source from a contract's core module and converts it to JSON. A failure is reported as a
+/// warning and does not stop the build.
 pub(crate) fn take(name: &str, tools: &Tools, module: &mut Vec<u8>) -> Option<Vec<u8>> {
     let (section, source) = source(module)?;
     module.drain(section);

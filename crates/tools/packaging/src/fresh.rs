@@ -11,7 +11,7 @@ use walkdir::{DirEntry, WalkDir};
 /// Directories that are never inputs of a build.
 const IGNORED_DIRS: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
-/// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
+/// World-specific parts of the Python and JavaScript SDKs, as pairs of WIT folder and SDK path.
 const PARTS: [(&str, &str); 8] = [
     ("actor", "src/actor"),
     ("driver", "althing/plugin"),

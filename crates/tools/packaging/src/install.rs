@@ -1,4 +1,4 @@
-//! Tools that builds need: from the system's packages, or in a directory of their own.
+//! Installs build tools, either as system packages or into a dedicated directory.
 
 use crate::{
     command::{run, works},
@@ -13,7 +13,7 @@ use std::{
     sync::OnceLock,
 };
 
-/// Names a directory for tools that is used instead of the user's.
+/// Environment variable that overrides the tools directory.
 const VARIABLE: &str = "ALTHING_TOOLS";
 
 /// Finds and installs build tools, and reports progress to the user.
@@ -26,8 +26,8 @@ pub struct Tools {
 }
 
 impl Tools {
-    /// The tools in the directory `dir`, which is made when the first is installed. `notify` gets a line before each
-    /// step that takes long.
+    /// Uses `dir` as the tools directory, creating it on first install. `notify` is called with a message before each
+    /// slow step.
     pub fn at(dir: PathBuf, notify: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self { dir, is_locked: false, notify: Box::new(notify), toolchain: OnceLock::new() }
     }
@@ -106,7 +106,7 @@ impl Tools {
     }
 }
 
-/// Whether all of these packages of Debian are installed.
+/// Returns whether all of these Debian packages are installed.
 pub(crate) fn debian_has(packages: &[&str]) -> bool {
     packages.iter().all(|package| {
         let mut query = Command::new("dpkg-query");
@@ -122,7 +122,7 @@ pub(crate) fn debian_install(tools: &Tools, packages: &[&str], advice: &str) -> 
         return Err(Error::unavailable(advice));
     }
     tools.notify(&format!("installing {} with apt-get", packages.join(", ")));
-    // A fresh machine has no list of packages, and an old list names files that are gone.
+    // Update first, because the package index may be missing or stale.
     run(apt_get().arg("update"), advice)?;
     run(apt_get().args(["install", "--yes", "--no-install-recommends"]).args(packages), advice)
 }
@@ -166,7 +166,7 @@ pub(crate) fn provide_npm(tools: &Tools) -> Result<()> {
     require(tools, &["npm"], &["nodejs", "npm"], advice)
 }
 
-/// If one of the programs `bins` is missing, installs the packages `debs` of Debian.
+/// Installs the Debian packages `debs` if any program in `bins` is missing.
 pub(crate) fn require(tools: &Tools, bins: &[&str], debs: &[&str], advice: &str) -> Result<()> {
     let are_there = bins.iter().all(|program| works(Command::new(program).arg("--version")));
     if are_there { Ok(()) } else { debian_install(tools, debs, advice) }

@@ -1,4 +1,5 @@
-//! Programs in JavaScript: a component of the sources, the SDK and QuickJS, made by `build.js` of the SDK, in Node.
+//! Builds JavaScript programs. The SDK's `build.js` runs in Node and combines the sources, the SDK and QuickJS into a
+//! component.
 
 use crate::{
     Project, Tools,
@@ -21,12 +22,12 @@ use std::{
 /// tools bring an engine of ten times the size). `esbuild` bundles the sources into one file.
 pub(crate) const TOOLS: &str = "componentize-qjs@0.4.5 esbuild@0.28.2";
 
-/// Where the tests of a project are.
+/// A project's test directory.
 const TESTS: &str = "tests";
-/// The name of the SDK as a package.
+/// The SDK's npm package name.
 const SDK: &str = "althing";
 
-/// The packages that `package.json` names.
+/// The dependencies listed in `package.json`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Packages {
@@ -47,7 +48,7 @@ impl Packages {
             .map_err(|e| Error::invalid(format!("{}: {e}; correct the file", file.display())))
     }
 
-    /// `build.js` finds the SDK by itself.
+    /// Returns the build dependencies, except the SDK, which `build.js` locates itself.
     fn for_build(&self) -> impl Iterator<Item = &String> {
         self.dependencies.keys().filter(|name| *name != SDK)
     }
@@ -121,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_library_that_was_added_later_is_missing() {
+    fn newly_added_dependency_is_detected_as_missing() {
         let project = tempfile::tempdir().unwrap();
         let dir = project.path();
         assert_eq!(Packages::read(dir).unwrap().for_tests().count(), 0);

@@ -10,7 +10,7 @@ use std::{
 /// The file name of a project's manifest.
 pub(crate) const FILE: &str = "althing.toml";
 
-/// Keys that only the manifest of an extension has: at the top, and in `limits`.
+/// Extension-only manifest keys, at the top level and in `limits`.
 const EXTENSION_KEYS: [&str; 6] = ["events", "grants", "settings", "topics", "placement", "single"];
 const EXTENSION_LIMITS: [&str; 6] = [
     "calls_per_minute",
@@ -24,16 +24,16 @@ const EXTENSION_LIMITS: [&str; 6] = [
 /// The contents of an `althing.toml`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ManifestFile {
-    /// The program's id, unless the deployment names another.
+    /// The program id, unless overridden at deployment.
     pub name: ProgramId,
     /// The manifest that the realm stores with the image.
     pub package: v1::Manifest,
-    /// A key that only extensions have. If there is one, only name, version and description were read.
-    /// The host of extensions has the type for the rest: see [`read_manifest`].
+    /// An extension-only key found in the manifest. If set, only the name, version and description were parsed. The
+    /// extension host defines the full type; see [`read_manifest`].
     pub extension_key: Option<&'static str>,
 }
 
-/// The layout of the file, which has the limits in a table of their own.
+/// The on-disk format, in which the limits are a separate table.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_may_not_have_the_keys_of_an_extension() {
+    fn program_manifest_rejects_extension_only_keys() {
         for (line, key) in [("events = []", "`events`"), ("limits.cpu_ms_max = 1", "`cpu_ms_max`")]
         {
             let manifest = ManifestFile::parse(&format!("name = \"x\"\n{line}")).unwrap();

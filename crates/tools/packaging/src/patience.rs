@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// After so long without output, people think that a program hangs.
+/// Interval between progress messages. Any longer and the program appears to hang.
 const EVERY: Duration = Duration::from_secs(5);
 
 /// Prints progress messages until it is dropped.

@@ -1,4 +1,5 @@
-//! Plugins: components that run on one machine, and in no realm. Transforms, extensions and tasks count as plugins.
+//! Identifies and validates plugins: components that run on one machine and are not replicated. Here, that includes
+//! transforms, extensions and tasks.
 
 use crate::transform;
 use wasmparser::{
@@ -12,7 +13,7 @@ const OURS: &str = "althing:driver/";
 const WASI: &str = "wasi:";
 /// The exported interfaces that decide a plugin's kind. A plugin may export others too.
 const KINDS: [&str; 3] = ["driver", "display", "page"];
-/// The export of the component that runs plugins in Python.
+/// Export that identifies the Python plugin runner.
 const INTERPRETER: &str = "interpreter";
 /// A transform of ABI v1 exports an interface with this prefix.
 const TRANSFORMER: &str = "althing:transform/transformer@1.";
@@ -20,17 +21,17 @@ const TRANSFORMER: &str = "althing:transform/transformer@1.";
 const TRANSFORM: &str = "transform";
 /// An extension exports an interface with this prefix.
 const EXTENSION_START: &str = "althing:extension/start@1.";
-/// Beside WASI, an extension may import only the interface with this prefix.
+/// Prefix of the only non-WASI interface that an extension may import.
 const EXTENSION_HOST: &str = "althing:extension/host@1.";
 /// An extension with the raw ABI is a core module with this export.
 const RAW_INIT: &str = "plugin_init";
-/// Such a module may import only these functions.
+/// The only imports allowed in a raw ABI extension.
 const RAW_IMPORTS: [&str; 2] = ["spacedrive_call of spacedrive", "spacedrive_log of spacedrive"];
 /// The kind of an extension.
 const EXTENSION: &str = "extension";
 /// A task exports an interface with this prefix.
 const TASK_WORK: &str = "althing:task/work@1.";
-/// Beside WASI, a task may import only the interface with this prefix.
+/// Prefix of the only non-WASI interface that a task may import.
 const TASK_HOST: &str = "althing:task/host@1.";
 /// The kind of a task.
 const TASK: &str = "task";
@@ -55,7 +56,7 @@ pub(crate) fn is_driver(image: &[u8]) -> bool {
     names.walk(image).is_ok() && exports(&names, "driver") && !exports(&names, INTERPRETER)
 }
 
-/// The kind of a plugin, and the reasons to refuse the plugin.
+/// A plugin's kind and validation errors.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plugin {
     /// The kind, for display, such as `driver`.
@@ -113,7 +114,7 @@ impl Plugin {
         Some(Self { kind, refusals })
     }
 
-    /// Validates `image`. `imports` are the refusals of its imports.
+    /// Validates `image`. `imports` holds the errors already found in its imports.
     fn checked(kind: &str, image: &[u8], imports: impl IntoIterator<Item = String>) -> Self {
         let form = if Parser::is_core_wasm(image) { "module" } else { "component" };
         let invalid = Validator::new().validate_all(image).err().map(|it| not_valid(form, &it));
@@ -121,7 +122,7 @@ impl Plugin {
         Self { kind: kind.to_owned(), refusals: invalid.into_iter().chain(imports).collect() }
     }
 
-    /// An extension or a task. `remedy` is for an import that its host lacks.
+    /// Validates an extension or task. `remedy` is the advice shown for an unsupported import.
     fn hosted(kind: &str, image: &[u8], imports: &[String], remedy: &str) -> Self {
         let guest = Self { kind: kind.to_owned(), refusals: Vec::new() };
         let foreign = imports.iter().filter(|name| !guest.offers(name));
@@ -139,7 +140,7 @@ impl Plugin {
         self.kind == TASK
     }
 
-    /// Whether the host of this kind offers the interface `name`.
+    /// Returns whether the host for this kind of plugin provides the interface `name`.
     pub fn offers(&self, name: &str) -> bool {
         match self.kind.as_str() {
             EXTENSION if RAW_IMPORTS.contains(&name) => true,
@@ -172,7 +173,7 @@ fn interface(name: &str) -> Option<&str> {
     name.strip_prefix(OURS)?.split('@').next()
 }
 
-/// The imports and exports of the outermost component. Of a core module: the imports, and `plugin_init`.
+/// The outermost component's imports and exports. For a core module, its imports and the `plugin_init` export.
 #[derive(Default)]
 struct Names {
     imports: Vec<String>,
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transform_is_a_module_and_a_plugin() {
+    fn core_module_transform_is_recognised_as_a_plugin() {
         let module = |import: &str, result: &str| {
             let text = format!(
                 r#"(module {import} (memory (export "memory") 1) (func (export "dealloc"))

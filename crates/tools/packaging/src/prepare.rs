@@ -20,7 +20,7 @@ use wasmtime_wizer::{InstanceState, SnapshotVal, Wizer};
 const PREPARE: &str = "althing-prepare";
 /// The import through which the guest logs the reason for a failure.
 const LOG: (&str, &str) = ("althing:actor/host@0.1.0", "log");
-/// The fuel of a preparation: enough for some seconds.
+/// Fuel limit for pre-initialisation, enough for a few seconds.
 const FUEL_MAX: u64 = 5_000_000_000;
 
 /// Prepares `module` if it exports `althing-prepare`, and otherwise returns it unchanged. `name` is for errors.

@@ -1,4 +1,4 @@
-//! A project: a directory that becomes a package.
+//! A source directory that builds into a package.
 
 use crate::{
     Tools,
@@ -105,8 +105,7 @@ impl Project {
     /// Opens the project in `dir`.
     ///
     /// # Errors
-    /// `not-found` when `dir` holds no project, `invalid` when its manifest is not understood or its language is not
-    /// clear.
+    /// `not-found` if `dir` is not a project, `invalid` if its manifest is malformed or its language is ambiguous.
     pub fn open(dir: &Path) -> Result<Self> {
         let dir = dir.canonicalize().map_err(|e| file_error(dir, &e))?;
         let manifest = dir.join(FILE);
@@ -153,7 +152,7 @@ impl Project {
         self.support.join("sdk").join(self.language.name())
     }
 
-    /// The directory above everything that goes into the package: the checkout, or the project.
+    /// Returns the common ancestor of all build inputs: the checkout or the project directory.
     pub(crate) fn root(&self) -> &Path {
         if self.dir.starts_with(&self.support) { &self.support } else { &self.dir }
     }
@@ -169,8 +168,8 @@ impl Project {
     /// not reproducible, and is skipped if its inputs have not changed.
     ///
     /// # Errors
-    /// `invalid` when the sources do not build: the compiler said why on stderr. `unavailable` when
-    /// a tool is missing that cannot be installed here.
+    /// `invalid` if compilation fails, with details on stderr. `unavailable` if a required tool is missing and cannot
+    /// be installed.
     pub fn build(&self, tools: &Tools, out: &Path) -> Result<Built> {
         if self.is_script() {
             return Err(Error::invalid(format!(
@@ -180,7 +179,7 @@ impl Project {
             )));
         }
         fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
-        // Compilers run in the directory of the project, where a relative path has another meaning.
+        // Make the path absolute, because compilers run in the project directory.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
         let component = out.join(format!("{}.wasm", self.name()));
         let notify = |text: &str| tools.notify(text);
@@ -213,8 +212,7 @@ impl Project {
     /// Builds a Python plugin into the directory `out`, and returns the path of `NAME.py`.
     ///
     /// # Errors
-    /// `invalid` when a node would not load the source: Python said why on stderr. `unavailable` when
-    /// Python is missing.
+    /// `invalid` if a node could not load the source, with details on stderr. `unavailable` if Python is missing.
     pub fn build_script(&self, tools: &Tools, out: &Path) -> Result<PathBuf> {
         script::build(self, tools, out)
     }
@@ -223,7 +221,7 @@ impl Project {
     /// [`Project::build`].
     ///
     /// # Errors
-    /// `invalid` when one fails, `unavailable` when a tool is missing.
+    /// `invalid` if a test fails, `unavailable` if a tool is missing.
     pub fn test_unit(&self, tools: &Tools, out: &Path) -> Result<()> {
         let mut tests = match self.language {
             Language::Rust => rust::tests(self, tools, out)?,
@@ -264,7 +262,7 @@ fn support(dir: &Path, language: Language) -> Result<PathBuf> {
     if holds(&own) {
         return Ok(own);
     }
-    // Cargo finds the SDK by itself, and the crate has the worlds inside.
+    // Rust projects need no vendored copy: Cargo resolves the SDK crate, which includes the WIT worlds.
     let alone = (language == Language::Rust).then_some(dir);
     dir.ancestors().find(|above| holds(above)).or(alone).map(Path::to_owned).ok_or_else(|| {
         Error::not_found(format!(

@@ -1,5 +1,5 @@
-//! Contracts, actors, extensions and tasks in Python, and the runner of Python plugins: a component of the sources, the
-//! SDK and an interpreter, made by componentize-py.
+//! Builds Python contracts, actors, extensions, tasks and the plugin runner. componentize-py combines the sources, the
+//! SDK and an interpreter into a component.
 //!
 //! The SDK's `althing.build` first checks the program in native Python, so that authors get ordinary errors, and not
 //! errors from an interpreter inside a component. `althing.build` also derives the world from the class in `app.py`, so
@@ -34,9 +34,9 @@ try: componentize_py.script()
 except AssertionError as error: sys.exit(str(error).partition('\\n\\nCaused by:')[0].strip('\\n') or str(error))
 ";
 
-/// The module that `althing.build` writes, beside the name of the world.
+/// The module that `althing.build` generates alongside the world name file.
 const MODULE: &str = "althing_component";
-/// Packages that the program uses besides the SDK, in the format of pip.
+/// The pip requirements file, listing dependencies other than the SDK.
 const REQUIREMENTS: &str = "requirements.txt";
 
 /// Builds `project` into the file `component`, and returns the folder of its world.
@@ -85,7 +85,7 @@ pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     Ok(unittest)
 }
 
-/// The Python of this machine, with the SDK and the requirements of `project` in its path.
+/// Builds a command for the system Python, with the SDK and the project's requirements on its path.
 pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
     let advice = "install Python 3.11 or newer (on Debian: `apt-get install python3`)";
     require(tools, &["python3"], &["python3"], advice)?;
@@ -97,13 +97,13 @@ pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
     Ok(python)
 }
 
-/// The Python that has the build tools and pip.
+/// Returns the interpreter of the virtual environment that has pip and the build tools.
 fn with_tools(tools: &Tools) -> Result<PathBuf> {
     let packages: Vec<&str> = TOOLS.split(' ').collect();
     Ok(venv(tools, &packages.join("+"), &packages)?.join("python"))
 }
 
-/// The folder with the packages that `project` requires, if it has a list of them.
+/// Installs the project's requirements, if any, and returns their folder.
 fn requirements(project: &Project, tools: &Tools) -> Result<Option<PathBuf>> {
     let file = project.dir().join(REQUIREMENTS);
     let Some(list) = if_exists(fs::read(&file)).map_err(|e| file_error(&file, &e))? else {
@@ -118,8 +118,8 @@ fn requirements(project: &Project, tools: &Tools) -> Result<Option<PathBuf>> {
     installed(project.dir(), tools, &list, |to| install(project, tools, to)).map(Some)
 }
 
-/// The folder with the packages of `list`. Builds and tests share it, and `install` runs again only if the list changes.
-/// Each project has a folder of its own, because a list may name paths in the project.
+/// Returns the cached install folder for the requirements in `list`, rerunning `install` only if they change. Builds
+/// and tests share it. It is per project, because requirements may refer to project paths.
 fn installed(
     project: &Path,
     tools: &Tools,
@@ -134,7 +134,7 @@ fn installed(
         if_exists(fs::remove_dir_all(&dir)).map_err(|e| file_error(&dir, &e))?;
     }
     tools.provide(&name, |_| {
-        // pip makes no folder for an empty list.
+        // pip does not create the folder if there are no requirements.
         fs::create_dir_all(&packages).map_err(|e| file_error(&packages, &e))?;
         install(&packages)?;
         write_if_changed(&kept, list)

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The source in a project. Tracebacks on a node call every plugin's file by this name.
+/// A plugin's source file name, which is also used in all plugin tracebacks on a node.
 pub(crate) const FILE: &str = "plugin.py";
 
 /// Checks the source of `project`, and writes it to `NAME.py` in the directory `out`.

@@ -42,7 +42,7 @@ pub fn compile_single_file(tools: &Tools, dir: &Path) -> Result<Option<Vec<u8>>>
     fs::read(&module).map(Some).map_err(|e| file_error(&module, &e))
 }
 
-/// If one of `programs` is missing, installs these `packages` of Debian.
+/// Installs the Debian `packages` if any of `programs` is missing.
 fn provide(tools: &Tools, programs: &[&str], packages: &[&str]) -> Result<()> {
     let advice = format!(
         "this transform needs {} (on Debian: `apt-get install {}`)",

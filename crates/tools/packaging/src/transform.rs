@@ -26,7 +26,7 @@ pub(crate) fn has_export(module: &[u8], name: &str) -> bool {
     })
 }
 
-/// The reason to refuse `module` if it has imports. A transform may import nothing.
+/// Returns an error message if `module` has imports, which transforms may not have.
 pub(crate) fn refusal(module: &[u8]) -> Option<String> {
     let mut names = Vec::new();
     for payload in Parser::new(0).parse_all(module) {
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn an_import_is_refused_by_its_name() {
+    fn import_is_rejected_and_named_in_the_error() {
         let module = module(r#"(import "althing:contract/db@0.1.0" "get" (func))"#);
         let message = package("x", &module).unwrap_err().message;
         assert!(

@@ -3,10 +3,10 @@
 use althing_protocol::{Result, file_error};
 use std::{fs, path::Path};
 
-/// The file in which the tools of the SDKs leave the world's name, in the directory `made`.
+/// File in which the SDK build tools write the world's name, inside their output directory.
 const FILE: &str = "world";
 
-/// The name of the world that a tool left in `made`.
+/// Reads the world name that a build tool wrote to `made`.
 pub(crate) fn read(made: &Path) -> Result<String> {
     let file = made.join(FILE);
     fs::read_to_string(&file).map_err(|e| file_error(&file, &e))

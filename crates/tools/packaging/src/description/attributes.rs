@@ -7,9 +7,9 @@ use syn::{
 /// The attributes of an item that matter to its description.
 #[derive(Default)]
 pub(super) struct Attributes {
-    /// The documentation: a paragraph is a line.
+    /// The doc comment, with each paragraph joined into one line.
     pub(super) about: Option<String>,
-    /// Whether the compiler may leave the item out, or give it other attributes.
+    /// Whether the item or its attributes are conditionally compiled.
     pub(super) is_conditional: bool,
     /// The `serde` attributes: their names, and their string values.
     pub(super) serde: Vec<(String, Option<String>)>,
@@ -64,7 +64,7 @@ fn documentation(meta: &Meta) -> Option<String> {
     }
 }
 
-/// The text with each paragraph on one line, and an empty line between two.
+/// Joins each paragraph into one line, with blank lines between paragraphs.
 fn folded(text: &str) -> Option<String> {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
     let paragraphs = lines.split(|line| line.is_empty()).filter(|lines| !lines.is_empty());

@@ -1,6 +1,7 @@
-//! The enums of `methods!` as calls and queries.
+//! Converts the enums from `methods!` into call and query descriptions.
 //!
-//! The command line refuses calls that do not match the description, so uncertain facts are left out.
+//! The CLI rejects calls that do not match the description, so anything that cannot be determined for certain is
+//! omitted.
 
 use super::{attributes::Attributes, types};
 use serde::{Serialize, Serializer};
@@ -51,7 +52,7 @@ fn in_order<S: Serializer>(fields: &[(String, Value)], serializer: S) -> Result<
 }
 
 impl Described {
-    /// Reads both enums, with a zero byte between them. None if `methods!` did not make both.
+    /// Parses the call and query enums, separated by a zero byte. Returns `None` unless `methods!` generated both.
     pub(super) fn read(source: &str) -> Result<Option<Self>, String> {
         match source.split_once('\0') {
             Some((calls, queries)) if !calls.is_empty() && !queries.is_empty() => {
@@ -135,7 +136,7 @@ fn named(fields: &[&Field]) -> Result<Args, String> {
         for (name, value) in attributes.serde {
             match (name.as_str(), value) {
                 ("default", None) => (is_optional, default) = (true, types::default(&schema)),
-                // The default comes from a function, so the text does not show its value.
+                // The default comes from a function, so its value cannot be read from the source.
                 ("default", Some(_)) => (is_optional, default) = (true, None),
                 ("rename", Some(name)) => names[0] = name,
                 ("alias", Some(name)) => names.push(name),
@@ -164,7 +165,7 @@ fn named(fields: &[&Field]) -> Result<Args, String> {
     Ok(Args::Named(Named { r#type: "object", additional_properties: false, required, properties }))
 }
 
-/// The name of a variant as `rename_all = "snake_case"` makes it: `ByTag` is `by_tag`.
+/// Converts a variant name as `rename_all = "snake_case"` does: `ByTag` becomes `by_tag`.
 fn snake_case(variant: &str) -> String {
     let mut name = String::new();
     for (at, letter) in variant.char_indices() {

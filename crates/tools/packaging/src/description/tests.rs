@@ -122,7 +122,7 @@ fn each_name_of_a_variant_becomes_a_method() {
 }
 
 #[test]
-fn a_contract_whose_methods_are_not_certain_is_not_described() {
+fn description_is_omitted_if_methods_cannot_be_determined() {
     assert!(Described::read("\0enum Query {}").unwrap().is_none(), "`methods!` did not make it");
     for (source, why) in [
         ("enum Call { #[cfg(test)] A }\0enum Query {}", "the variant `A` has #[cfg]"),
@@ -153,7 +153,7 @@ fn only_the_source_section_is_removed_from_the_module() {
 }
 
 #[test]
-fn a_description_that_is_too_long_is_left_out() {
+fn oversized_description_is_omitted() {
     let component = wat::parse_str("(component)").unwrap();
     let said = std::sync::Arc::new(std::sync::Mutex::new(String::new()));
     let heard = std::sync::Arc::clone(&said);
@@ -170,7 +170,7 @@ fn a_description_that_is_too_long_is_left_out() {
 }
 
 #[test]
-fn a_tool_need_not_leave_a_description() {
+fn description_file_is_optional() {
     let made = tempfile::tempdir().unwrap();
     assert_eq!(read(made.path()).unwrap(), None);
     fs::write(made.path().join(FILE), "{}").unwrap();

@@ -25,7 +25,7 @@ pub(super) fn schema(ty: &Type) -> Value {
     }
 }
 
-/// A list with exactly these items.
+/// Returns the schema for a tuple of `types`.
 pub(super) fn tuple_of<'a>(types: impl Iterator<Item = &'a Type>) -> Value {
     let items: Vec<Value> = types.map(schema).collect();
     let len = items.len();
@@ -76,7 +76,7 @@ fn named(path: &Path) -> Value {
     }
 }
 
-/// The types between the angle brackets.
+/// Returns a path segment's generic type arguments.
 fn arguments(segment: &PathSegment) -> Vec<&Type> {
     let PathArguments::AngleBracketed(arguments) = &segment.arguments else { return Vec::new() };
     let types = arguments.args.iter().filter_map(|argument| match argument {

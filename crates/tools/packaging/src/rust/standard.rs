@@ -1,4 +1,4 @@
-//! The standard library of a guest in Rust: bare, or on WASI.
+//! Checks a Rust guest's use of the standard library, on bare wasm32 or WASI.
 //!
 //! The bare library produces the smallest and fastest guests, but discards printed text and panics when the clock is
 //! read. So a build warns about such calls.
@@ -7,10 +7,10 @@ use crate::transform::{has_export, is_transform};
 use althing_protocol::{Error, Result};
 use memchr::memmem;
 
-/// The advice that gives a guest the library on WASI.
+/// Hint on how to enable WASI for a guest.
 pub(super) const USE_WASI: &str = "add `wasi = true` to [package.metadata.althing] in Cargo.toml";
 
-/// Texts of the standard library that stay in a module only if the module can reach the call.
+/// Strings from std that are linked into a module only if printing or reading the clock is reachable.
 const PRINTS: &[u8] = b"failed printing to ";
 const ASKS_THE_TIME: &[u8] = b"time not implemented on this platform";
 
@@ -61,7 +61,7 @@ impl Pure {
     }
 }
 
-/// Refuses WASI for the kinds whose clock would stand still there, and whose random numbers would repeat.
+/// Rejects WASI for deterministic guest kinds, which would see a frozen clock and repeating random numbers.
 pub(super) fn check_may_use_wasi(name: &str, module: &[u8]) -> Result<()> {
     let Some(Pure { kind, instead_of_the_clock, .. }) = Pure::of(module) else { return Ok(()) };
     Err(Error::invalid(format!(
@@ -70,7 +70,7 @@ pub(super) fn check_may_use_wasi(name: &str, module: &[u8]) -> Result<()> {
     )))
 }
 
-/// The calls in the bare `module` that would not do what its author expects.
+/// Returns warnings for calls in `module` that do not work without WASI.
 pub(super) fn warnings(name: &str, module: &[u8]) -> Vec<String> {
     let pure = Pure::of(module);
     let mut warnings = Vec::new();

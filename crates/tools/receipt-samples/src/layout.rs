@@ -8,7 +8,7 @@ use crate::{
 };
 use rand::RngExt as _;
 
-/// The widths of a till's roll and of A5, in points.
+/// Widths of a till roll and an A5 sheet, in points.
 const ROLL: f32 = 226.0;
 const SHEET: f32 = 420.0;
 
@@ -121,7 +121,7 @@ impl Layout<'_> {
         self.amount_row(labels.change, given - total);
     }
 
-    /// The tax as one row, or as a table.
+    /// Prints the included tax as either a single row or a table.
     fn included_tax(&mut self, chance: &mut Chance) {
         let purchase = self.purchase;
         let label = self.purchase.locale.labels.tax;

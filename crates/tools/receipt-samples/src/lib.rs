@@ -1,9 +1,9 @@
-//! Makes receipts of invented shops, each with the values that a reader should find.
+//! Generates receipts from fictional shops, each with its ground truth values.
 //!
 //! ```text
 //!   locale     words, goods and formats of each country
-//!   purchase   draws a purchase
-//!   layout     sets it as a till receipt or as an invoice
+//!   purchase   generates a random purchase
+//!   layout     lays it out as a till receipt or an invoice
 //!   pdf        writes the page, with the fonts that every viewer has
 //!   scan       turns the PDF into a noisy, crooked picture
 //!   mail       sends the page as an attachment, or as HTML
@@ -25,7 +25,7 @@ use std::io;
 /// folder can be uploaded.
 pub const TRUTH_FILE: &str = ".truth.json";
 
-/// A folder begins with a plain PDF and a plain scan of each country. Later samples are hard.
+/// Number of easy samples: one PDF and one scan per country. Later samples are hard.
 const PLAIN_SAMPLES: u32 = 14;
 
 /// A file of the sample folder.
@@ -34,7 +34,7 @@ pub struct Sample {
     pub name: String,
     /// A PDF, a JPEG or a mail.
     pub bytes: Vec<u8>,
-    /// The values that are printed.
+    /// The ground truth printed on the receipt.
     pub truth: Truth,
 }
 
@@ -47,9 +47,9 @@ pub struct Truth {
     pub date: String,
     /// Like `1234.50`.
     pub total: String,
-    /// The tax in the total.
+    /// The tax included in the total.
     pub tax: String,
-    /// A code of ISO 4217.
+    /// The ISO 4217 currency code.
     pub currency: String,
 }
 
@@ -78,7 +78,7 @@ pub fn mail(seed: u64, number: u32) -> Sample {
 fn draw(seed: u64, number: u32, is_hard: bool) -> (Purchase, pdf::Page, Chance) {
     let base: u64 = Chance::seed_from_u64(seed).random();
     let mut chance = Chance::seed_from_u64(base ^ u64::from(number));
-    // The countries take turns, so that a small folder has several currencies.
+    // Cycle through the countries, so that even a small sample has several currencies.
     let purchase = Purchase::draw(&locale::ALL[number as usize % locale::ALL.len()], &mut chance);
     let page = layout::set(&purchase, is_hard, &mut chance);
     (purchase, page, chance)
@@ -98,7 +98,7 @@ impl Sample {
     }
 }
 
-/// One of `choices`, which `|` separates.
+/// Picks one of the `|`-separated `choices` at random.
 fn pick(choices: &'static str, chance: &mut Chance) -> &'static str {
     let choices: Vec<_> = choices.split('|').collect();
     choices[chance.random_range(0..choices.len())]
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_seed_decides_the_bytes() {
+    fn output_is_deterministic_for_a_seed() {
         for number in [1, 2, 15] {
             let [first, again, other] = [7, 7, 8].map(|seed| sample(seed, number).unwrap());
             assert!(first.bytes == again.bytes);

@@ -1,18 +1,18 @@
-//! The countries of the samples. In a text, `|` separates choices, and `#` stands for a value.
+//! Per-country sample data. In templates, `|` separates alternatives and `#` is a placeholder for a value.
 
 use std::{collections::HashMap, sync::LazyLock};
 
 pub(crate) struct Locale {
     pub(crate) country: &'static str,
     pub(crate) currency: &'static str,
-    /// An amount with its currency.
+    /// Templates for an amount with its currency.
     pub(crate) prices: &'static str,
-    /// The separators of thousands and of cents.
+    /// The thousands and decimal separators.
     pub(crate) separators: [&'static str; 2],
     pub(crate) dates: &'static str,
     pub(crate) months: &'static str,
     pub(crate) tax_basis_points: i64,
-    /// Prices on a shelf are without tax.
+    /// Whether listed prices exclude tax.
     pub(crate) adds_tax: bool,
     pub(crate) owners: &'static str,
     /// The name and the goods of each [`Shop`](crate::purchase::Shop).
@@ -38,7 +38,7 @@ pub(crate) struct Labels {
     pub(crate) thanks: &'static str,
 }
 
-/// The number is odd, so that each country comes as a PDF and as a scan.
+/// All locales. Their count is odd, so that each appears as both a PDF and a scan.
 pub(crate) static ALL: LazyLock<Vec<Locale>> =
     LazyLock::new(|| include_str!("locales.txt").split("\n\n").map(Locale::parse).collect());
 

@@ -1,4 +1,4 @@
-//! Sends a page as a shop does: as an attached PDF, or as the HTML of the mail.
+//! Wraps a receipt in an email, as a PDF attachment or an HTML body.
 
 use crate::{pdf::Page, purchase::Purchase};
 use data_encoding::{BASE64, BASE64_MIME};

@@ -1,4 +1,4 @@
-//! Writes a PDF of one page, from the top down. Lengths are points.
+//! Writes a single-page PDF from top to bottom. Lengths are in points.
 
 use crate::scan::Scan;
 use data_encoding::HEXLOWER;
@@ -39,7 +39,7 @@ pub(crate) struct Page {
     /// The distance of the last row from the top.
     depth: f32,
     content: String,
-    /// The cells of each row, for the same page as HTML.
+    /// Each row's cells, kept for rendering the page as HTML.
     pub(crate) rows: Vec<Vec<String>>,
 }
 
@@ -48,7 +48,7 @@ impl Page {
         Self { width, font, depth: MARGIN, content: String::new(), rows: Vec::new() }
     }
 
-    /// A label at the left edge, and columns at the right edge.
+    /// Adds a row with a left-aligned label and right-aligned columns.
     pub(crate) fn row(&mut self, label: &str, columns: &[String]) {
         self.row_in("Regular", label, columns);
     }
@@ -74,7 +74,7 @@ impl Page {
         self.content += &format!("BT /{face} {FONT_SIZE} Tf {x:.1} {y:.1} Td <{hex}> Tj ET\n");
     }
 
-    /// Large, slanted letters in a frame.
+    /// Draws a logo of large, slanted letters in a frame.
     pub(crate) fn logo(&mut self, letters: &str) {
         self.depth += 3.0 * ROW_HEIGHT;
         let y = -self.depth;
@@ -142,7 +142,7 @@ impl Page {
     }
 }
 
-/// The objects, numbered from 1, and the table of their offsets.
+/// Serialises the PDF objects, numbered from 1, and their xref table.
 fn file(objects: &[String]) -> Vec<u8> {
     let size = objects.len() + 1;
     let mut body = "%PDF-1.4\n".to_owned();

@@ -91,7 +91,7 @@ impl Purchase {
             .replace("MONTH", self.locale.months.split(' ').nth(month - 1).unwrap_or_default())
     }
 
-    /// An amount below a million, as the country prints it.
+    /// Formats an amount below one million in the locale's style.
     pub(crate) fn amount(&self, cents: i64) -> String {
         let [thousands, point] = self.locale.separators;
         let mut text = decimal(cents).replace('.', point);

@@ -7,10 +7,10 @@ use rand::RngExt as _;
 use std::io;
 
 const SKEW_DEGREES_MAX: f32 = 4.0;
-/// Pixels of the desk around the paper. They leave room for the skew.
+/// Background margin around the paper, in pixels, to allow for the skew.
 const BORDER: usize = 40;
 
-/// The share of each pixel that ink covers, from 0 to 255.
+/// Ink coverage per pixel, from 0 to 255.
 struct Ink {
     width: usize,
     height: usize,
@@ -23,7 +23,7 @@ pub(crate) struct Scan {
     pub(crate) jpeg: Vec<u8>,
 }
 
-/// The first page of `pdf`. Worn paper has a fold, and its print fades towards the amounts.
+/// Simulates a scan of the first page of `pdf`. Worn paper has a fold, and its print fades towards the amounts.
 pub(crate) fn of(pdf: Vec<u8>, is_worn: bool, chance: &mut Chance) -> io::Result<Scan> {
     let ink = Ink::render(pdf, chance.random_range(1.8..2.6))
         .ok_or_else(|| io::Error::other("the sample's PDF cannot be drawn"))?;

@@ -1,4 +1,4 @@
-//! A scenario of actors, as it is written in YAML.
+//! Parses actor scenarios from YAML.
 
 use super::super::compare::Extent;
 use althing_operations::{actor::canonical, present};
@@ -50,14 +50,14 @@ pub(crate) enum InitialState {
 pub(crate) struct Step {
     /// The line on which the step starts.
     pub line: usize,
-    /// The actor that the step is about.
+    /// The target actor's id.
     pub to: String,
     /// The message as canonical JSON, or `None` if the step only checks the state.
     pub message: Option<Vec<u8>>,
     pub expected: Expected,
-    /// Its state, once all messages are delivered.
+    /// The actor's expected state once all messages are delivered.
     pub state: Option<(Value, Extent)>,
-    /// Texts that its log must have, in this order.
+    /// Substrings expected in the actor's log, in order.
     pub logs: Vec<String>,
     /// The expected dead letters, in order.
     pub letters: Vec<Letter>,
@@ -80,7 +80,7 @@ pub(crate) enum Expected {
 pub(crate) struct Letter {
     /// The recipient.
     pub to: String,
-    /// A part of the reason.
+    /// A substring of the expected failure reason.
     #[serde(default)]
     pub fails: String,
 }
@@ -251,7 +251,7 @@ impl WrittenStep {
     }
 }
 
-/// A value as canonical JSON, if a realm would take it.
+/// Encodes a value as canonical JSON, failing if a realm would reject it.
 fn as_sent(what: &str, value: &Value, bytes_max: usize) -> Result<Vec<u8>> {
     check_digits(what, value)?;
     canonical(what, value, bytes_max)
@@ -285,7 +285,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_scenario_is_read_with_its_lines() {
+    fn parsing_records_line_numbers() {
         let text = "actors:\n  bank/a: {}\n  bank/b:\n    state: {balance: 1.0}\n  \
                     bank/c: {state: 7, from-version: 0.1.0}\nsteps:\n\
                     - send: {pay: {to: bank/b, amount: 1e0}}\n  to: bank/a\n  state: null\n  \
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn one_actor_needs_no_name() {
+    fn actor_name_is_optional_with_a_single_actor() {
         let scenario = Scenario::parse(Path::new("x"), "steps: [{send: {}}]").unwrap();
         assert_eq!(scenario.steps[0].to, DEFAULT_ACTOR);
     }

@@ -79,7 +79,7 @@ section! {
 
 impl Machine {
     /// Returns the configured labels, plus the one implied by `often_off`.
-    pub(crate) fn told_labels(&self) -> BTreeMap<String, String> {
+    pub(crate) fn configured_labels(&self) -> BTreeMap<String, String> {
         let mut labels = self.labels.clone();
         labels.extend(self.often_off.then(|| (althing_capsules::OFTEN_OFF.into(), "yes".into())));
         labels

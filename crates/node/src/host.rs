@@ -321,7 +321,7 @@ pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
 /// Returns whether the `local` caller is exempt from `need`. Anyone with that token can also read the node's key, so a
 /// grant would protect nothing, and a newly joined machine has no grants yet. Exempting `sessions` lets a founder's key
 /// sign there, even after losing the only machine whose caller had grants.
-fn is_of_node(need: &RequiredGrant) -> bool {
+fn is_exempt_for_local(need: &RequiredGrant) -> bool {
     need.program == tokens::PROGRAM
         || (need.program == SYS && matches!(&*need.method, "status" | "sessions"))
 }
@@ -359,7 +359,7 @@ impl Authority for Host {
 
     fn exempts(&self, caller: &Caller, need: &RequiredGrant) -> bool {
         // An observer is read-only, and everything it serves can be read from its data directory anyway.
-        caller.name == LOCAL && (is_of_node(need) || self.realm.observes())
+        caller.name == LOCAL && (is_exempt_for_local(need) || self.realm.observes())
     }
 
     fn reach(&self, read: Freshness) -> BoxFuture<'_, Result<()>> {

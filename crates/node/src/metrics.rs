@@ -96,7 +96,7 @@ pub(crate) async fn render(host: Arc<Host>, check: ReadCheck) -> Result<String> 
     let capsules = host.features.capsules.report().await.ok();
     let jobs = althing_realm_api::jobs_overview(&host.realm).await.ok();
     let readings = althing_readings::current(&host.realm, check).await.unwrap_or_default();
-    let house = host.house.lately().await.ok().map(|seen| seen.house);
+    let house = host.house.cached().await.ok().map(|seen| seen.house);
     let backups = host.features.live.schedule.status(Freshness::Local).await.ok();
     let text = blocking(move || {
         let mut registry = Registry::with_prefix("althing");

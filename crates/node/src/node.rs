@@ -11,7 +11,7 @@ use crate::observer::Observer;
 use crate::reach::Reach;
 use crate::server::{
     self,
-    waiting::{self, Room},
+    waiting::{self, StartupService},
 };
 use crate::worker::{self, Working};
 use althing_capsules::{Outside, Supplier};
@@ -292,7 +292,7 @@ async fn open_realm(
     tracing::error!(%image, "the realm is waiting for an image that no node has: deploy its program again");
     let address = listener.local_addr().map_err(|error| Error::internal(error.to_string()))?;
     write_address(dir, address)?;
-    let room = Room { callers: Arc::clone(callers), uploads, image };
+    let room = StartupService { callers: Arc::clone(callers), uploads, image };
     tokio::select! {
         realm = opened => realm,
         never = waiting::serve(listener, room) => match never {},
@@ -340,7 +340,7 @@ pub(crate) fn realm_options(
     let local = callers.and_then(|keys| keys.show(crate::callers::LOCAL)).ok();
     let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;
     let keys = [(labels::LOCAL, local), (labels::WORKER_KEY, worker.map(|key| key.public()))];
-    let labels = labels::all(&settings.node.told_labels(), &keys, https, settings.capsules.keep);
+    let labels = labels::all(&settings.node.configured_labels(), &keys, https, settings.capsules.keep);
     let identity = Identity {
         key: data_dir::node_key(dir)?,
         listen: settings.peers.listen.0,

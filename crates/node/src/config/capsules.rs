@@ -66,7 +66,7 @@ impl Settings {
             background_bytes_per_second: Some(own.background_bytes_per_second)
                 .filter(|rate| *rate > 0),
             gone_after: Duration::from_secs(own.gone_seconds.into()),
-            is_often_off: self.node.told_labels().contains_key(althing_capsules::OFTEN_OFF),
+            is_often_off: self.node.configured_labels().contains_key(althing_capsules::OFTEN_OFF),
             steady_for: Duration::from_secs(own.steady_seconds.into()),
             collect_every: every(own.gc_hours),
             scrub_every: every(own.scrub_hours),

@@ -17,7 +17,7 @@ const FILE: &str = "last-run";
 /// Longest plausible downtime. Catches a wrong year, but allows a node to be off for a winter.
 pub(super) const DOWNTIME_US_MAX: u64 = 270 * DAY_US;
 /// How often a running node records the current time.
-const NOTE_EVERY: Duration = Duration::from_hours(24);
+const RECORD_INTERVAL: Duration = Duration::from_hours(24);
 
 /// Periodically records the time in `DATA/last-run` until the returned handle is dropped.
 ///
@@ -42,7 +42,7 @@ pub(crate) fn begin(dir: &Path) -> Result<AbortOnDropHandle<()>> {
     let dir = dir.to_owned();
     let daily = spawn(async move {
         loop {
-            tokio::time::sleep(NOTE_EVERY).await;
+            tokio::time::sleep(RECORD_INTERVAL).await;
             let dir = dir.clone();
             drop(spawn_blocking(move || note(&dir)).await);
         }

@@ -24,7 +24,7 @@ pub(crate) struct ObserverStatus {
 
 impl House {
     /// Adapts the cluster status for an observer.
-    pub(crate) fn read_along(mut self, along: &ObserverStatus) -> Self {
+    pub(crate) fn for_observer(mut self, along: &ObserverStatus) -> Self {
         let ObserverStatus { index, vouched_to, silent, ref source, .. } = *along;
         (self.member, self.index) = (0, index);
         self.reads = Some(Reads { from: source.clone(), read_to: index, vouched_to });
@@ -33,14 +33,14 @@ impl House {
         }
         let is_heard = silent.is_some_and(|silent| silent <= QUIET);
         let Some(source) = source.as_ref().filter(|_| is_heard) else {
-            return self.without_news(along);
+            return self.mark_stale(along);
         };
         self.rest = format!("{} This machine is an observer, and reads from {source}.", self.rest);
         self
     }
 
     /// Marks all machines as offline, because their last status may be stale when updates stop.
-    fn without_news(mut self, along: &ObserverStatus) -> Self {
+    fn mark_stale(mut self, along: &ObserverStatus) -> Self {
         (self.answering, self.spare, self.may_fail) = (0, 0, 0);
         for machine in &mut self.machines {
             (machine.leads, machine.state, machine.without) = (false, State::Away, None);

@@ -117,7 +117,7 @@ pub(super) fn holdings(facts: &Facts) -> BTreeMap<u64, Option<Holding>> {
 
 fn writes(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     let votes = Votes::of(facts);
-    let stops = match votes.go_on_without(absent) {
+    let stops = match votes.has_quorum_without(absent) {
         Some(true) => None,
         Some(false) => Some((EffectKind::Stops, "nothing can be written")),
         None => {

@@ -22,9 +22,9 @@ use std::time::{Duration, Instant};
 use tokio::{sync::Mutex, time::timeout};
 
 /// TTL of the cached status shared by all streams.
-const SHARED: Duration = Duration::from_millis(900);
+const STATUS_CACHE_TTL: Duration = Duration::from_millis(900);
 /// Tolerance for comparing start times, which jitter because of network latency and separate clock reads.
-const SAME_US: u64 = 2_000_000;
+const START_TOLERANCE_US: u64 = 2_000_000;
 /// A condition is assumed not to end and restart between two polls this close together.
 const UNSEEN_US_MAX: u64 = 4_000_000;
 /// Startup grace period, within which a node has attempted its connections and extensions.
@@ -112,10 +112,10 @@ impl Reader {
 
     /// Returns a cached status less than a second old. It is refreshed on demand and shared, so many streams cost the
     /// same as one, and an idle node pays nothing.
-    pub(crate) async fn lately(&self) -> Result<HouseRevision> {
+    pub(crate) async fn cached(&self) -> Result<HouseRevision> {
         let mut last = self.last.lock().await;
         match &last.seen {
-            Some((at, seen)) if at.elapsed() < SHARED => Ok(seen.clone()),
+            Some((at, seen)) if at.elapsed() < STATUS_CACHE_TTL => Ok(seen.clone()),
             _ => self.read(&mut last).await,
         }
     }
@@ -146,7 +146,7 @@ impl Reader {
             None => {
                 let mut facts = self.facts(last, self.realm.members_now().await?).await?;
                 let work = last.repairs.work(&self.features.capsules, &mut facts).await;
-                facts.reports = last.survey.lately(&self.realm, &facts).await;
+                facts.reports = last.survey.cached(&self.realm, &facts).await;
                 let mut house = House::of(&facts);
                 if facts.is_in_touch() {
                     let members = facts.members.iter().map(|member| member.shown.clone()).collect();
@@ -256,7 +256,7 @@ impl Reader {
         }
         let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
         // Other members report their own problems, so use only their storage reports here.
-        facts.reports = self.last.lock().await.survey.lately(&self.realm, &facts).await;
+        facts.reports = self.last.lock().await.survey.cached(&self.realm, &facts).await;
         facts.reports.values_mut().for_each(|report| report.needs.clear());
         if self.started.elapsed() < START {
             let kinds = self.features.all.iter().map(|feature| feature.problem_kinds());
@@ -344,7 +344,7 @@ impl StartTimes {
         };
         let lasting = self.known(id, now_us).filter(|at_us| *at_us <= began_us);
         let same = self.0.get(&id).map(|known| known.at_us);
-        let same = same.filter(|at_us| at_us.abs_diff(began_us) <= SAME_US);
+        let same = same.filter(|at_us| at_us.abs_diff(began_us) <= START_TOLERANCE_US);
         let at_us = lasting.or(same).unwrap_or(began_us);
         self.0.insert(id, StartTime { at_us, polled_us: now_us });
         Some(at_us)

@@ -79,7 +79,7 @@ pub(super) struct Survey {
 
 impl Survey {
     /// Returns recent, possibly cached reports from the responding members.
-    pub(super) async fn lately(
+    pub(super) async fn cached(
         &mut self,
         realm: &Realm,
         facts: &Facts,
@@ -103,7 +103,7 @@ pub(super) async fn now(realm: &Realm, facts: &Facts) -> BTreeMap<u64, MemberRep
 async fn ask(realm: &Realm, facts: &Facts, wait: Duration) -> BTreeMap<u64, MemberReport> {
     // A single-member realm has no failover to assess. Skip lagging members, which would delay every request.
     let members =
-        facts.answering().filter(|it| facts.members.len() > 1 && votes::takes_entries(it));
+        facts.answering().filter(|it| facts.members.len() > 1 && votes::is_replicating(it));
     let ids = Vec::from_iter(members.map(|member| member.shown.id));
     let ask = |id| async move {
         let asked = realm.ask_member(id, TOPIC, facts.index.to_string().into(), wait);

@@ -31,9 +31,9 @@ impl<'a> Votes<'a> {
 
     /// Returns whether writes can continue without the `absent` members, or `None` if that depends on an untested
     /// connection.
-    pub(super) fn go_on_without(&self, absent: &BTreeSet<u64>) -> Option<bool> {
+    pub(super) fn has_quorum_without(&self, absent: &BTreeSet<u64>) -> Option<bool> {
         let mut left = self.voters.clone();
-        left.retain(|voter| !absent.contains(&voter.shown.id) && takes_entries(voter));
+        left.retain(|voter| !absent.contains(&voter.shown.id) && is_replicating(voter));
         let has_leader = |if_untried: bool| {
             left.iter().filter(|voter| voter.unfit().is_none()).any(|leader| {
                 let reached = left.iter().filter(|it| self.meet(leader, it).unwrap_or(if_untried));
@@ -53,7 +53,7 @@ impl<'a> Votes<'a> {
             chosen.map(|(_, voter)| voter.shown.id).collect()
         };
         let sets = 0..1_u32 << self.voters.len().min(16);
-        let fatal = sets.filter(|bits| self.go_on_without(&absent(bits)) != Some(true));
+        let fatal = sets.filter(|bits| self.has_quorum_without(&absent(bits)) != Some(true));
         fatal.map(u32::count_ones).min().unwrap_or(0).saturating_sub(1).into()
     }
 
@@ -85,7 +85,7 @@ fn misses(from: &MemberFacts, to: &MemberFacts) -> bool {
     from.shown.live.as_ref().is_some_and(|live| live.misses.contains(&to.shown.id))
 }
 
-pub(super) fn takes_entries(member: &MemberFacts) -> bool {
+pub(super) fn is_replicating(member: &MemberFacts) -> bool {
     let keeps_up = member.shown.live.as_ref().is_some_and(|live| {
         live.stalled_ms.is_none() && live.behind.is_none_or(|behind| behind <= BEHIND_MAX)
     });

@@ -63,7 +63,7 @@ impl Observer {
     /// Returns the status last reported by a member, plus this observer's progress, or `None` before the first report.
     pub(crate) fn house(&self, index: u64) -> Option<House> {
         let told = self.told.lock();
-        Some(told.house.clone()?.read_along(&ObserverStatus {
+        Some(told.house.clone()?.for_observer(&ObserverStatus {
             index,
             vouched_to: told.vouchers.vouched_to(self.nodes.len()),
             silent: told.heard.map(|heard| heard.elapsed()),

@@ -36,7 +36,7 @@ pub(crate) struct Reach {
 
 /// Properties of the connection that a request arrived on.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Way {
+pub(crate) struct ConnectionInfo {
     pub(crate) is_encrypted: bool,
     /// Whether the client runs on this machine.
     pub(crate) is_from_here: bool,
@@ -99,7 +99,7 @@ impl Reach {
     }
 
     /// Returns a URL for this node that works for the client on this connection.
-    pub(crate) fn url(&self, way: &Way) -> String {
+    pub(crate) fn url(&self, way: &ConnectionInfo) -> String {
         match (&self.address, way.is_from_here) {
             (Some(address), false) => format!("https://{address}"),
             _ => format!("http://127.0.0.1:{}", self.port),
@@ -108,7 +108,7 @@ impl Reach {
 
     /// Whether a request's `host` is this node. Names whose DNS someone else may control are rejected: through such a
     /// name, any web page could reach any machine that the browser can reach.
-    pub(crate) fn is_own(&self, host: &str, way: &Way) -> bool {
+    pub(crate) fn is_own(&self, host: &str, way: &ConnectionInfo) -> bool {
         let standard = if way.is_encrypted { 443 } else { 80 };
         let Some((name, port)) = split(host, standard) else { return false };
         if let Ok(address) = name.parse::<IpAddr>() {
@@ -199,8 +199,8 @@ pub(crate) mod tests {
     }
 
     /// Builds a fixture for a connection to `local`.
-    pub(crate) fn way(local: &str, is_encrypted: bool) -> Way {
-        Way { is_encrypted, is_from_here: true, local: local.parse().unwrap() }
+    pub(crate) fn way(local: &str, is_encrypted: bool) -> ConnectionInfo {
+        ConnectionInfo { is_encrypted, is_from_here: true, local: local.parse().unwrap() }
     }
 
     #[test]

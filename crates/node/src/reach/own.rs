@@ -21,7 +21,7 @@ const FORMAT: u32 = 1;
 /// Certificate lifetime. Browsers reject longer lifetimes, as well as Ed25519 keys.
 const CERTIFICATE_S: u64 = 397 * DAY_S;
 /// A certificate is renewed this long before it expires.
-const SPARE_S: u64 = 30 * DAY_S;
+const RENEW_BEFORE_S: u64 = 30 * DAY_S;
 
 /// A TLS leaf certificate and its key.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ impl Leaf {
 }
 
 fn is_valid(expires_s: u64) -> bool {
-    now_s() + SPARE_S < expires_s && !is_early(expires_s, CERTIFICATE_S)
+    now_s() + RENEW_BEFORE_S < expires_s && !is_early(expires_s, CERTIFICATE_S)
 }
 
 /// `DATA/tls.toml`.
@@ -207,7 +207,7 @@ mod tests {
         let path = dir.path().join("tls.toml");
         let names = names(&["pi.lan"]);
         let mut own = Own::load(&path, &names).unwrap();
-        own.expires_s = now_s() + SPARE_S - 1;
+        own.expires_s = now_s() + RENEW_BEFORE_S - 1;
         fs::write(&path, toml::to_string(&own).unwrap()).unwrap();
         assert_ne!(Own::load(&path, &names).unwrap().certificate, own.certificate);
     }

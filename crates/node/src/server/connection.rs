@@ -1,6 +1,6 @@
 //! Sets up a connection, detecting TLS or plaintext from its first byte.
 
-use crate::reach::{Certified, Tls, Way};
+use crate::reach::{Certified, Tls, ConnectionInfo};
 use rustls::server::Acceptor;
 use std::io;
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
 /// An established connection.
 pub(super) struct Opened {
     pub(super) stream: Stream,
-    pub(super) way: Way,
+    pub(super) way: ConnectionInfo,
     /// The certificate presented to the client.
     pub(super) shown: Option<Arc<Certified>>,
 }
@@ -38,17 +38,17 @@ pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<Ope
     let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
     let shown = Arc::clone(tls.current().choose(handshake.client_hello().server_name(), way.local));
     let stream = Either::Right(handshake.into_stream(Arc::clone(&shown.config)).await?);
-    Ok(Opened { stream, way: Way { is_encrypted: true, ..way }, shown: Some(shown) })
+    Ok(Opened { stream, way: ConnectionInfo { is_encrypted: true, ..way }, shown: Some(shown) })
 }
 
 /// Describes a plaintext connection. A local client's source address equals the address it connected to.
 ///
 /// # Errors
 /// If the client has disconnected.
-pub(super) fn way(stream: &TcpStream) -> io::Result<Way> {
+pub(super) fn way(stream: &TcpStream) -> io::Result<ConnectionInfo> {
     let ip = |address: SocketAddr| address.ip().to_canonical();
     let local = ip(stream.local_addr()?);
     let peer = ip(stream.peer_addr()?);
     let is_from_here = peer.is_loopback() || peer == local;
-    Ok(Way { is_encrypted: false, is_from_here, local })
+    Ok(ConnectionInfo { is_encrypted: false, is_from_here, local })
 }

@@ -1,6 +1,6 @@
 //! CORS for dashboards served by other members, which fail over to this node when their own is down.
 
-use crate::reach::{Way, split};
+use crate::reach::{ConnectionInfo, split};
 use althing_address::Directory;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -15,7 +15,7 @@ const PERMISSIONS: [(HeaderName, &str); 4] = [
 ];
 
 /// Returns the request's `Origin` if it belongs to a member.
-pub(super) fn member(headers: &HeaderMap, directory: &Directory, way: &Way) -> Option<HeaderValue> {
+pub(super) fn member(headers: &HeaderMap, directory: &Directory, way: &ConnectionInfo) -> Option<HeaderValue> {
     let mut origins = headers.get_all(header::ORIGIN).iter();
     let origin = origins.next().filter(|_| way.is_encrypted && origins.next().is_none())?;
     let (host, port) = split(origin.to_str().ok()?.strip_prefix("https://")?, 443)?;

@@ -6,7 +6,7 @@
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, push};
 use crate::host::Host;
-use crate::reach::{Reach, Way, split};
+use crate::reach::{Reach, ConnectionInfo, split};
 use althing_address::{Directory, Names};
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
@@ -35,7 +35,7 @@ pub(super) async fn watch(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let Some(way) = request.extensions().get::<Way>().copied() else {
+    let Some(way) = request.extensions().get::<ConnectionInfo>().copied() else {
         return Refusal::from(Error::internal("request: its connection is unknown"))
             .into_response();
     };
@@ -69,7 +69,7 @@ fn admit(
     host: &Host,
     directory: &Directory,
     request: &Request,
-    way: &Way,
+    way: &ConnectionInfo,
     is_from_member: bool,
 ) -> Result<Admission, Refusal> {
     let path = request.uri().path();
@@ -112,7 +112,7 @@ fn admit(
 
 /// Returns the HTTPS redirect target for a browser visit over plain HTTP. Other clients, and requests with a token, get
 /// an explanatory error instead.
-fn encrypted_address(request: &Request, names: Option<&Names>, way: &Way) -> Option<String> {
+fn encrypted_address(request: &Request, names: Option<&Names>, way: &ConnectionInfo) -> Option<String> {
     let headers = request.headers();
     let uri = request.uri();
     let host = headers.get(header::HOST)?.to_str().ok()?;
@@ -131,7 +131,7 @@ fn is_realm(host: &str, names: Option<&Names>) -> bool {
 }
 
 /// Rejects remote plaintext requests, even valid ones, because they may have been intercepted.
-fn check_encrypted(reach: &Reach, way: &Way) -> Result<()> {
+fn check_encrypted(reach: &Reach, way: &ConnectionInfo) -> Result<()> {
     if way.is_encrypted || way.is_from_here {
         return Ok(());
     }
@@ -168,7 +168,7 @@ fn check_host(
     headers: &HeaderMap,
     authority: Option<&str>,
     (reach, names): (&Reach, Option<&Names>),
-    way: &Way,
+    way: &ConnectionInfo,
 ) -> Result<()> {
     let host = only(headers, header::HOST)?;
     if authority.is_none() && host.is_none() {
@@ -186,7 +186,7 @@ fn check_host(
     }
 }
 
-fn check_origin(headers: &HeaderMap, reach: &Reach, way: &Way) -> Result<()> {
+fn check_origin(headers: &HeaderMap, reach: &Reach, way: &ConnectionInfo) -> Result<()> {
     let Some(origin) = only(headers, header::ORIGIN)? else { return Ok(()) };
     // A proxy in front of the node may terminate TLS.
     let encrypted = origin.strip_prefix("https://");
@@ -242,10 +242,10 @@ mod tests {
     #[test]
     fn unencrypted_remote_requests_are_refused() {
         let from_here = way("192.168.1.4", false);
-        let from_elsewhere = Way { is_from_here: false, ..from_here };
+        let from_elsewhere = ConnectionInfo { is_from_here: false, ..from_here };
         assert!(check_encrypted(&reach(3000), &from_here).is_ok());
         assert!(check_encrypted(&reach(3000), &from_elsewhere).is_err());
-        let encrypted = Way { is_encrypted: true, ..from_elsewhere };
+        let encrypted = ConnectionInfo { is_encrypted: true, ..from_elsewhere };
         assert!(check_encrypted(&reach(3000), &encrypted).is_ok());
     }
 
@@ -253,9 +253,9 @@ mod tests {
     fn a_browser_is_redirected_to_https() {
         let from_here = way("192.168.1.4", false);
         let names = Names::default();
-        let from_elsewhere = Way { is_from_here: false, ..from_here };
+        let from_elsewhere = ConnectionInfo { is_from_here: false, ..from_here };
         let visit = |host: &str, path: &str| Request::get(path).header(header::HOST, host);
-        let sent = |request: axum::http::request::Builder, way: &Way| {
+        let sent = |request: axum::http::request::Builder, way: &ConnectionInfo| {
             encrypted_address(&request.body(Default::default()).unwrap(), Some(&names), way)
         };
         let own = "192.168.1.4:3000";

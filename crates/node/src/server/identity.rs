@@ -2,7 +2,7 @@
 
 use super::refusal::Reply;
 use crate::host::Host;
-use crate::reach::{Certified, Way};
+use crate::reach::{Certified, ConnectionInfo};
 use althing_address::Authority;
 use althing_protocol::Error;
 use axum::extract::State;
@@ -69,7 +69,7 @@ pub struct IdentityMember {
 
 pub(super) async fn identity(
     State(host): State<Arc<Host>>,
-    Extension(way): Extension<Way>,
+    Extension(way): Extension<ConnectionInfo>,
     Extension(Shown(shown)): Extension<Shown>,
 ) -> Json<Value> {
     let tls = host.reach.tls.as_ref().map(|tls| tls.current());

@@ -126,7 +126,7 @@ impl Live {
 
     async fn poll(&mut self) -> Result<()> {
         self.host.allow(&self.caller, &house::required_grant())?;
-        let seen = self.host.house.lately().await?;
+        let seen = self.host.house.cached().await?;
         if seen.revision != self.house {
             self.house = seen.revision;
             let data = serde_json::to_string(&*seen.house)

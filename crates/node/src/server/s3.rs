@@ -2,7 +2,7 @@
 
 use super::lingering::Lingering;
 use crate::host::Host;
-use crate::reach::Way;
+use crate::reach::ConnectionInfo;
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
 use althing_s3::{Gate, Hosts, IsName, Service, Work};
@@ -32,7 +32,7 @@ pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
 
 async fn answer(
     State(service): State<Service>,
-    Extension(way): Extension<Way>,
+    Extension(way): Extension<ConnectionInfo>,
     request: Request,
 ) -> Response {
     let (head, body) = request.into_parts();

@@ -32,7 +32,7 @@ const HEAD_WAIT: Duration = Duration::from_secs(10);
 const RETRY_MS: u64 = 1_000;
 
 /// Serves until it is dropped, which ends its connections.
-pub(crate) async fn serve(listener: &TcpListener, room: Room) -> Infallible {
+pub(crate) async fn serve(listener: &TcpListener, room: StartupService) -> Infallible {
     let router = grpc::routes(room);
     let mut connections = JoinSet::new();
     loop {
@@ -61,14 +61,14 @@ pub(crate) async fn serve(listener: &TcpListener, room: Room) -> Infallible {
 }
 
 /// The minimal gRPC service that runs until the realm opens.
-pub(crate) struct Room {
+pub(crate) struct StartupService {
     pub(crate) callers: Arc<Callers>,
     pub(crate) uploads: Uploads,
     /// Hash of the missing image.
     pub(crate) image: Hash,
 }
 
-impl Room {
+impl StartupService {
     fn waits(&self) -> Status {
         let image = self.image;
         let error = Error::unavailable(format!(
@@ -98,7 +98,7 @@ impl Room {
 }
 
 #[tonic::async_trait]
-impl Node for Room {
+impl Node for StartupService {
     async fn call(&self, request: Request<CallRequest>) -> Answer<CallReply> {
         if request.get_ref().operation != blob::PUT {
             return Err(self.waits());

@@ -66,7 +66,7 @@ impl Hub {
     pub(super) fn join(self: &Arc<Self>) -> watch::Receiver<u64> {
         let mut recent = self.recent.lock();
         if !std::mem::replace(&mut recent.is_read, true) {
-            recent.begin_anew(&self.realm);
+            recent.reset(&self.realm);
             spawn(read(Arc::clone(self)));
         }
         recent.group().subscribe()
@@ -87,7 +87,7 @@ impl Hub {
 
 impl Recent {
     /// Clears the buffer and resumes after the last applied entry. Watchers that are further behind get an error.
-    fn begin_anew(&mut self, realm: &Realm) {
+    fn reset(&mut self, realm: &Realm) {
         let next = *realm.applied().borrow() + 1;
         let groups = std::mem::take(&mut self.groups);
         *self = Self { from: next, next, groups, is_read: self.is_read, ..Self::default() };
@@ -125,7 +125,7 @@ impl Recent {
     }
 
     /// Whether the reader should exit. The next watcher starts a new one, so only this function may clear `is_read`.
-    fn is_left(&mut self) -> bool {
+    fn should_exit(&mut self) -> bool {
         self.is_read = self.groups.iter().any(|group| group.receiver_count() > 0);
         !self.is_read
     }
@@ -163,7 +163,7 @@ fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) ->
 /// Reads the log as long as there are watchers.
 async fn read(hub: Arc<Hub>) {
     let mut applied = hub.realm.applied();
-    while !hub.recent.lock().is_left() {
+    while !hub.recent.lock().should_exit() {
         let next = hub.recent.lock().next;
         let news = async { applied.wait_for(|applied| *applied >= next).await.map(drop) };
         match timeout(IDLE_CHECK, news).await {
@@ -188,7 +188,7 @@ async fn read(hub: Arc<Hub>) {
             }
             Ok(Followed::Cut(error)) => {
                 tracing::warn!(%error, "the log was cut before watchers were notified");
-                hub.recent.lock().begin_anew(&hub.realm);
+                hub.recent.lock().reset(&hub.realm);
                 hub.wake().await;
             }
             Err(error) => {

@@ -167,7 +167,7 @@ async fn health_readiness_and_metrics() {
 }
 
 #[tokio::test]
-async fn envelope_can_be_submitted_as_binary_or_json() {
+async fn envelope_can_be_submitted_as_base64_in_json() {
     let test = TestNode::start().await;
     let open = vec![althing_protocol::sys::session_open("http")];
     let envelope = test.signed(&test.founder, 0, 1, open).encode_to_vec();

@@ -221,7 +221,7 @@ impl Tally<'_> {
             (self.listener)(Event::Progress(self.done));
             match result {
                 Ok(done) => self.count(file, &done),
-                Err(error) if is_of_node(file, &error) => return Err(error),
+                Err(error) if is_node_wide(file, &error) => return Err(error),
                 Err(error) => self.problem(file, &error.message),
             }
         }
@@ -255,7 +255,7 @@ impl Tally<'_> {
 }
 
 /// Returns whether `error` is node-wide, so that the other files would fail too.
-fn is_of_node(file: &Path, error: &Error) -> bool {
+fn is_node_wide(file: &Path, error: &Error) -> bool {
     let is_of_file = error.is(Cause::PrivateFolder)
         || error.is(Cause::LocalFile) && error.mentions(&file.to_string_lossy());
     matches!(error.kind, Kind::Unavailable | Kind::Exhausted | Kind::Denied) && !is_of_file

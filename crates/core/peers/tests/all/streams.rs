@@ -38,36 +38,36 @@ async fn check(bytes: &[u8], words: &[&str]) {
 }
 
 #[tokio::test]
-async fn a_frame_of_four_gib() {
+async fn oversized_frame_is_rejected() {
     let bytes = [raw::header(ECHO.0), vec![0xff, 0xff, 0xff, 0xff, 0]].concat();
     check(&bytes, &["4294967295 bytes", "16777216"]).await;
 }
 
 #[tokio::test]
-async fn a_header_of_four_gib() {
+async fn oversized_header_closes_the_stream() {
     check(&[0xff, 0xff, 0xff, 0xff, 0], &[]).await;
 }
 
 #[tokio::test]
-async fn a_frame_of_an_unknown_kind() {
+async fn unknown_frame_kind_is_rejected() {
     check(&[raw::header(ECHO.0), vec![0, 0, 0, 1, 9, 0]].concat(), &["unknown kind 9"]).await;
 }
 
 #[tokio::test]
-async fn a_header_of_another_version() {
+async fn unsupported_header_version_closes_the_stream() {
     let mut bytes = raw::header(ECHO.0);
     bytes[5] = 2;
     check(&bytes, &[]).await;
 }
 
 #[tokio::test]
-async fn a_silent_stream_is_closed() {
+async fn stalled_stream_is_closed() {
     // Send half a header, because the peer sees a stream only from its first byte.
     check(&raw::header(ECHO.0)[..20], &[]).await;
 }
 
 #[tokio::test]
-async fn more_streams_than_allowed() {
+async fn streams_over_the_limit_are_closed() {
     let (one, other, raw) = member().await;
     let mut header = raw::header(GATED.0);
     header[6] = 1;
@@ -77,7 +77,7 @@ async fn more_streams_than_allowed() {
     }
     let full = || other.does.running.load(SeqCst) == limits::SERVED_STREAMS_MAX;
     eventually("it serves some", full).await;
-    // The last ones were closed, and the others are unaffected.
+    // Only the streams over the limit were closed.
     for pipe in pipes.split_off(limits::SERVED_STREAMS_MAX) {
         assert!(raw::rest(pipe).await.is_empty());
     }
@@ -89,7 +89,7 @@ async fn more_streams_than_allowed() {
 }
 
 #[tokio::test]
-async fn more_streams_than_a_stranger_may_have() {
+async fn non_member_streams_over_the_limit_are_closed() {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);
     let raw = Raw::connect(node.peers.local_addr().unwrap(), &key).await;

@@ -1,4 +1,4 @@
-//! Two nodes talk.
+//! Tests calls and pipes between two nodes.
 
 use crate::support::{ECHO, FAIL, GATED, JOIN, Node, REALM, SOON, check_error, eventually};
 use althing_peers::{call_once, limits};
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use std::sync::atomic::Ordering::SeqCst;
 
 #[tokio::test]
-async fn both_sides_use_the_one_connection() {
+async fn both_directions_share_one_connection() {
     let (one, other) = Node::pair().await;
     one.echo(&other.peer()).await;
     // Nothing listens at this address, so the call must use the existing connection.
@@ -27,7 +27,7 @@ async fn a_non_listening_node_is_reached_over_its_outgoing_connection() {
 }
 
 #[tokio::test]
-async fn the_largest_message_arrives_and_a_larger_one_is_not_sent() {
+async fn message_size_limit_is_enforced_by_the_sender() {
     let (one, other) = Node::pair().await;
     for len in [0, 1, 16 << 10, limits::FRAME_BYTES_MAX] {
         let body = Bytes::from(vec![7; len]);
@@ -79,7 +79,7 @@ async fn dropping_a_pipe_is_an_error_on_the_other_side() {
 }
 
 #[tokio::test]
-async fn a_dropped_half_ends_the_other() {
+async fn dropping_one_pipe_half_closes_the_other() {
     let (one, other) = Node::pair().await;
     let pipe = one.peers.pipe(&other.peer(), &REALM, GATED, SOON).await.unwrap();
     let (sender, mut receiver) = pipe.split();
@@ -119,7 +119,7 @@ async fn traffic_is_counted_per_peer() {
 }
 
 #[tokio::test]
-async fn shutdown_ends_running_work() {
+async fn shutdown_cancels_running_work() {
     let (one, other) = Node::pair().await;
     let mut pipe = one.peers.pipe(&other.peer(), &REALM, ECHO, SOON).await.unwrap();
     let peer = other.peer();

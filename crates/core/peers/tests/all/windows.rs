@@ -1,17 +1,17 @@
-//! The growth of a stream's receive window.
+//! Tests how a stream's receive window grows.
 
 use crate::support::{Node, SOON, raw};
 use althing_protocol::SecretKey;
 use std::time::Duration;
 use tokio::{io::AsyncWriteExt, time::timeout};
 
-/// The window that every stream begins with, in bytes.
+/// Initial receive window of a stream, in bytes.
 const WINDOW_BYTES: usize = 256 << 10;
 /// Frame types of yamux.
 const UPDATE: u8 = 1;
 const PING: u8 = 2;
 
-/// The largest window that a node grants to a peer which has a long round trip and keeps the window full.
+/// Returns the largest window granted to a high-latency peer that keeps its window full.
 async fn room_most(member: bool) -> usize {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);
@@ -20,7 +20,7 @@ async fn room_most(member: bool) -> usize {
     }
     let mut tls = raw::tls(node.peers.local_addr().unwrap(), Some(&key), None).await.unwrap();
     raw::greet(&mut tls, 1).await.unwrap();
-    // A window grows when it is filled within two round trips. This one takes a second.
+    // A window grows if it is filled within two round trips. Simulate a round trip of one second.
     let (kind, _, ping) = raw::next_piece(&mut tls).await;
     assert_eq!(kind, PING);
     tokio::time::sleep(Duration::from_secs(1)).await;
@@ -44,7 +44,7 @@ async fn room_most(member: bool) -> usize {
 }
 
 #[tokio::test]
-async fn windows_grow_for_members_and_not_for_strangers() {
+async fn receive_windows_grow_only_for_members() {
     let both = async { tokio::join!(room_most(true), room_most(false)) };
     let (member, stranger) = timeout(SOON, both).await.expect("the node makes room");
     assert!(member > WINDOW_BYTES, "{member}");

@@ -1,4 +1,4 @@
-//! Nodes whose handler does a different thing for each kind of message.
+//! Test nodes whose handler behaviour is selected by the message kind.
 #![allow(dead_code, clippy::unwrap_used, clippy::expect_used)]
 
 pub(crate) mod proxy;
@@ -24,14 +24,14 @@ pub(crate) const SOON: Duration = Duration::from_secs(20);
 
 /// Echoes a call, or the frames of a pipe.
 pub(crate) const ECHO: Kind = Kind(1);
-/// Fails.
+/// Makes the handler return an error.
 pub(crate) const FAIL: Kind = Kind(2);
 /// Echoes a call, or one frame of a pipe, for each permit of [`TestHandler::gate`].
 pub(crate) const GATED: Kind = Kind(3);
 pub(crate) const PANIC: Kind = Kind(4);
-/// The one kind that strangers may send.
+/// The only message kind that non-members may send.
 pub(crate) const JOIN: Kind = Kind(5);
-/// An echo on the streams that are kept for urgent kinds.
+/// Like `ECHO`, but uses the streams reserved for urgent messages.
 pub(crate) const URGENT: Kind = Kind(6);
 
 #[derive(Default)]
@@ -155,7 +155,7 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// A node with a key of `seed`, on a port of its own.
+    /// Starts a node on a free port, with a key derived from `seed`.
     pub(crate) async fn start(seed: u8) -> Self {
         Self::start_on(seed, Some("127.0.0.1:0".parse().unwrap())).await
     }
@@ -167,7 +167,7 @@ impl Node {
         Self { key, does, peers }
     }
 
-    /// Two nodes that treat each other as members.
+    /// Starts two nodes that accept each other as members.
     pub(crate) async fn pair() -> (Self, Self) {
         let one = Self::start(1).await;
         let other = Self::start(2).await;
@@ -184,7 +184,7 @@ impl Node {
         self.at(self.peers.local_addr().unwrap().to_string())
     }
 
-    /// This node's key, at another address.
+    /// Returns a `Peer` with this node's key and the given address.
     pub(crate) fn at(&self, address: impl ToString) -> Peer {
         Peer { key: self.key.public(), address: address.to_string() }
     }
@@ -198,7 +198,7 @@ impl Node {
         self.peers.call(to, &REALM, kind, Bytes::from_static(b"hello"), deadline).await
     }
 
-    /// Asks `to` for an echo, and gets it.
+    /// Sends an echo request to `to` and asserts the response.
     pub(crate) async fn echo(&self, to: &Peer) {
         assert_eq!(self.ask(to, ECHO, SOON).await.unwrap(), "hello");
     }
@@ -209,7 +209,7 @@ impl Node {
     }
 }
 
-/// Waits until `holds`; fails when it does not within [`SOON`].
+/// Polls until `holds` returns true. Panics after [`SOON`].
 pub(crate) async fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     let poll = async {
         while !holds() {

@@ -34,7 +34,7 @@ impl Proxy {
         Self { address, dark }
     }
 
-    /// Holds back the bytes to the target if `there` is set, and those from it if `back` is set.
+    /// Pauses traffic to the target if `there` is set, and from the target if `back` is set.
     pub(crate) fn cut(&self, there: bool, back: bool) {
         self.dark.send_replace([there, back]);
     }

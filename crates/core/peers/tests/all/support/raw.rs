@@ -93,13 +93,13 @@ pub(crate) async fn tls(
     TlsConnector::from(Arc::new(config)).connect(name, TcpStream::connect(to).await?).await
 }
 
-/// A greeting of `version` that accepts the connection.
+/// Encodes a handshake greeting that accepts the connection, for protocol `version`.
 pub(crate) fn greeting(version: u16) -> Vec<u8> {
     let rest = [7; 8].into_iter().chain([0]);
     b"althing\0".iter().copied().chain(version.to_be_bytes()).chain([0, 9]).chain(rest).collect()
 }
 
-/// Greets and reads the greeting that comes back.
+/// Sends a handshake greeting and returns the peer's.
 pub(crate) async fn greet(
     tls: &mut TlsStream<TcpStream>,
     version: u16,
@@ -204,7 +204,7 @@ pub(crate) async fn next_piece(tls: &mut TlsStream<TcpStream>) -> (u8, u32, u32)
     (kind, stream, number)
 }
 
-/// The header of a call of `kind`, as a frame.
+/// Encodes the header frame for a call of type `kind`.
 pub(crate) fn header(kind: u8) -> Vec<u8> {
     let mut frame = vec![0, 0, 0, 35, 0, 1, 0, kind];
     frame.extend(super::REALM.as_bytes());

@@ -1,4 +1,4 @@
-//! Apply: the only writer of the state.
+//! Applies committed entries. This is the only code that writes the state.
 
 pub(crate) mod ahead;
 mod in_place;
@@ -36,8 +36,8 @@ use tokio::sync::oneshot;
 
 /// How often an idle apply thread checks whether the state should be flushed.
 const IDLE_TICK: Duration = Duration::from_millis(500);
-/// A replayed batch of this size is followed by another. Publishing each batch would copy a part of the map of fresh
-/// writes every time, which is a third of the cost of a replay.
+/// During replay, a batch this large means that more follow. Publishing after each batch would copy part of the map of
+/// recent writes every time, which is a third of the replay cost.
 const REPLAY_BATCH: usize = 32;
 
 thread_local! {
@@ -45,7 +45,7 @@ thread_local! {
 pub(crate) static IS_APPLY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The only applier, for as long as the apply thread runs.
+/// Shared handle to the single applier. Empty once the apply thread exits.
 #[derive(Clone, Default)]
 pub(crate) struct Shared(Arc<Mutex<Option<Applier>>>);
 
@@ -62,7 +62,7 @@ impl Shared {
     }
 }
 
-/// The apply thread. Runs until the log is gone; then hands the rest to the flusher.
+/// Main loop of the apply thread. Runs until the log shuts down, then passes unflushed writes to the flusher.
 pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     IS_APPLY.set(true);
     loop {
@@ -80,7 +80,7 @@ pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
             Ok(Work::Install(file, done)) => finish(core, done, applier.install(&file)),
             Err(RecvTimeoutError::Timeout) => applier.publish_hidden(),
             Err(RecvTimeoutError::Disconnected) => {
-                // No caller waits for a result. Entries that were not flushed are still in the log.
+                // There is no caller to report to. Unflushed entries are still in the log.
                 if let Err(halt) = applier.checkpoint_boundary() {
                     core.stop.set(halt.0);
                 }
@@ -105,7 +105,7 @@ struct Applier {
     tip: Tip,
     checked: Checked,
     unflushed_since: Option<Instant>,
-    /// The members may have changed since the last `publish`.
+    /// Whether the membership may have changed since the last `publish`.
     members_changed: bool,
     ahead: Option<Ahead>,
 }
@@ -115,7 +115,7 @@ impl Applier {
         self.check_runs()?;
         let more_follows = entries.len() >= REPLAY_BATCH;
         let mut ran = Vec::with_capacity(entries.len());
-        // A change of voters determines whether the signatures after it need checking.
+        // Split at membership changes, which determine whether later signatures need verifying.
         for entries in entries.split_inclusive(|committed| committed.membership.is_some()) {
             for (committed, read) in entries.iter().zip(self.read(entries)) {
                 ran.extend(self.entry(committed, read)?);
@@ -142,8 +142,8 @@ impl Applier {
         self.core.stop.reason().map_or(Ok(()), |reason| Err(Halt(reason.to_owned())))
     }
 
-    /// Replaces the state with a snapshot. Derived data follows: the table of grants is keyed by its version, sessions
-    /// are read anew, and the images of the new state are prepared.
+    /// Replaces the state with a snapshot and refreshes derived data: sessions are reloaded and images are prepared.
+    /// The grant table is cached by version.
     fn install(&mut self, file: &SnapshotFile) -> Result<(), Halt> {
         self.check_runs()?;
         let at = file.position.index;
@@ -172,8 +172,8 @@ impl Applier {
         self.prepare_images(at)
     }
 
-    /// Begins to compile the programs' images, as when the realm opens. A snapshot holds no images, so missing ones
-    /// come from other nodes. `cluster::prefetch` fetches the images for rollbacks.
+    /// Starts compiling the programs' images, as on startup. Snapshots do not contain images, so missing ones are
+    /// fetched from other nodes. `cluster::prefetch` fetches the images for rollbacks.
     fn prepare_images(&self, at: u64) -> Result<(), Halt> {
         let halt = |e: &dyn std::fmt::Display| Halt(format!("images after entry {at}: {e}"));
         let in_use = images_in_use(&self.core.machine, &self.core.store.view());
@@ -252,12 +252,12 @@ impl Applier {
             ..placed(applied, committed)
         };
         let is_signed = matches!(entry.kind, Some(v1::entry::Kind::Signed(_)));
-        // A light observer ran nothing, so it does not know the grants.
+        // A light observer does not execute entries, so it has no grants to record.
         let has_note = is_signed && self.core.observer.light().is_none();
         let note = has_note.then(|| note::encode(&ran.granted));
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
-        // An observer writes nothing into the trash, so it would keep these for ever.
+        // Observers never move dropped records to the trash, so they would accumulate for ever.
         let dropped = ran.dropped.filter(|_| !self.core.cluster.observes());
         self.tip.record_dropped(dropped.map(|dropped| dropped.encode_to_vec()));
         self.tip.add_instructions((ran.result.outcomes.len() as u64).saturating_sub(1));
@@ -269,7 +269,7 @@ impl Applier {
         Ok(Some(ran.result.outcomes))
     }
 
-    /// Runs an entry. A light observer is told the result instead.
+    /// Executes an entry. A light observer uses the result it received instead.
     fn run(&self, at: EntryAt<'_>, bytes: &Bytes) -> Result<machine::Applied, machine::Halt> {
         let core = &self.core;
         let light = match core.observer.light() {
@@ -289,8 +289,8 @@ impl Applier {
         Ok(told)
     }
 
-    /// Hands everything to the flusher. Every node does it at the same indices, so every node knows
-    /// the state hash there.
+    /// Passes all pending writes to the flusher. All nodes do this at the same indices, so each has a state hash for
+    /// them.
     fn checkpoint_boundary(&mut self) -> Result<(), Halt> {
         while !self.freeze() {
             if self.tip.applied().index == self.core.store.durable().index {
@@ -315,7 +315,7 @@ impl Applier {
         let newest = |decided: &mut u64| *decided = claimed.index.max(*decided);
         self.core.cluster.decided.send_modify(newest);
         let own = self.core.flusher.checkpoint(&self.core.store, claimed.index).map_err(Halt)?;
-        // A node that was restored after that index never had the values.
+        // A node restored from a later state has no values for this checkpoint.
         let Some(own) = own else { return Ok(()) };
         if own == claimed {
             return Ok(());
@@ -323,7 +323,7 @@ impl Applier {
         Err(Halt(self.diverged(Divergence::new(&own, &claimed, &signers))))
     }
 
-    /// Saves the report, unless one on this checkpoint exists already. Returns the reason for the halt.
+    /// Saves the divergence report, unless this checkpoint already has one. Returns the halt message.
     fn diverged(&self, found: Divergence) -> String {
         let dir = &self.core.options.dir;
         let kept = Divergence::read(dir).ok().flatten();

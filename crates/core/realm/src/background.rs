@@ -1,20 +1,20 @@
-//! The priority of threads whose work must not hold up the log: compiling, queries, and the work on chunks.
+//! Scheduling priority for background threads (compilation, queries, chunk processing), which must not delay the log.
 //!
-//! Some of these threads serve the whole process, so the process has one value.
+//! The setting is global because some of these threads are shared by the whole process.
 
 use std::sync::atomic::{AtomicU8, Ordering};
 
-/// Beside a busy thread with the normal priority, such a thread gets a tenth of the time.
+/// Default nice value. Gives a thread a tenth of the CPU time when competing with a normal-priority thread.
 pub const NICENESS_DEFAULT: u8 = 10;
 
 static NICENESS: AtomicU8 = AtomicU8::new(NICENESS_DEFAULT);
 
-/// Sets the nice value of the threads that begin from now on: 0 is the normal priority, 19 the lowest.
+/// Sets the nice value for background threads started from now on: 0 is normal priority, 19 the lowest.
 pub fn set_niceness(niceness: u8) {
     NICENESS.store(niceness, Ordering::Relaxed);
 }
 
-/// The value that [`set_niceness`] has set.
+/// Returns the value set by [`set_niceness`].
 pub fn niceness() -> u8 {
     NICENESS.load(Ordering::Relaxed)
 }

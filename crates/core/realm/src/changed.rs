@@ -1,7 +1,7 @@
-//! The keys of `sys` that an entry changed.
+//! Determines which `sys` keys a log entry changed.
 //!
-//! Writes of keys emit no event, so every follower of the log learns of them here. If a new method writes
-//! keys of `sys`, this file must know the method.
+//! Key writes do not emit events, so all log consumers rely on this module. Any new method that writes `sys` keys must
+//! be handled here.
 
 use crate::{LogEntry, halt::internal};
 use althing_protocol::{
@@ -15,17 +15,17 @@ use std::collections::BTreeMap;
 pub struct ChangedKey {
     /// The key.
     pub key: Vec<u8>,
-    /// Its new value. None if the entry deleted it.
+    /// The new value, or `None` if the key was deleted.
     pub value: Option<Vec<u8>>,
-    /// The key that signed the entry. If the key disappeared with a lease, the holder of that lease.
+    /// The entry's signer, or the lease holder if the key was deleted along with a lease.
     pub author: PublicKey,
 }
 
 /// A key and its new value; none if the key is deleted.
 type Write = (Vec<u8>, Option<Vec<u8>>);
 
-/// The keys of `sys` that an entry changed, in order, each with its last write. Instructions that failed changed
-/// nothing. Programs write keys of their own only.
+/// Returns the final write to each `sys` key that an entry changed, sorted by key. Ignores failed instructions, and
+/// programs, which only write their own keyspace.
 ///
 /// # Errors
 /// `not-found` when the entry's result is no longer kept; `internal` when this node's log is malformed.
@@ -36,7 +36,7 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     Ok(last.into_values().collect())
 }
 
-/// As [`changed_keys`], but in the order of the writes. A key that was written twice comes twice.
+/// Like [`changed_keys`], but returns every write in execution order, including repeated writes to a key.
 pub fn all_changes(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     let Some(bytes) = &item.entry else { return Ok(Vec::new()) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
@@ -55,10 +55,10 @@ pub fn all_changes(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     };
     let outcomes = v1::Result::decode(result.as_slice()).map_err(internal)?.outcomes;
     let mut changed = Vec::new();
-    // A retry has the outcome of the entry in which the instruction ran.
+    // Skip retries, whose outcome carries the index of the original execution.
     for (at, outcome) in outcomes.iter().enumerate().filter(|(_, one)| one.index == item.index) {
         let Some(v1::outcome::Result::Output(output)) = &outcome.result else { continue };
-        // A contract may emit any topic, but only under its own name.
+        // Check the program too: a contract can emit any topic, but cannot impersonate `sys`.
         let is_deletion = |event: &&v1::Event| event.program == SYS && event.topic == KEY_DELETED;
         for event in outcome.events.iter().filter(is_deletion) {
             let (holder, key) = holder_and_key(&event.data).ok_or_else(|| {
@@ -78,13 +78,13 @@ pub fn all_changes(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     Ok(changed)
 }
 
-/// Reads the data of the event [`KEY_DELETED`].
+/// Parses the payload of a [`KEY_DELETED`] event.
 fn holder_and_key(data: &[u8]) -> Option<(PublicKey, &[u8])> {
     let mut parts = data.splitn(2, |byte| *byte == b' ');
     Some((str::from_utf8(parts.next()?).ok()?.parse().ok()?, parts.next()?))
 }
 
-/// The writes of an instruction that succeeded, in order.
+/// Returns the writes made by a successful instruction, in order.
 fn writes(instruction: &v1::Instruction, output: &[u8]) -> Result<Vec<Write>, prost::DecodeError> {
     let args = instruction.args.as_slice();
     let ran = |txn: Option<v1::Txn>| {
@@ -113,7 +113,7 @@ fn writes_of_txn(txn: v1::Txn, ran: v1::TxnResult) -> Vec<Write> {
     use v1::{op::Op, op_result::Result::Delete};
     let ops = if ran.succeeded { txn.success } else { txn.failure };
     let write = |(op, result): (v1::Op, v1::OpResult)| match (op.op?, result.result) {
-        // A key in a mount has no result: the mount's program got it.
+        // Writes under a mount have no result, because the mount's program handles them.
         (Op::Put(put), Some(_)) => Some((put.key, Some(put.value))),
         (Op::Delete(delete), Some(Delete(done))) if done.existed => Some((delete.key, None)),
         _ => None,
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn lease_deletions_count_only_from_sys_and_not_on_a_retry() {
+    fn lease_deletion_events_from_contracts_or_retries_are_ignored() {
         let holder = key(2).public();
         let outcome = |index, program: &str, key: &[u8]| {
             let data = [format!("{holder} ").as_bytes(), key].concat();

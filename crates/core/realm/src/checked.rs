@@ -1,7 +1,7 @@
 //! The file `log/checked`: a range of applied entries whose signatures this node has verified.
 //!
-//! After a crash, the node runs these entries again without checking their signatures again. An applied entry never
-//! changes, and the file goes with the log's directory. The file is not flushed: its loss costs only time.
+//! Replay after a crash skips signature verification for these entries. This is safe because applied entries never
+//! change and the file is deleted with the log directory. It is not flushed, since losing it only costs time.
 //!
 //! ```text
 //! first index u64le ‖ index after the last u64le ‖ BLAKE3 of both (32)
@@ -15,7 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The file is written after this many entries. Checking them again takes about 40 ms.
+/// Number of entries between saves. Re-verifying this many takes about 40 ms.
 const UNSAVED_MAX: u64 = 1_024;
 
 pub(crate) struct Checked {

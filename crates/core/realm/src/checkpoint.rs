@@ -1,8 +1,8 @@
 //! Checkpoints: the entry chain, result chain and state hash at an index, put in the log for all nodes to compare.
 //!
-//! Each node computes the values, and each voter signs its own. Once a majority of the voters has signed the same
-//! values, they become an entry. A node that computed other values stops, even the leader. Values with fewer signatures
-//! stop no node. A realm's only voter needs no signature, because it alone writes the log.
+//! Every node computes the values, and each voter signs its own. Once a majority has signed identical values, they are
+//! appended to the log. Any node that disagrees halts, even the leader. Checkpoints without a majority are ignored. A
+//! sole voter does not need to sign, because it is the only writer.
 
 use crate::halt::internal;
 use althing_machine::{Halt, Machine};
@@ -13,8 +13,8 @@ use std::{
     fmt,
 };
 
-/// Key in the store's local table: the entry whose values came with another node's state, 8 bytes little endian. This
-/// node did not compute them, so it does not sign them.
+/// Local metadata key for the index (little-endian u64) at which the state was copied from another node. This node did
+/// not compute that checkpoint, so it does not sign it.
 pub(crate) const COPIED: &str = "copied";
 
 pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
@@ -24,19 +24,19 @@ pub(crate) fn voter_keys(machine: &Machine, view: &View) -> Result<BTreeSet<Publ
     keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
 }
 
-/// The entry at which this node last took another node's state.
+/// Returns the index at which this node last installed another node's state.
 pub(crate) fn copied_at(store: &Store) -> Result<Option<u64>> {
     let copied = store.meta_get(COPIED).map_err(internal)?;
     Ok(copied.and_then(|bytes| bytes.try_into().ok()).map(u64::from_le_bytes))
 }
 
-/// Whether the values at `index` are another node's.
+/// Returns whether the checkpoint values at `index` were copied from another node.
 pub(crate) fn is_copied(store: &Store, index: u64) -> Result<bool> {
     Ok(copied_at(store)? == Some(index))
 }
 
-/// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were
-/// copied from another node.
+/// Signs the local checkpoint values at `index` with `node`. Returns `None` if they are not yet computed, were pruned,
+/// or were copied from another node.
 pub(crate) fn vouch(
     store: &Store,
     id: &RealmId,
@@ -50,7 +50,7 @@ pub(crate) fn vouch(
     Ok(values.map(|values| (values, values.sign(id, node))))
 }
 
-/// A signing round for the checkpoint at `index` among the current voters.
+/// Starts collecting the current voters' signatures for the checkpoint at `index`.
 pub(crate) fn signing_round(
     id: RealmId,
     machine: &Machine,
@@ -61,7 +61,7 @@ pub(crate) fn signing_round(
     Ok(SigningRound { realm: id, index, voters, votes: BTreeMap::new() })
 }
 
-/// The voters' signed values at an index, one vote each.
+/// Collects signed checkpoint values for one index, one vote per voter.
 #[derive(Debug)]
 pub(crate) struct SigningRound {
     realm: RealmId,
@@ -79,7 +79,7 @@ impl SigningRound {
     /// minority.
     ///
     /// # Errors
-    /// `invalid` or `denied` for a vote that does not count.
+    /// `invalid` or `denied` if the vote is rejected.
     pub(crate) fn add(
         &mut self,
         values: CheckpointValues,
@@ -193,7 +193,7 @@ mod tests {
 
     /// Each case: the number of voters, the signers, and whether the checkpoint is valid.
     #[test]
-    fn more_than_half_of_the_voters_must_vouch() {
+    fn checkpoint_requires_signatures_from_a_majority() {
         for (count, signers, counts) in [
             (0, &[][..], true),
             (1, &[], true),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn values_without_a_valid_signature_do_not_count() {
+    fn votes_without_a_valid_signature_are_rejected() {
         let good = signed(&[1, 2]);
         assert!(vouched(&REALM, &good, &voters(3)).is_ok());
         let other = v1::Checkpoint { state_hash: vec![4; 32], ..good.clone() };
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_ends_with_the_values_of_the_majority() {
+    fn signing_round_returns_the_majority_values() {
         let vote = |round: &mut SigningRound, n: u8, state: u8| {
             round.add(values(state), values(state).sign(&REALM, &key(n)))
         };

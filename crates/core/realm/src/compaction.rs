@@ -1,31 +1,30 @@
-//! Cuts off the entries of the log that the state on disk already covers.
+//! Truncates log entries that are already covered by the durable state.
 //!
-//! The log is cut right after an entry whose hash chains this node keeps, so that `althing log verify` can start there.
-//! Checkpoints are such entries. They are far apart, so a node whose log grows also keeps the chains of some flushed
-//! states.
+//! The log is only truncated after an entry whose chain hashes are stored, so that `althing log verify` can start
+//! there. Checkpoints qualify but are far apart, so the hashes of some flushed states are stored too as the log grows.
 
 use crate::{blocking_with, cluster::history, halt::internal, realm::Core, replica::RealmLog};
 use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use std::sync::Arc;
 
-/// The number of states whose chains are noted while the log grows to its limit.
+/// Number of truncation points recorded while the log grows to its size limit.
 const NOTES: u64 = 8;
-/// Length of the log when the disk runs short, in bytes.
+/// Log size limit when disk space is short, in bytes.
 const BYTES_KEEP_SHORT: u64 = 8 << 20;
 
-/// The part of the log that is to stay.
+/// Bounds on the log suffix to retain.
 #[derive(Clone, Copy, Debug)]
 struct Keep {
     /// This entry and all later ones are kept.
     entries_from: u64,
-    /// The first entry within the limit of bytes. 0 if the whole log fits.
+    /// First entry within the size limit, or 0 if the whole log fits.
     bytes_from: u64,
 }
 
 impl Keep {
-    /// Chooses the entry to cut after from `known`, the sorted entries whose chains are kept. The cut leaves enough
-    /// entries and not too many bytes. If these conflict, the byte limit wins.
+    /// Picks the truncation point from `known`, the sorted indices with stored chain hashes. The size limit takes
+    /// precedence over the minimum entry count.
     fn cut(&self, known: &[u64]) -> Option<u64> {
         let by_entries = known.iter().rfind(|index| **index < self.entries_from);
         let by_bytes = (self.bytes_from > 0)
@@ -35,7 +34,7 @@ impl Keep {
     }
 }
 
-/// Cuts the log if it exceeds the configured limits.
+/// Truncates the log if it exceeds the configured limits.
 pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     // A backup is reading the log. If disk space is short, compaction takes priority and the backup fails.
     if core.flusher.is_saving() && !core.disk.is_short() {
@@ -52,14 +51,14 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         bytes_from: log.first_within(bytes_keep)?,
     };
     if keep.bytes_from > core.store.durable().index + 1 {
-        // The entries over the limit are not yet in the state on disk.
+        // The excess entries cannot be truncated until the state is flushed.
         core.flusher.request_flush();
     }
     let newest_part = log.first_within(bytes_keep / NOTES)?;
     let known = blocking_with(core, move |core| note_state(core, newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
-    // On a full disk, freeing space matters more than the summary.
+    // Ignore failures: on a full disk, freeing space matters more than the history summary.
     if let Err(error) = history::note_cut(core, log, first..=cut).await {
         tracing::warn!(%error, "summarising the oldest entries failed");
     }
@@ -74,8 +73,8 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     Ok(())
 }
 
-/// If the state was ahead of the log at startup, the log restarts after the state's entry. That is a cut too, so this
-/// node keeps the chains of that entry.
+/// Stores the state's chain hashes if the log starts right after it. This happens when the state was ahead of the log
+/// at startup, and amounts to a truncation.
 pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let (durable, state_hash) = core.store.durable_values();
     if log.first_kept()? != durable.index + 1 {
@@ -89,8 +88,8 @@ pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Resu
     spawn_blocking(note).await.map_err(internal)?.map_err(internal)
 }
 
-/// Saves the chains of the durable state, if the newest saved chains are from before entry `newest_part`. Returns all
-/// entries that have saved chains and are covered by the durable state.
+/// Stores the durable state's chain hashes if none are stored from index `newest_part` onwards. Returns the possible
+/// truncation points.
 fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
     let (durable, state_hash) = core.store.durable_values();
     let mut known = core.store.checkpoints().map_err(internal)?;
@@ -99,7 +98,7 @@ fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
         core.store.checkpoint_put(&durable.checkpoint(state_hash)).map_err(internal)?;
         known.push(durable.index);
     }
-    // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
+    // The log would clamp a later truncation to the offered snapshot's index, which has no stored chain hashes.
     let offered = core.cluster.links.outbox.needed_from().map_or(u64::MAX, |file| file.index);
     known.retain(|index| *index <= durable.index.min(offered));
     Ok(known)
@@ -111,7 +110,7 @@ mod tests {
     use crate::testing::{flush, put, realm};
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn the_log_is_not_cut_past_an_offered_snapshot() {
+    async fn log_is_not_truncated_past_an_offered_snapshot() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         let core = &realm.core;
@@ -127,21 +126,21 @@ mod tests {
         realm.shutdown().await.unwrap();
     }
 
-    /// Chains are known of the entries 10, 20 and 30.
+    /// Chain hashes are stored for entries 10, 20 and 30.
     #[test]
-    fn the_cut_leaves_enough_entries_and_not_too_many_bytes() {
+    fn truncation_respects_the_entry_and_size_limits() {
         for (entries_from, bytes_from, cut) in [
             (0, 0, None),
             (10, 0, None),
             (11, 0, Some(10)),
             (25, 0, Some(20)),
-            // The limit of bytes wins, though fewer entries stay than wanted.
+            // The size limit overrides the minimum entry count.
             (0, 5, Some(10)),
             (0, 11, Some(10)),
             (0, 12, Some(20)),
             (25, 5, Some(20)),
             (11, 25, Some(30)),
-            // The state of a later entry is not on disk yet.
+            // No later state has been flushed yet.
             (11, 40, Some(10)),
         ] {
             let keep = Keep { entries_from, bytes_from };

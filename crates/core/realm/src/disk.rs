@@ -1,7 +1,7 @@
-//! Free space on this node's disk, and the realm's response to a shortage.
+//! Monitors free disk space and restricts writes when it runs low.
 //!
-//! The log is cut shorter before the low-water mark is reached (`compaction.rs`). Below the mark, only
-//! instructions that free space are taken.
+//! The log is truncated more aggressively near the low-water mark (`compaction.rs`). Below the mark, only instructions
+//! that free space are accepted.
 
 use crate::cluster::Cluster;
 use althing_protocol::{Cause, Error, Result};
@@ -13,7 +13,7 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
-/// How long a leader that hands over asks callers to wait, in milliseconds.
+/// Retry delay suggested to callers during a leadership transfer, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
 
 /// The free space, as of the last poll.
@@ -33,17 +33,17 @@ impl Disk {
         self.free_bytes.load(Ordering::Relaxed) < bytes
     }
 
-    /// Whether the low-water mark is near.
+    /// Returns whether free space is below twice the low-water mark.
     pub(crate) fn is_short(&self) -> bool {
         self.is_below(self.low_water_bytes.saturating_mul(2))
     }
 
-    /// Whether less than the low-water mark is free.
+    /// Returns whether free space is below the low-water mark.
     pub(crate) fn is_low(&self) -> bool {
         self.is_below(self.low_water_bytes)
     }
 
-    /// Whether even instructions that free space are refused: they need some space first.
+    /// Returns whether the disk is too full even for instructions that free space, since they need some first.
     pub(crate) fn is_full(&self) -> bool {
         self.is_below(self.low_water_bytes / 4)
     }
@@ -66,8 +66,7 @@ impl Disk {
     }
 
     /// # Errors
-    /// `exhausted` while less than the low-water mark is free; `unavailable` instead if this node can hand the
-    /// leadership to another.
+    /// `exhausted` if free space is below the low-water mark, or `unavailable` if another node can take over as leader.
     pub(crate) fn check(&self, cluster: &Cluster) -> Result<()> {
         if !self.is_low() {
             return Ok(());
@@ -88,7 +87,7 @@ impl Disk {
         .because(Cause::DiskFull))
     }
 
-    /// Free space of the realm's file system, in bytes; none if the system does not say.
+    /// Returns the free bytes on the realm's file system, or `None` if unavailable.
     pub(crate) fn free_bytes(&self) -> Option<u64> {
         free_bytes(&self.dir)
     }
@@ -100,7 +99,7 @@ impl Disk {
     }
 }
 
-/// Free space of the file system under `dir`, in bytes; none if the system does not say.
+/// Returns the free bytes on the file system containing `dir`, or `None` if unavailable.
 pub(crate) fn free_bytes(dir: &Path) -> Option<u64> {
     let stat = rustix::fs::statvfs(dir).ok()?;
     Some(stat.f_bavail.saturating_mul(stat.f_frsize))
@@ -126,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_disk_becomes_short_then_low_then_full() {
+    fn free_space_thresholds_trigger_in_order() {
         let disk = Disk::new(PathBuf::new(), 100);
         let states = [200, 199, 100, 99, 25, 24].map(|free| {
             disk.update(free);

@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-/// The largest report, in bytes. An explanation that does not fit is left out.
+/// Maximum report size in bytes. The explanation is omitted if it does not fit.
 const EVIDENCE_BYTES_MAX: usize = 4 << 20;
 
 /// A report that this node's values differ from the checkpoint that the voters signed. The report
@@ -28,21 +28,21 @@ pub struct Divergence {
     pub vouched: ValuesShown,
     /// Keys of the voters that signed the checkpoint.
     pub signers: Vec<String>,
-    /// The first entry that differs. Absent until another node has been asked.
+    /// The first diverging entry. Absent until compared with another node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Beginning>,
-    /// A node that has the right values, and the same result for every entry. If there is one, no entry
-    /// made the difference: something else changed the state.
+    /// A node that matches the checkpoint and had the same result for every entry. If present, the state was changed by
+    /// something other than the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agrees_with: Option<String>,
 }
 
-/// The values of a checkpoint.
+/// The hashes in a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ValuesShown {
-    /// Chain over entries.
+    /// Entry chain hash.
     pub entry_chain: String,
-    /// Chain over results.
+    /// Result chain hash.
     pub result_chain: String,
     /// Hash of the state.
     pub state_hash: String,
@@ -55,23 +55,23 @@ pub struct Beginning {
     pub index: u64,
     /// Whether both nodes are known to agree right before this entry.
     pub is_first: bool,
-    /// The node that was asked.
+    /// The node used for the comparison.
     pub peer: String,
     /// This node's chains after the entry.
     pub own: ChainsShown,
     /// The other node's chains after the entry.
     pub theirs: ChainsShown,
-    /// What the entry did when this node ran it again. Absent if the node could not.
+    /// Trace from re-executing the entry on this node. Absent if that was not possible.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explanation: Option<serde_json::Value>,
 }
 
-/// The chains after an entry.
+/// The chain hashes after an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ChainsShown {
-    /// Chain over entries.
+    /// Entry chain hash.
     pub entry_chain: String,
-    /// Chain over results.
+    /// Result chain hash.
     pub result_chain: String,
 }
 
@@ -117,7 +117,7 @@ impl Divergence {
         Self { begins: Some(begins), ..self }
     }
 
-    /// Why the realm stops on this node.
+    /// Formats the message explaining why the realm halted on this node.
     pub fn reason(&self, dir: &Path) -> String {
         let Self { checkpoint, own, vouched, begins, agrees_with, .. } = self;
         let parts = [
@@ -174,7 +174,7 @@ impl Divergence {
     /// Removes the report from the realm directory `dir`, after a repair.
     ///
     /// # Errors
-    /// When it cannot be removed.
+    /// Fails if the file cannot be removed.
     pub fn forget(dir: &Path) -> Result<()> {
         let path = Self::path(dir);
         if_exists(fs::remove_file(&path)).map(drop).map_err(at(&path))
@@ -191,8 +191,8 @@ impl Realm {
         Divergence::read(&self.core.options.dir)
     }
 
-    /// Whether the realm stopped on this node because it differs from a signed checkpoint. The node still answers
-    /// questions about the divergence from other nodes and callers.
+    /// Returns whether the realm halted because this node diverged from a signed checkpoint. The node still serves
+    /// requests about the divergence.
     pub fn has_diverged(&self) -> bool {
         self.core.cluster.diverged.borrow().is_some()
     }
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn an_explanation_too_large_is_left_out() {
+    fn oversized_explanation_is_omitted() {
         let dir = tempfile::tempdir().unwrap();
         let huge = serde_json::json!("x".repeat(EVIDENCE_BYTES_MAX));
         found().beginning(&difference(), "node 2", Some(huge)).keep(dir.path()).unwrap();
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reason_names_what_differs_and_where() {
+    fn halt_message_includes_the_differing_hash_and_entry() {
         let dir = Path::new("/realm");
         let reason = found().reason(dir);
         assert!(reason.contains("at entry 32768 this node's state differs"), "{reason}");

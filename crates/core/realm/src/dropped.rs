@@ -1,4 +1,4 @@
-//! The records that apply has dropped. They wait in this node's state file until the trash has them.
+//! File records dropped by applied entries, queued in the local state file until they are moved to the trash.
 
 use crate::{Realm, View, halt::internal};
 use althing_machine::capsules::Dropped;
@@ -6,7 +6,7 @@ use althing_protocol::Result;
 use prost::Message;
 
 impl Realm {
-    /// The first entry from `index` on that dropped records when this node applied it, and these records. Blocks.
+    /// Returns the first entry at or after `index` that dropped records, along with those records. Blocks.
     pub fn dropped_from(&self, view: &View, index: u64) -> Result<Option<(u64, Dropped)>> {
         let Some((index, bytes)) = view.dropped_from(index).map_err(internal)? else {
             return Ok(None);

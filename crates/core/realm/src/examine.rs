@@ -1,4 +1,4 @@
-//! Collects the facts that `althing doctor` checks, from a running realm or from a realm's folder.
+//! Collects diagnostics for `althing doctor` from a running realm or its directory.
 
 use crate::{
     Fork, MemberShown, Realm, View, cluster, disk,
@@ -18,12 +18,12 @@ use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX, realm_id, v
 use althing_state::{Store, check_file};
 use std::path::{Path, PathBuf};
 
-/// The facts that a running and a stopped realm both have.
+/// Diagnostics available for both running and stopped realms.
 #[derive(Clone, Debug, Default)]
 pub struct Examined {
     /// The realm's folder.
     pub dir: PathBuf,
-    /// The number of the semantics in force.
+    /// The active semantics version.
     pub semantics: u32,
     /// How far the log's clock is ahead of this machine's clock.
     pub lead: Lead,
@@ -43,7 +43,7 @@ pub struct AtRest {
 }
 
 impl Realm {
-    /// As [`examine`](Self::examine), but leaves out the programs, and so takes no time. Blocks.
+    /// Fast version of [`examine`](Self::examine) that skips the programs. Blocks.
     pub fn examine_briefly(&self) -> Result<Examined> {
         let found = without_programs(&self.core.options.dir, &self.core.store.view())?;
         Ok(Examined { lead: self.clock_lead()?, ..found })
@@ -52,7 +52,7 @@ impl Realm {
     /// Reads and hashes each active image. Blocks.
     pub fn examine(&self) -> Result<Examined> {
         let core = &self.core;
-        // A node that has just joined lacks images for a moment.
+        // A newly joined node may still be fetching its images.
         let is_coming = |hash: &Hash| {
             core.execution.images.status(hash).state == ImageState::Compiling
                 && core.execution.images.nowhere() != Some(*hash)
@@ -64,10 +64,10 @@ impl Realm {
 }
 
 impl AtRest {
-    /// Opens the realm in `dir`, after a check of each page and each row of its state.
+    /// Verifies every page and row of the state, then opens the realm in `dir`.
     ///
     /// # Errors
-    /// The damage, with its remedy.
+    /// Returns a description of any corruption and how to fix it.
     pub fn open(dir: &Path) -> Result<Self> {
         let failed = |error: althing_state::StateError| Error::unavailable(error.to_string());
         check_file(&state_path(dir), &Default::default()).map_err(failed)?;
@@ -91,19 +91,19 @@ impl AtRest {
         let applied = self.view().applied().index;
         let is_new = applied == 0 || restored.is_some_and(|it| !it.is_empty());
         let log = self.dir.join("log");
-        // The first start makes the log.
+        // The log is only created on first start.
         if is_new && !log.join("wal").exists() {
             return Ok(0);
         }
         Ok(LogExtent::read(&log)?.last.saturating_sub(applied))
     }
 
-    /// As [`Realm::grant_list`].
+    /// Like [`Realm::grant_list`], but for a stopped realm.
     pub fn grant_list(&self) -> Result<Vec<(u64, v1::Grant)>> {
         self.machine.grant_list(&self.view()).map_err(internal)
     }
 
-    /// As [`Realm::examine`].
+    /// Like [`Realm::examine`], but for a stopped realm.
     ///
     /// # Errors
     /// When the state or the folder of images cannot be read.
@@ -113,7 +113,7 @@ impl AtRest {
         Ok(Examined { lead: log_clock::lead_at_rest(&self.store)?, ..found })
     }
 
-    /// The forks that the node knew of when it last ran.
+    /// Returns the forks recorded when the node last ran.
     pub fn forks(&self) -> Result<Vec<Fork>> {
         Ok(cluster::History::open(&self.dir)?.forks())
     }
@@ -124,12 +124,12 @@ impl AtRest {
         Ok(members.into_iter().filter(v1::Member::is_current).map(member).collect())
     }
 
-    /// As [`Realm::accept_clock`].
+    /// Like [`Realm::accept_clock`], but for a stopped realm.
     pub fn accept_clock(&self) -> Result<u64> {
         log_clock::accept(&self.store, log_clock::lead_at_rest(&self.store)?)
     }
 
-    /// The state.
+    /// Returns a view of the state on disk.
     pub fn view(&self) -> View {
         self.store.view()
     }
@@ -161,7 +161,7 @@ fn examine(
     Ok(found)
 }
 
-/// `Blobs::get` would move a damaged file aside, and a check changes nothing.
+/// Verifies a blob's hash without side effects. `Blobs::get` would quarantine a corrupt file.
 fn is_whole(blobs: &Blobs, hash: &Hash) -> bool {
     let read = blobs.part(hash, 0, IMAGE_BYTES_MAX + 1);
     read.is_ok_and(|found| found.is_some_and(|(_, bytes)| Hash::of(&bytes) == *hash))

@@ -1,4 +1,4 @@
-//! The means of running guests on this node: their images, their bytes, their logs, and the threads of queries.
+//! Resources for running guests: images, file contents, logs and query threads.
 
 use crate::{
     Guests, halt::outcome, images::NodeImages, logs::Logs, queries::Queries, supply::NodeContents,
@@ -11,7 +11,7 @@ use althing_state::View;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// A guest may wait for its image or for a capsule. This type treats both waits alike.
+/// Guest execution resources. Handles waits for images and for capsules uniformly.
 pub(crate) struct Execution {
     pub(crate) images: Arc<NodeImages>,
     pub(crate) logs: Logs,
@@ -30,22 +30,22 @@ impl Execution {
         Self { images, logs: Logs::default(), contents, queries, replays: Semaphore::new(1).into() }
     }
 
-    /// Names the image or the capsule that apply waits for, if any.
+    /// Returns the image or capsule that is blocking the apply thread, if any.
     pub(crate) fn waits_for(&self) -> Option<Unfit> {
         self.images
             .waits_for()
             .or_else(|| self.contents.waits.waits_for().map(Unfit::AwaitsContents))
     }
 
-    /// Refuses queries, and ends all waits. Apply and queries may wait for an image that no node has, and nothing
-    /// else would wake them. Entries that apply no longer runs stay in the log.
+    /// Rejects new queries and cancels all waits, which could otherwise block for ever on an unavailable image.
+    /// Unapplied entries remain in the log.
     pub(crate) fn close(&self) {
         self.queries.close();
         self.images.close();
         self.contents.waits.close();
     }
 
-    /// Lets only one replay run at a time.
+    /// Acquires the single replay permit, or returns `None` if a replay is running.
     pub(crate) fn begin_replay(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.replays).try_acquire_owned().ok()
     }

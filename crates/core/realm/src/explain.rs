@@ -26,24 +26,24 @@ use std::{
 };
 use tokio::{runtime::Handle, sync::oneshot};
 
-/// Entries that are read and run at a time, and their bytes.
+/// Maximum entries and bytes per replay batch.
 const PAGE_ENTRIES: u64 = 1_024;
 const PAGE_BYTES: usize = 8 << 20;
-/// Enough for the nested calls of one entry: a replay runs one entry at a time.
+/// Instance pool size. Only needs to cover one entry's nested calls, since replay is sequential.
 const INSTANCES: u32 = 16;
 
-/// What an entry did when it ran again.
+/// The trace from re-executing an entry.
 #[derive(Debug)]
 pub struct Explanation {
     /// The entry, with the result that this node recorded.
     pub item: LogEntry,
     /// Index of the state from which the replay started; 0 for genesis.
     pub replayed_from: u64,
-    /// The steps. None for the log's own entries.
+    /// The execution steps, or `None` for Raft-internal entries.
     pub explained: Option<Explained>,
 }
 
-/// Turns an explanation into the form that its reader needs. Runs on the thread of the replay.
+/// Converts an explanation to the caller's output format. Runs on the replay thread.
 pub type ShowExplanation<T> = fn(Explanation) -> Result<T>;
 
 impl Realm {
@@ -53,8 +53,8 @@ impl Realm {
     /// All entries in between run too, which may take long. Only one explanation runs at a time.
     ///
     /// # Errors
-    /// `not-found` for an entry that is not there; `exhausted` while another one is explained;
-    /// `unavailable` when the log does not reach back; `internal`, naming the entry, for a divergence.
+    /// `not-found` if the entry does not exist; `exhausted` if another replay is running; `unavailable` if required
+    /// entries were truncated; `internal`, with the entry's index, on a divergence.
     pub async fn explain<T: Send + 'static>(
         self: Arc<Self>,
         index: u64,
@@ -72,7 +72,7 @@ impl Realm {
         .await
     }
 
-    /// Runs the entries `wanted` again, and finds the grants under which their instructions ran.
+    /// Replays the `wanted` entries to find the grants that authorised their instructions.
     pub async fn grants_by_replay(
         self: Arc<Self>,
         wanted: BTreeSet<u64>,
@@ -119,18 +119,18 @@ impl Realm {
             )));
         }
         let (handle, (done, outcome)) = (Handle::current(), oneshot::channel());
-        // A thread of its own: guests need the stack, and a replay takes its time.
+        // Use a dedicated thread: guests need a large stack, and replays are slow.
         let explain = move || {
             let told = work(&self, &handle);
             drop(alone);
-            // The caller may have gone.
+            // The caller may have been cancelled.
             let _ = done.send(told);
         };
         spawn_thread("althing-explain", THREAD_STACK_BYTES, explain)?;
         outcome.await.map_err(internal)?
     }
 
-    /// The state from which a replay reaches entry `index`.
+    /// Chooses the starting state for replaying up to entry `index`.
     fn base_before(&self, index: u64, snapshot: Option<&str>) -> Result<Base> {
         let first = self.first_kept()?;
         let base = match snapshot {
@@ -159,7 +159,7 @@ struct Base {
 }
 
 impl Base {
-    /// The caller gives a name, never a path.
+    /// Looks up a snapshot by file name. Paths are rejected.
     fn named(dir: &Path, name: &str, before: u64) -> Result<Self> {
         ProgramId::new(name).map_err(|_| {
             Error::invalid(format!(
@@ -181,7 +181,7 @@ impl Base {
         Ok(Self { snapshot: Some(path), index })
     }
 
-    /// The newest snapshot before entry `before` from which the kept log continues, or else genesis.
+    /// Finds the latest snapshot before entry `before` that the retained log continues from. Falls back to genesis.
     fn nearest(dir: &Path, first: u64, before: u64, store: &Store) -> Self {
         let found = fs::read_dir(dir.join("snapshots")).into_iter().flatten().flatten();
         let usable = found.filter_map(|found| {
@@ -219,7 +219,7 @@ impl Drop for Scratch {
     }
 }
 
-/// A copy of the state, moved forward entry by entry.
+/// A scratch copy of the state that entries are replayed into.
 struct Replay {
     machine: Machine,
     tip: Tip,
@@ -324,7 +324,7 @@ impl Replay {
     }
 }
 
-/// Its signature was good when it was applied, and the log is checksummed.
+/// Wraps an entry as verified: its signature was checked when first applied, and the log is checksummed.
 fn at(index: u64, entry: &v1::Entry) -> EntryAt<'_> {
     EntryAt { index, entry, is_verified: true }
 }
@@ -333,7 +333,7 @@ fn cannot_run(index: u64, halt: &Halt) -> Error {
     Error::unavailable(format!("entry {index}: cannot be run again: {halt}"))
 }
 
-/// Loads images into a separate engine, so that a replay takes no instance from the pool of the apply thread.
+/// Loads images into a separate engine, so that replays do not use up the apply thread's instance pool.
 struct OwnImages {
     engine: Engine,
     blobs: Arc<Blobs>,
@@ -347,7 +347,7 @@ impl OwnImages {
         let options = EngineOptions {
             backend: engine.backend(),
             pooling: false,
-            // The same reservation gives the same native code, so the cache hits.
+            // Use the same memory reservation, so that cached native code can be reused.
             reservation: match engine.allocation() {
                 Allocation::Full => Reservation::Full,
                 Allocation::Small | Allocation::OnDemand => Reservation::Small,

@@ -13,15 +13,15 @@ pub(crate) struct Difference {
     pub(crate) is_first: bool,
     /// This node's chains after the entry.
     pub(crate) own: Fingerprint,
-    /// The other node's.
+    /// The peer's chain hashes after the entry.
     pub(crate) theirs: Fingerprint,
 }
 
 /// Binary search for the first entry of `range` after which the chains from `own` and `ask` differ. `None` if no
 /// difference is seen.
 ///
-/// Chains that differ once differ for ever. A node may lack the chains of old entries, and the search then goes on with
-/// later ones.
+/// Once diverged, chains never match again. If a node lacks the hashes for old entries, the search continues with later
+/// ones.
 ///
 /// # Errors
 /// The first error from `own` or `ask`.
@@ -70,7 +70,7 @@ mod tests {
     use futures::executor::block_on;
     use proptest::prelude::*;
 
-    /// A node that knows the chains of `first..=last`. Its result chain differs from `parts_at` on.
+    /// A mock node with chain hashes for `first..=last`. Its result chain diverges at `parts_at`.
     #[derive(Clone, Copy, Debug)]
     struct Node {
         first: u64,
@@ -102,7 +102,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn finds_the_first_difference_that_both_nodes_know(
+        fn finds_the_first_difference_in_the_overlapping_range(
             first in 0..300_u64,
             forgotten in [0..200_u64, 0..200_u64],
             length in 1..2_000_u64,

@@ -10,18 +10,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The state that apply and the flusher share.
+/// State shared between the apply and flusher threads.
 #[derive(Debug, Default)]
 struct Signals {
     has_work: bool,
     is_busy: bool,
     is_closed: bool,
     failed: Option<String>,
-    /// The number of held views of each generation.
+    /// Number of pinned views per generation.
     held: BTreeMap<u64, usize>,
 }
 
-/// A view that never expires, because writing a snapshot may take any time.
+/// A pinned view that never expires, because writing a snapshot can take arbitrarily long.
 pub(crate) struct HeldView<'a> {
     flusher: &'a FlusherHandle,
     pub(crate) view: View,
@@ -38,12 +38,12 @@ impl Drop for HeldView<'_> {
     }
 }
 
-/// The flusher as the rest of the realm sees it.
+/// Handle for controlling the flusher thread.
 #[derive(Debug, Default)]
 pub(crate) struct FlusherHandle {
     signals: Mutex<Signals>,
     changed: Condvar,
-    /// Shared by the snapshots that are being saved.
+    /// Read-locked while a snapshot is being saved.
     saving: RwLock<()>,
     is_requested: AtomicBool,
 }
@@ -55,10 +55,10 @@ impl FlusherHandle {
         self.changed.notify_all();
     }
 
-    /// Waits until all that was frozen is durable.
+    /// Waits until all frozen writes are durable.
     ///
     /// # Errors
-    /// Why flushing failed.
+    /// Returns the flush error, if any.
     pub(crate) fn wait_idle(&self) -> Result<(), String> {
         let mut signals = self.signals.lock();
         self.changed
@@ -66,11 +66,11 @@ impl FlusherHandle {
         signals.failed.clone().map_or(Ok(()), Err)
     }
 
-    /// This node's values at the checkpoint `index`, which apply has passed. They are recorded only after the state
-    /// has become durable, so they count as missing only once the flusher is idle.
+    /// Returns the local values for the already applied checkpoint `index`. They are recorded after the flush, so this
+    /// waits for the flusher before reporting them missing.
     ///
     /// # Errors
-    /// Why flushing or reading failed.
+    /// Fails if flushing or reading fails.
     pub(crate) fn checkpoint(
         &self,
         store: &Store,
@@ -90,7 +90,7 @@ impl FlusherHandle {
         HeldView { flusher: self, view, _saving: None }
     }
 
-    /// As [`hold`](Self::hold), for a snapshot or a backup. The log is not cut meanwhile.
+    /// Like [`hold`](Self::hold), but also pauses log truncation, for snapshots and backups.
     pub(crate) fn hold_to_save(&self, store: &Store) -> HeldView<'_> {
         let saving = self.saving.read();
         let mut held = self.hold(store);
@@ -106,7 +106,7 @@ impl FlusherHandle {
         drop(self.saving.write());
     }
 
-    /// Asks apply for a flush, because the log cannot be cut until the state is on disk.
+    /// Requests a flush from the apply thread, because the log cannot be truncated until the state is durable.
     pub(crate) fn request_flush(&self) {
         self.is_requested.store(true, Ordering::Relaxed);
     }
@@ -135,7 +135,7 @@ impl FlusherHandle {
         more
     }
 
-    /// Fails all waits.
+    /// Wakes all waiters with an error.
     pub(crate) fn fail(&self, reason: String) {
         self.signals.lock().failed = Some(reason);
         self.changed.notify_all();
@@ -148,7 +148,7 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
     let lifetime = Duration::from_millis(core.options.view_lifetime_ms);
     let mut generations = VecDeque::new();
     while core.flusher.next() {
-        // The table of kept images goes first, so it lists every image that the state on disk needs.
+        // Save the retained image table first, so that it covers every image that the durable state needs.
         let saved = core.execution.images.kept.save(&core.store);
         let flushed = saved
             .and_then(|()| flusher.flush())
@@ -187,7 +187,7 @@ mod tests {
     use std::thread;
 
     #[test]
-    fn a_checkpoint_that_is_durable_but_not_yet_recorded_is_waited_for() {
+    fn checkpoint_lookup_waits_for_the_flusher_to_record_it() {
         let dir = tempfile::tempdir().unwrap();
         let store =
             Store::create(&dir.path().join("state"), b"genesis", Writes::default()).unwrap();
@@ -196,7 +196,7 @@ mod tests {
         let flusher = FlusherHandle::default();
         assert_eq!(flusher.checkpoint(&store, values.index), Ok(None));
 
-        // This thread plays the flusher, between its flush and its record.
+        // Simulate a flusher that has flushed but not yet recorded the checkpoint.
         flusher.wake();
         assert!(flusher.next());
         thread::scope(|scope| {

@@ -1,5 +1,5 @@
-//! Programs as the node uses them: for operations, mounts and placement. No grant is checked. Functions that are not
-//! `async` may block.
+//! Node-internal access to programs, for operations, mounts and placement. Grants are not checked. Non-`async`
+//! functions may block.
 
 use crate::{ImageStatus, LoggedLine, Realm, blocking_with, cluster::distribute, halt::internal};
 use althing_protocol::{Hash, PublicKey, Result, v1};
@@ -8,12 +8,12 @@ use althing_state::View;
 use std::sync::Arc;
 
 impl Realm {
-    /// The images and the managers of `program`. None if the realm has no such program.
+    /// Returns `program`'s images and managers, or `None` if it does not exist.
     pub fn program(&self, view: &View, program: &str) -> Result<Option<v1::ProgramInfo>> {
         self.core.machine.program(view, program).map_err(internal)
     }
 
-    /// A compiled image. Waits for the compiler, but not for other nodes.
+    /// Returns a compiled image. Waits for compilation, but not for a fetch from other nodes.
     ///
     /// # Errors
     /// `not-found` if the image is not on this node. The node then fetches the image in the background.
@@ -31,37 +31,37 @@ impl Realm {
     /// Begins to compile an uploaded image on this node and all voters, and returns the progress.
     ///
     /// # Errors
-    /// `not-found` when the image was not uploaded, `exhausted` when too many images wait.
+    /// `not-found` if the image was not uploaded; `exhausted` if the compile queue is full.
     pub async fn prepare_image(&self, hash: Hash) -> Result<ImageStatus> {
         let status =
             blocking_with(&self.core.execution.images, move |it| it.prepare(&hash)).await?;
         if self.observes() {
             return Ok(status);
         }
-        // The leader compiles the image for `sys/stage`.
+        // Include the leader, which needs the compiled image for `sys/stage`.
         let also = [self.me(), self.standing()?.leader.unwrap_or(self.me())];
         Ok(ImageStatus { members: distribute(&self.core, &hash, &also).await?, ..status })
     }
 
-    /// The JSON in which an image describes itself, if it has any.
+    /// Returns the JSON description embedded in an image, if any.
     ///
     /// # Errors
-    /// `unavailable` while the image is on other nodes only.
+    /// `unavailable` until the image has been fetched from other nodes.
     pub fn image_description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
         self.core.execution.images.description(hash)
     }
 
-    /// The lines with a number above `after` that `program` logged on this node, oldest first.
+    /// Returns `program`'s local log lines numbered above `after`, oldest first.
     pub fn program_logs(&self, program: &str, after: u64, limit: usize) -> Vec<LoggedLine> {
         self.core.execution.logs.read(program, after, limit)
     }
 
-    /// As [`program_logs`](Self::program_logs), for one actor since its spawn.
+    /// Like [`program_logs`](Self::program_logs), but for one actor since it was spawned.
     pub fn actor_logs(&self, actor: &v1::ActorInfo, after: u64, limit: usize) -> Vec<LoggedLine> {
         self.core.execution.logs.read_actor(actor, after, limit)
     }
 
-    /// As [`run_guest`](Self::run_guest), without blocking.
+    /// Async version of [`run_guest`](Self::run_guest).
     pub async fn run_guest_async<T: Send + 'static>(
         &self,
         work: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
@@ -69,10 +69,10 @@ impl Realm {
         self.core.execution.queries.run(work).await
     }
 
-    /// Runs `work` on a thread of the queries, which has the stack that a guest needs.
+    /// Runs `work` on a query thread, whose stack is large enough for guests.
     ///
     /// # Errors
-    /// Those of `work`; `exhausted` when too many queries wait.
+    /// Any error from `work`, or `exhausted` if the query queue is full.
     pub fn run_guest<T: Send + 'static>(
         &self,
         work: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
@@ -80,8 +80,8 @@ impl Realm {
         futures::executor::block_on(self.core.execution.queries.run(work))
     }
 
-    /// Runs a query of `caller` on the calling thread, which must be one of [`run_guest`](Self::run_guest). `method`
-    /// names the contract and its query. Returns the answer and the fuel.
+    /// Runs the contract query `method` as `caller`, returning the output and the fuel used. Must be called within
+    /// [`run_guest`](Self::run_guest).
     pub fn query_as(
         &self,
         view: View,
@@ -93,10 +93,10 @@ impl Realm {
         self.core.execution.query(&self.core.machine, view, caller, method, args, deadline)
     }
 
-    /// The answer of a contract to a query of this node.
+    /// Runs a contract query with this node as the caller.
     ///
     /// # Errors
-    /// Those of `query:program.query.v1`.
+    /// Same as `query:program.query.v1`.
     pub fn query(&self, view: &View, program: &str, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         let core = Arc::clone(&self.core);
         let view = view.clone();

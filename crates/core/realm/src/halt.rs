@@ -1,22 +1,22 @@
-//! Why a realm stopped, if it did.
+//! Records why a realm stopped.
 
 use althing_machine::Fault;
 use althing_protocol::{Error, Result};
 use std::sync::OnceLock;
 
-/// The reason for the stop. Set once, by the first thread or task that cannot go on.
+/// Why the realm stopped. Set once, by the first thread or task to fail.
 #[derive(Debug, Default)]
 pub(crate) struct StopReason(OnceLock<String>);
 
 impl StopReason {
-    /// Stops the realm. The first reason stays: all others are consequences.
+    /// Stops the realm. Only the first reason is kept, since later failures result from it.
     pub(crate) fn set(&self, reason: impl Into<String>) {
         let reason = reason.into();
         tracing::error!(%reason, "the realm is stopping");
         let _ = self.0.set(reason);
     }
 
-    /// As `set`, for an intended stop: logs no error.
+    /// Like `set`, but for an intentional stop, so no error is logged.
     pub(crate) fn end(&self, reason: impl Into<String>) {
         let reason = reason.into();
         tracing::info!(%reason, "the realm is shutting down on this node");
@@ -43,7 +43,7 @@ pub(crate) fn internal(error: impl std::fmt::Display) -> Error {
     Error::internal(error.to_string())
 }
 
-/// Passes a refusal on to the caller, and reports a failure of this node as `internal`.
+/// Converts a fault to an error: rejections pass through, and node failures become `internal`.
 pub(crate) fn outcome(fault: Fault) -> Error {
     match fault {
         Fault::Outcome(error) => error,

@@ -1,4 +1,4 @@
-//! Keeps a realm within its bounds: the queue, the disk, the length of the log.
+//! Periodic maintenance that bounds disk usage and log size.
 
 use crate::{
     Opening, blocking, compaction::compact, halt::internal, realm::Core, replica::RealmLog,
@@ -18,11 +18,10 @@ use std::{
 const TICK: Duration = Duration::from_secs(1);
 /// How often to scan for unused files: blobs and partial snapshots.
 const FILES_TICK: Duration = Duration::from_secs(3_600);
-/// A blob that no owner holds is removed at this age. Until then, its uploader may still stage it. Staging resets the
-/// age.
+/// Age at which unreferenced blobs are deleted, leaving the uploader time to stage them. Staging resets the age.
 const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
 
-/// Runs until it is aborted.
+/// Runs periodic maintenance until aborted.
 pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
     if let Err(error) = crate::compaction::note_new_beginning(&core, &log).await {
         tracing::warn!(%error, "`althing log verify` cannot run until the log is compacted again");
@@ -47,14 +46,14 @@ pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
 }
 
 impl Opening {
-    /// The store of blobs. If a crate keeps blobs there, the crate calls [`Blobs::add_owner`] now:
-    /// the realm removes no blob before [`Opening::finish`].
+    /// Returns the blob store. Its users must call [`Blobs::add_owner`] before [`Opening::finish`], which starts
+    /// garbage collection.
     pub fn blobs(&self) -> &Arc<Blobs> {
         &self.core.blobs
     }
 }
 
-/// Removes abandoned partial snapshots, and old blobs that no owner holds. The log begins with entry `first_kept`.
+/// Deletes abandoned partial snapshots and old unreferenced blobs. `first_kept` is the log's first index.
 async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
     let remove = move || {
         let discarded = match core.cluster.receiving.try_lock() {
@@ -73,7 +72,7 @@ async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
     blocking(remove).await
 }
 
-/// The images that programs of `view` run, have staged, or keep to be rolled back to.
+/// Returns the active, staged and rollback images of all programs in `view`.
 pub(crate) fn images_in_use(machine: &Machine, view: &View) -> Result<BTreeSet<Hash>> {
     let images = machine.images_in_use(view).map_err(internal)?;
     images.iter().map(|image| Hash::try_from(image.as_slice())).collect()

@@ -1,5 +1,5 @@
-//! The file `id` names the realm of a directory. It exposes a state file of another realm before the log is replayed
-//! into that state.
+//! The `id` file records which realm a directory belongs to, so that a foreign state file is detected before the log is
+//! replayed into it.
 
 use crate::disk::write_whole;
 use althing_protocol::{Error, RealmId, Result};

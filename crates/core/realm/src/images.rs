@@ -32,13 +32,13 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// The most images that may wait to be fetched or compiled.
+/// Maximum number of images queued for fetching or compilation.
 const WAITING_MAX: usize = 64;
 
-/// The result of loading an image. The inner error is the sandbox's refusal, the same on every node.
+/// The result of loading an image. The inner error is a deterministic rejection by the sandbox.
 type Loaded = Result<Result<Arc<Image>>, Halt>;
 
-/// The images of this node.
+/// Fetches, compiles and caches this node's images.
 pub(crate) struct NodeImages {
     blobs: Arc<Blobs>,
     pub(crate) engine: Engine,
@@ -58,16 +58,17 @@ crate::prove_send_sync! { NodeImages {
 /// The state of an image on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImageStatus {
-    /// This node's progress with the image.
+    /// The image's preparation stage on this node.
     pub state: ImageState,
-    /// Number of functions that are compiled.
+    /// Number of functions compiled so far.
     pub functions_done: u32,
     /// Number of functions in the image. 0 until the node begins to compile.
     pub functions_total: u32,
     /// Why the image was refused, or why this node could not compile it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// From `image.prepare`: each member's progress, until this node, the leader and most voters are ready.
+    /// Each member's progress. Returned by `image.prepare` until this node, the leader and a majority of voters are
+    /// ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<String>,
 }
@@ -109,13 +110,13 @@ impl NodeImages {
         image_cache.first = first;
         drop(image_cache);
         self.blobs.add_owner("images", Arc::<Self>::downgrade(self));
-        // Starting an image runs its guest, so the compiler needs the stack of a guest.
+        // Initialising an image runs guest code, so the compiler thread needs a guest-sized stack.
         self.spawn("althing-compile", THREAD_STACK_BYTES, Self::compile_all)?;
         self.spawn("althing-fetch", 2 << 20, |images| images.fetch_all(Lane::Apply))?;
         self.spawn("althing-prefetch", 2 << 20, |images| images.fetch_all(Lane::Background))
     }
 
-    /// Shutdown does not wait for the thread: its work is either on disk by then, or is redone later.
+    /// Spawns a detached thread. Shutdown need not wait for it, because unsaved work is redone later.
     fn spawn(self: &Arc<Self>, name: &str, stack_bytes: usize, run: fn(&Self)) -> Result<()> {
         let images = Arc::clone(self);
         spawn_thread(name, stack_bytes, move || run(&images)).map(drop)
@@ -126,7 +127,7 @@ impl NodeImages {
         self.source.set(source).ok();
     }
 
-    /// Names the image that apply waits for, if any.
+    /// Returns the image that is blocking the apply thread, if any.
     pub(crate) fn waits_for(&self) -> Option<Unfit> {
         let image_cache = self.image_cache.lock();
         let hash = image_cache.waits_for?;
@@ -134,7 +135,7 @@ impl NodeImages {
         Some(if is_absent { Unfit::AwaitsImage(hash) } else { Unfit::Compiling(hash) })
     }
 
-    /// The image that apply waits for, if no node that answers has it.
+    /// Returns the image blocking the apply thread if no reachable node has it.
     pub(crate) fn nowhere(&self) -> Option<Hash> {
         let image_cache = self.image_cache.lock();
         image_cache.waits_for.filter(|_| image_cache.is_nowhere)
@@ -146,24 +147,24 @@ impl NodeImages {
         self.image_cache.lock().ready.remove(hash);
     }
 
-    /// Stops compiling after the current image, and ends all waits for images.
+    /// Stops compiling after the current image, and wakes all waiters.
     pub(crate) fn close(&self) {
         self.image_cache.lock().is_closed = true;
         self.changed.notify_all();
     }
 
-    /// Images in memory, and those that wait or are compiled.
+    /// Returns the number of loaded images and of pending compile jobs.
     pub(crate) fn counts(&self) -> (usize, usize) {
         let image_cache = self.image_cache.lock();
         (image_cache.ready.len(), image_cache.jobs.len())
     }
 
-    /// Images that ran when the realm was opened and are not prepared yet.
+    /// Returns how many of the images active at startup are not yet prepared.
     pub(crate) fn unprepared(&self) -> usize {
         self.image_cache.lock().first.len()
     }
 
-    /// Whether the bytes are here.
+    /// Returns whether the image's blob is stored locally.
     fn is_present(&self, hash: &Hash) -> bool {
         self.blobs.size(hash).is_ok_and(|size| size.is_some())
     }
@@ -209,7 +210,7 @@ impl NodeImages {
     /// Starts preparing an image, unless that is already in progress.
     ///
     /// # Errors
-    /// `not-found` when it was not uploaded, `exhausted` when too many wait.
+    /// `not-found` if the image was not uploaded; `exhausted` if the queue is full.
     pub(crate) fn prepare(&self, hash: &Hash) -> Result<ImageStatus> {
         self.check_present(hash)?;
         self.prepare_from_anywhere(hash)
@@ -218,7 +219,7 @@ impl NodeImages {
     /// As `prepare`, but fetches a missing image from another node.
     ///
     /// # Errors
-    /// `exhausted` when too many wait.
+    /// `exhausted` if the queue is full.
     pub(crate) fn prepare_from_anywhere(&self, hash: &Hash) -> Result<ImageStatus> {
         if self.find(hash).is_none() {
             self.enqueue(hash, false)?;
@@ -226,10 +227,10 @@ impl NodeImages {
         Ok(self.status(hash))
     }
 
-    /// An image that is on this node. Waits until it is compiled.
+    /// Returns a locally stored image, waiting for compilation if needed.
     ///
     /// # Errors
-    /// `not-found` when it was not uploaded, or the sandbox's refusal.
+    /// `not-found` if the image was not uploaded, or the sandbox's rejection.
     pub(crate) fn here(&self, hash: &Hash) -> Result<Arc<Image>> {
         if self.find(hash).is_none() {
             self.check_present(hash)?;
@@ -249,7 +250,7 @@ impl NodeImages {
         }
     }
 
-    /// The image, or its refusal, if it is known.
+    /// Returns the cached image or rejection, if any.
     fn find(&self, hash: &Hash) -> Option<Result<Arc<Image>>> {
         let image_cache = self.image_cache.lock();
         if let Some(image) = image_cache.ready.get(hash) {
@@ -261,7 +262,7 @@ impl NodeImages {
         }
     }
 
-    /// Waits until the image is compiled. `is_urgent` means that apply waits for it.
+    /// Waits until the image is compiled. `is_urgent` means that it blocks the apply thread.
     fn load(&self, hash: &Hash, is_urgent: bool) -> Loaded {
         if let Some(found) = self.find(hash) {
             return Ok(found);
@@ -286,13 +287,13 @@ impl NodeImages {
             .unwrap_or_else(|| Err(Halt::new(format!("image {hash}: the realm is shutting down"))))
     }
 
-    /// Finds or queues the job that compiles `hash`. An urgent job outlives a failed fetch: the fetching thread reads
-    /// `waits_for` under the same lock before it ends a job.
+    /// Finds or queues the compile job for `hash`. Urgent jobs survive a failed fetch, because the fetch thread checks
+    /// `waits_for` under the same lock before failing a job.
     fn enqueue(&self, hash: &Hash, is_urgent: bool) -> Result<Arc<Job>> {
         let mut image_cache = self.image_cache.lock();
         if is_urgent {
             image_cache.waits_for = Some(*hash);
-            // If the image is absent, it changes its lane now.
+            // Wake the fetch threads: a missing image now moves to the priority lane.
             self.changed.notify_all();
         }
         if let Some(job) = image_cache.jobs.get(hash) {
@@ -320,7 +321,7 @@ impl NodeImages {
         Ok(job)
     }
 
-    /// Waits until `find` finds work in the cache. `None` when the realm ends.
+    /// Blocks until `find` returns work. Returns `None` on shutdown.
     fn wait_for<T>(&self, find: impl Fn(&mut ImageCache) -> Option<T>) -> Option<T> {
         let mut image_cache = self.image_cache.lock();
         while !image_cache.is_closed {
@@ -337,7 +338,7 @@ fn missing(hash: &Hash, why: &str) -> Halt {
     Halt::new(format!("image {hash}: missing on this node{why}; upload it again, then restart"))
 }
 
-/// The bytes of an image that was compiled a moment ago.
+/// Reads the component bytes of a just-compiled image.
 pub(crate) fn component(blobs: &Blobs, hash: &Hash) -> Result<Vec<u8>, Halt> {
     let bytes = blobs.get(hash).map_err(|error| Halt::new(format!("image {hash}: {error}")))?;
     bytes.ok_or_else(|| missing(hash, ""))

@@ -1,4 +1,4 @@
-//! The jobs of single authors, and the offers of workers. These reads check no grant.
+//! Queries for an author's jobs and for worker offers. Grants are not checked.
 //!
 //! A realm at semantics 1 has no jobs, so its counts and lists are empty.
 
@@ -15,9 +15,9 @@ use althing_protocol::{
 use althing_state::{Order, View};
 use std::collections::BTreeMap;
 
-/// Jobs that are read at once.
+/// Number of jobs per read.
 const PAGE_JOBS: usize = 1_000;
-/// The state with the most jobs comes last, because a search ends once it has found all jobs.
+/// The open job states, most common last, because the search stops once all jobs are found.
 const OPEN: [JobState; 4] =
     [JobState::Running, JobState::Delayed, JobState::Blocked, JobState::Queued];
 
@@ -25,7 +25,7 @@ impl Realm {
     /// The number of open jobs of each author. The cost does not depend on the number of jobs.
     ///
     /// # Errors
-    /// `unavailable` if the node cannot have the newest state.
+    /// `unavailable` if a linearizable read is not possible.
     pub async fn open_job_counts(&self) -> Result<BTreeMap<PublicKey, u64>> {
         read(self.view(Freshness::Linearizable).await?, counts).await
     }
@@ -36,7 +36,7 @@ impl Realm {
         read(view, move |tables| ids(tables, &author)).await
     }
 
-    /// The offers of all workers in `view`, each with whether its worker is away.
+    /// Returns each worker's offer and whether the worker is offline.
     pub async fn job_offers(&self, view: View) -> Result<Vec<(v1::JobOffer, bool)>> {
         let now_us = self.log_now_us().max(view.applied().timestamp_us);
         let offer = move |worker: v1::JobWorker| {
@@ -46,10 +46,10 @@ impl Realm {
         read(view, move |tables| Ok(tables.workers()?.into_iter().map(offer).collect())).await
     }
 
-    /// Whether `key` asked for the job `id`.
+    /// Returns whether `key` submitted job `id`.
     ///
     /// # Errors
-    /// `not-found` if this node knows no such job.
+    /// `not-found` if the job is not in the local state.
     pub async fn is_job_of(&self, key: PublicKey, id: u64) -> Result<bool> {
         let view = self.view(Freshness::Local).await?;
         self.check_switched("jobs", &view).await?;
@@ -57,7 +57,7 @@ impl Realm {
     }
 }
 
-/// Runs `work` off the reactor.
+/// Runs `work` on a blocking thread.
 async fn read<T: Send + 'static>(
     view: View,
     work: impl FnOnce(&JobTables<'_>) -> Result<T, Fault> + Send + 'static,
@@ -75,7 +75,7 @@ fn counts(tables: &JobTables<'_>) -> Result<BTreeMap<PublicKey, u64>, Fault> {
     Ok(counts)
 }
 
-/// No index has all open jobs of an author, so this function walks the open jobs of the realm.
+/// Lists `author`'s open jobs by scanning all open jobs, since there is no per-author index.
 fn ids(tables: &JobTables<'_>, author: &PublicKey) -> Result<Vec<u64>, Fault> {
     let count = counts(tables)?.get(author).copied().unwrap_or(0);
     let mut ids = Vec::new();

@@ -1,4 +1,4 @@
-//! Keys of `sys` in a view, for features that keep their records there. These functions read the disk.
+//! Helpers for reading the `sys` keyspace, where features store their records. All of them read from disk.
 
 use crate::halt::internal;
 use althing_machine::sys::decode_pair;
@@ -6,17 +6,17 @@ use althing_protocol::{Result, SYS, limits};
 use althing_state::{Key, View};
 use std::ops::{Bound, ControlFlow};
 
-/// Keys and values that are read at once, in bytes.
+/// Maximum bytes per scan page.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 
-/// A value, and the entry that wrote it.
+/// A stored value and its revisions.
 #[derive(Clone, Debug)]
 pub struct Stored {
-    /// The bytes.
+    /// The value.
     pub value: Vec<u8>,
-    /// Index of the entry.
+    /// Index of the entry that last modified the key.
     pub modify: u64,
-    /// Index of the entry that made the key.
+    /// Index of the entry that created the key.
     pub create: u64,
 }
 
@@ -31,14 +31,14 @@ pub fn get(view: &View, key: &str) -> Result<Option<Stored>> {
     found.map(|value| stored(&value)).transpose()
 }
 
-/// The first key from `start` on that begins with `prefix`. For a reader that skips ahead, this is cheaper than
-/// [`each`].
+/// Returns the first key with `prefix` at or after `start`. Cheaper than [`each`] for seeking.
 pub fn first(view: &View, prefix: &str, start: &[u8]) -> Result<Option<Vec<u8>>> {
     let page = view.scan(SYS, Bound::Included(start), prefix.as_bytes(), 1, usize::MAX);
     Ok(page.map_err(internal)?.pairs.pop().map(|(key, _)| key))
 }
 
-/// The keys that begin with `prefix`, without the prefix, and their values. Only for keys that a limit or the owner bounds.
+/// Returns all pairs under `prefix`, with the prefix stripped. Only use this where the key count is bounded by a limit
+/// or by the owner.
 pub fn below(view: &View, prefix: &str) -> Result<Vec<(String, Stored)>> {
     let mut all = Vec::new();
     each(view, prefix, None, |key, stored| {
@@ -48,12 +48,12 @@ pub fn below(view: &View, prefix: &str) -> Result<Vec<(String, Stored)>> {
     Ok(all)
 }
 
-/// The entry that wrote `key`. 0 if there is no such key.
+/// Returns the index of the entry that last wrote `key`, or 0 if the key does not exist.
 pub fn revision(view: &View, key: &str) -> Result<u64> {
     Ok(get(view, key)?.map_or(0, |stored| stored.modify))
 }
 
-/// Hands the keys that begin with `prefix` to `take`, in order, from `start` on, until it breaks.
+/// Calls `take` for each key under `prefix`, in order from `start`, until it breaks.
 pub fn each(
     view: &View,
     prefix: &str,

@@ -1,4 +1,4 @@
-//! One running realm on one node.
+//! Runs a realm on one node.
 //!
 //! ```text
 //!   submit ──> intake ───────> proposer ──> log ──> apply thread ──> waiters
@@ -8,9 +8,9 @@
 //!                                                    flusher thread: one sorted transaction
 //! ```
 //!
-//! The intake runs the checks of apply on the current state, and proposes no envelope that fails them. The verdict of
-//! apply is final. Slow work stays off the reactor: the intake checks large groups on a blocking thread, and apply
-//! (guests) and the flusher (disk) have threads of their own.
+//! The intake pre-validates envelopes against the current state and only proposes those that pass. The same checks run
+//! authoritatively at apply time. Slow work stays off the async runtime: large batches are verified on a blocking
+//! thread, and applying (guests) and flushing (disk) have dedicated threads.
 
 pub mod access;
 mod apply;

@@ -1,7 +1,6 @@
-//! A light observer runs no entries. It receives their results, and stores only the configured keys.
+//! Light observers, which receive results instead of executing entries, and store only the configured keys.
 //!
-//! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
-//! programs can still compare the results.
+//! The voters sign the result chain, so a machine too small to run programs can still verify the results.
 
 use crate::{FetchResults, LogEntry, changed_keys, halt::internal, supply::NodeContents};
 use althing_machine::{
@@ -14,16 +13,16 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::OnceLock};
 
-/// Key of the store's local table: the prefixes of a light observer, with zeros between them.
+/// Local metadata key for a light observer's prefixes, separated by zero bytes.
 const LIGHT: &str = "light";
-/// Key of the store's local table: why a full observer became a light one.
+/// Local metadata key for the reason why a full observer fell back to light mode.
 const WENT_LIGHT: &str = "went light";
-/// The keys that such an observer goes on keeping.
+/// Prefix retained by an observer that fell back to light mode.
 const ALL_PATHS: &[u8] = b"/";
 
-/// The parts that only an observer has. On a member, both stay empty.
+/// Observer-only state. Empty on members.
 pub(crate) struct Observer {
-    /// Set if no entry runs here. A full observer becomes a light one if it lacks the realm keys, and never goes back.
+    /// Set in light mode. A full observer switches to it permanently if it lacks the realm keys.
     light: OnceLock<Light>,
     /// Fetches the results that the observer has not received.
     pub(crate) fetch_results: OnceLock<FetchResults>,
@@ -39,7 +38,7 @@ impl Observer {
         self.light.get()
     }
 
-    /// From entry `index` on, this observer runs no entry: it cannot get the realm keys.
+    /// Switches to light mode from entry `index`, because the realm keys are unavailable.
     pub(crate) fn go_light(
         &self,
         store: &Store,
@@ -56,7 +55,8 @@ impl Observer {
         Ok(self.light.get_or_init(|| Light::because(reason)))
     }
 
-    /// Results come before their entries. They are missing after a crash, and when the observer has just gone light.
+    /// Returns an entry's result. It normally arrives before the entry, but must be fetched after a crash or a switch
+    /// to light mode.
     pub(crate) fn result(
         &self,
         light: &Light,
@@ -81,16 +81,17 @@ impl Observer {
 /// The keys that a light observer keeps, and the results that it has received.
 pub(crate) struct Light {
     pub(crate) prefixes: Vec<Vec<u8>>,
-    /// Set if the observer was meant to run entries.
+    /// Why the observer fell back to light mode. `None` if it was configured that way.
     pub(crate) reason: Option<String>,
     told: Mutex<BTreeMap<u64, Vec<u8>>>,
 }
 
 impl Light {
-    /// None for a node that runs entries. `wanted` has the prefixes of the configuration.
+    /// Loads the light-mode state, or returns `None` if this node executes entries. `wanted` holds the configured
+    /// prefixes.
     ///
     /// # Errors
-    /// `conflict` when the state is a light observer's, and `wanted` differs from its prefixes.
+    /// `conflict` if the state was built in light mode with prefixes other than `wanted`.
     pub(crate) fn open(store: &Store, wanted: Option<Vec<Vec<u8>>>) -> Result<Option<Self>> {
         if let Some(reason) = store.meta_get(WENT_LIGHT).map_err(internal)? {
             return Ok(Some(Self::because(String::from_utf8_lossy(&reason).into())));
@@ -103,7 +104,7 @@ impl Light {
         Self { prefixes: vec![ALL_PATHS.into()], reason: Some(reason), told: Mutex::default() }
     }
 
-    /// Takes the results out of records, before the log has their entries.
+    /// Extracts and buffers the results in `records` before their entries are appended.
     pub(crate) fn told(&self, records: &mut [v1::LogRecord]) {
         let mut told = self.told.lock();
         for record in records {
@@ -113,7 +114,7 @@ impl Light {
         }
     }
 
-    /// Whether a key of a snapshot is to be kept.
+    /// Returns whether a snapshot key should be retained.
     pub(crate) fn keeps_stored(&self, key: &Key) -> bool {
         key.keyspace() == SYS && self.keeps(key.key())
     }
@@ -125,7 +126,7 @@ impl Light {
     /// Derives the writes of an entry from the result that a member sent.
     ///
     /// # Errors
-    /// When the result says that an author did something which the author did not sign.
+    /// Fails if the result attributes an action to an author without a valid signature.
     pub(crate) fn apply(
         &self,
         view: &View,
@@ -174,7 +175,7 @@ impl Light {
 
     fn take(&self, index: u64) -> Option<Vec<u8>> {
         let mut told = self.told.lock();
-        // Apply never asks for an earlier result.
+        // Discard earlier results, since entries are applied in order.
         while told.first_key_value().is_some_and(|(first, _)| *first < index) {
             told.pop_first();
         }
@@ -182,10 +183,10 @@ impl Light {
     }
 }
 
-/// Notes in the state that it is a light observer's. Keys that were left out once do not come back by themselves.
+/// Persists the light-mode prefixes, because keys that were skipped are never backfilled.
 ///
 /// # Errors
-/// `conflict` when the state is a light observer's, and `wanted` differs from its prefixes.
+/// `conflict` if the state was built in light mode with prefixes other than `wanted`.
 fn settle(store: &Store, wanted: Option<&[Vec<u8>]>) -> Result<()> {
     let kept = store.meta_get(LIGHT).map_err(internal)?.filter(|kept| !kept.is_empty());
     let wanted = wanted.map(|prefixes| prefixes.join(&0));

@@ -1,9 +1,8 @@
-//! The log's clock: the time of entries, which never goes back.
+//! The monotonic clock used for entry timestamps.
 //!
-//! A machine's clock may go back: a board without a battery starts in the past, and people correct clocks
-//! that were ahead. Then the log's clock goes on from the time of its last entry, as fast as time passes.
-//! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
-//! had caught up.
+//! The system clock can move backwards: a board without a battery boots in the past, and fast clocks get corrected. The
+//! log clock then keeps advancing in real time from the last entry. If it paused instead, timers would not fire and
+//! grants would not expire until the system clock caught up.
 
 use crate::{AgeClock, Realm, halt::internal, intake::now_us, trusted_clock};
 use althing_protocol::{Error, Result};
@@ -11,23 +10,23 @@ use althing_state::Store;
 use parking_lot::Mutex;
 use std::time::Instant;
 
-/// Entries are applied a little after their timestamp, so a lead up to this is ignored. In microseconds.
+/// Offsets up to this many microseconds are ignored, because entries are applied slightly after their timestamp.
 const LAG_US_MAX: u64 = 5_000_000;
 /// The earliest plausible time: 1 January 2026. A board without a clock battery starts in 1970.
 pub const CLOCK_US_MIN: u64 = 1_767_225_600_000_000;
-/// If the log's clock leads by more, one of the two clocks is wrong or was wrong.
+/// If the log clock is further ahead of the system clock than this, one of them is or was wrong.
 const LEAD_US_MAX: u64 = 60_000_000;
-/// The name of [`Lead::accepted_us`] among the node's own values.
+/// Local metadata key for [`Lead::accepted_us`].
 const ACCEPTED: &str = "clock lead";
 
 /// How far the log's clock is ahead of this machine's clock.
 ///
-/// A node cannot tell whether its clock is behind now, or whether a leader's clock was ahead once. A person can.
+/// Only the operator can tell whether the local clock is slow or a past leader's clock was fast.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lead {
-    /// The lead now, in microseconds.
+    /// Current offset in microseconds.
     pub us: u64,
-    /// The lead at the time when a person said that this machine's clock is right.
+    /// The offset when the operator last confirmed that the system clock is correct.
     pub accepted_us: u64,
 }
 
@@ -44,20 +43,19 @@ impl Realm {
         self.core.clock.now_us()
     }
 
-    /// The lead of the log's clock. Reads the disk.
+    /// Returns how far the log clock is ahead of the system clock. Reads from disk.
     pub fn clock_lead(&self) -> Result<Lead> {
         Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
     }
 
-    /// A lower bound on the current time: the earlier of the log's clock and the trusted part of this machine's. Work
-    /// that deletes data by age uses it, because one machine's clock may jump ahead. After a start, it lags until the
-    /// next entry.
+    /// Returns a lower bound on the current time: the earlier of the log clock and the trusted system time. Used for
+    /// age-based deletion, because a system clock may jump ahead. After a restart, it lags until the next entry.
     pub fn earliest_now_us(&self) -> u64 {
         let trusted_us = self.core.trusted_clock.now_us(&self.core.cluster.other_clocks_us());
         self.core.clock.0.lock().now_us().min(trusted_us)
     }
 
-    /// As [`earliest_now_us`](Self::earliest_now_us), for data whose age counts from a known entry.
+    /// Like [`earliest_now_us`](Self::earliest_now_us), but for data whose age is measured from a known entry.
     pub fn age_clock(&self) -> AgeClock {
         let log_us = self.core.clock.0.lock().now_us();
         self.core.trusted_clock.age_clock(&self.core.cluster.other_clocks_us(), log_us)
@@ -74,7 +72,7 @@ impl Realm {
     }
 }
 
-/// The log's clock stands still while its node is stopped.
+/// Returns the clock offset for a stopped node, whose log clock is frozen at the last entry.
 pub(crate) fn lead_at_rest(store: &Store) -> Result<Lead> {
     let us = LogClock::new(store.view().applied().timestamp_us).ahead_us();
     Ok(Lead { us, accepted_us: accepted_us(store)? })
@@ -130,7 +128,7 @@ impl LogClock {
         self.0.lock().now_us().max(us)
     }
 
-    /// An entry of this time was applied.
+    /// Advances the clock to an applied entry's timestamp, if that is later.
     pub(crate) fn saw(&self, entry_us: u64) {
         let mut last = self.0.lock();
         if entry_us > last.now_us() {
@@ -138,7 +136,7 @@ impl LogClock {
         }
     }
 
-    /// The lead over the machine's clock, in microseconds. 0 for a lead within `LAG_US_MAX`.
+    /// Returns the microseconds by which this clock is ahead of the system clock, or 0 if within `LAG_US_MAX`.
     pub(crate) fn ahead_us(&self) -> u64 {
         let ahead = self.0.lock().now_us().saturating_sub(now_us());
         if ahead > LAG_US_MAX { ahead } else { 0 }
@@ -176,7 +174,7 @@ mod tests {
         assert_eq!(clock.ahead_us(), 0, "what was just applied is not ahead");
     }
 
-    /// A machine with a wrong clock has led once. Then all clocks were set right.
+    /// Simulates a past leader with a fast clock, after which all clocks were corrected.
     #[tokio::test(flavor = "multi_thread")]
     async fn entry_times_keep_advancing_after_a_clock_was_ahead() {
         let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! The log lines of guests: in memory, bounded, on this node only, lost at a restart.
+//! Bounded in-memory buffers for guest log output. Local to this node and lost on restart.
 
 use althing_machine::LogLine;
 use althing_protocol::v1;
@@ -15,8 +15,7 @@ const BYTES_MAX: usize = 1 << 20;
 /// A line of a program's log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LoggedLine {
-    /// Number of the line, counted for each program since the node started. Give it as `after` to read
-    /// the lines that follow.
+    /// Line number, counted per program since the node started. Pass it as `after` to read later lines.
     pub number: u64,
     /// Index of the entry that wrote the line. For a query: the last entry that the query saw.
     pub index: u64,
@@ -56,7 +55,7 @@ impl Logs {
         self.read_where(program, after, limit, |_| true)
     }
 
-    /// As `read`, for the lines of one actor since its spawn. An earlier actor may have had the same id.
+    /// Like `read`, but for one actor since it was spawned, because actor ids can be reused.
     pub(crate) fn read_actor(
         &self,
         actor: &v1::ActorInfo,
@@ -100,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_lines_go_first() {
+    fn oldest_lines_are_evicted_first() {
         let logs = Logs::default();
         let line = |n: u64| LogLine {
             index: n,
@@ -118,7 +117,7 @@ mod tests {
         assert!(logs.read("q", 0, 10).is_empty());
     }
     #[test]
-    fn an_actor_has_its_own_lines() {
+    fn logs_can_be_filtered_by_actor() {
         let logs = Logs::default();
         let line = |actor: &str, n: u64| LogLine {
             index: n,

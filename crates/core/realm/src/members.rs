@@ -1,4 +1,4 @@
-//! The members, their liveness and the open invitations, as this node knows them.
+//! Reports this node's view of the members, their liveness and the open invitations.
 
 use crate::{
     Realm, View, blocking,
@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The members of a realm, as one of them knows them.
+/// A realm's members, as seen by one member.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberList {
     /// Id of the realm.
@@ -25,7 +25,7 @@ pub struct MemberList {
     /// How long this node has been unable to reach a leader, in milliseconds. Absent while it can.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leaderless_ms: Option<u64>,
-    /// Why the list is only the last one known to this node, and may be out of date.
+    /// Why the list may be stale, if it could only be read from this node's local state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unsettled: Option<String>,
     /// The members, sorted by id.
@@ -37,7 +37,7 @@ pub struct MemberList {
 /// A member's configuration and current status.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberShown {
-    /// Its number, which no other member ever has.
+    /// Member id. Never reused.
     pub id: u64,
     /// The node's public key, in hexadecimal.
     pub key: String,
@@ -45,17 +45,17 @@ pub struct MemberShown {
     pub role: String,
     /// The voter with the highest priority becomes the leader, if it is able to.
     pub priority: u32,
-    /// `HOST:PORT` at which other members reach it.
+    /// The member's advertised `HOST:PORT`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// Its own labels and those that others have set for it, which take precedence.
+    /// The member's labels. Those set by others override self-reported ones.
     pub labels: BTreeMap<String, String>,
-    /// Index of the entry that made it a member; 0 for the first one.
+    /// Index of the entry that added the member; 0 for the first member.
     pub joined: u64,
-    /// Index of the entry that ended its membership.
+    /// Index of the entry that removed the member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub removed: Option<u64>,
-    /// Its current status.
+    /// The member's current status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub live: Option<MemberNow>,
 }
@@ -63,47 +63,46 @@ pub struct MemberShown {
 /// The status of a member, as seen by another member.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct MemberNow {
-    /// Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added.
+    /// Raft role: `leader`, `voter`, `learner`, or `none` if not yet added.
     pub is: String,
-    /// Number of entries by which it is behind the leader.
+    /// Number of entries by which the member lags the leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<u64>,
-    /// Time since it last responded, in milliseconds. Absent if it never has.
+    /// Milliseconds since the member last responded. Absent if it never has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heard_ms_ago: Option<u64>,
-    /// How long it has been unresponsive, in milliseconds. Absent while it is responding.
+    /// How long the member has been unresponsive, in milliseconds. Absent while it is responding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_ms: Option<u64>,
-    /// The reason that it reports for being unable to lead.
+    /// The member's reported reason for being unable to lead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit: Option<String>,
     /// The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfit_cause: Option<String>,
-    /// Version of its binary.
+    /// The member's binary version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// The highest semantics version that its binary supports.
+    /// Highest semantics version that the member supports.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub semantics: Option<u32>,
-    /// Its clock minus that of the reporting member, in microseconds.
+    /// Clock offset from the reporting member, in microseconds. Positive if ahead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clock_us: Option<i64>,
-    /// How long it has been behind without applying an entry, in milliseconds. Absent below ten seconds.
+    /// How long the member has lagged without progress, in milliseconds. Absent below ten seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stalled_ms: Option<u64>,
-    /// The members that answer it. Each member polls the voters. Absent if a binary is too old to say.
+    /// Members that respond to this member's polls. Each member polls the voters. Absent on older releases.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reaches: Option<Vec<u64>>,
-    /// The members that have not answered its last five polls.
+    /// Members that missed this member's last five polls.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub misses: Vec<u64>,
-    /// How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
-    /// copy of its data, and has not caught up. `other-results`: the same entries gave different results.
-    /// Absent if it was not compared.
+    /// Result of the last history comparison with the reporting member, if any. `went-back`: the member started from an
+    /// old copy of its data and has not caught up. `other-results`: the same entries produced different results.
     #[serde(default, skip_serializing_if = "Comparison::is_missing")]
     pub history: Comparison,
-    /// If its history has forked: which member has which entries.
+    /// Details of the fork, if the member's history has diverged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fork: Option<Fork>,
 }
@@ -111,21 +110,21 @@ pub struct MemberNow {
 /// An open invitation.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct InviteShown {
-    /// Its public key, in hexadecimal. Use it to revoke the invitation.
+    /// The invitation's public key, in hexadecimal. Use it to revoke the invitation.
     pub invite: String,
-    /// What the machine becomes: `voter` or `learner`.
+    /// Role of the invited machine: `voter` or `learner`.
     pub role: String,
-    /// Not valid from this time on, in microseconds since the Unix epoch.
+    /// Expiry time, in microseconds since the Unix epoch.
     pub expires_us: u64,
-    /// Index of the entry that made it.
+    /// Index of the entry that created the invitation.
     pub index: u64,
-    /// Public key of its creator.
+    /// Public key of the invitation's creator.
     pub author: String,
 }
 
 impl Realm {
-    /// The members in this node's state, with their liveness. Waits for no election, and works after the realm has
-    /// stopped.
+    /// Lists the members in the local state, with their liveness. Does not wait for a leader, and works after the realm
+    /// has stopped.
     ///
     /// # Errors
     /// `internal` when the state cannot be read.
@@ -133,7 +132,7 @@ impl Realm {
         self.members_in(self.core.store.view(), false).await
     }
 
-    /// The members in `view`, with their liveness. With `removed`, also those whose membership has ended.
+    /// Lists the members in `view`, with their liveness. Includes former members if `removed` is set.
     pub async fn members_in(self: &Arc<Self>, view: View, removed: bool) -> Result<MemberList> {
         let live = self.core.cluster.live(Some(self.core.health())).await.ok();
         let realm = Arc::clone(self);
@@ -175,7 +174,7 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
     let reach = health.and_then(|health| health.reach.as_ref());
     let unfit = health.filter(|health| !health.unfit.is_empty());
     let silent_ms = heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX);
-    // A silent member without a health report was never heard. Its time counts from the first poll.
+    // An unresponsive member without a health report has never responded. Its silence is measured from the first poll.
     let was_heard = health.is_some() || silent_ms.is_none();
     Some(MemberNow {
         is: is.to_owned(),

@@ -1,7 +1,7 @@
-//! The note that apply keeps beside the result of each signed entry: the grants under which its instructions ran.
+//! Notes stored alongside each signed entry's result, recording which grants authorised its instructions.
 //!
-//! A note is a version byte, then two varints for each grant: the place of the instruction, and the grant's id.
-//! No hash covers a note, so a node that has none still agrees with the others.
+//! A note is a version byte followed by two varints per grant: the instruction's position and the grant id. Notes are
+//! not hashed, so a node without them does not diverge.
 
 use crate::{Realm, halt::internal};
 use althing_machine::Granted;
@@ -11,8 +11,7 @@ use prost::encoding::{decode_varint, encode_varint};
 const VERSION: u8 = 1;
 
 impl Realm {
-    /// The grants under which the instructions of entry `index` ran. None if this node has no note of the entry.
-    /// Reads the disk.
+    /// Returns the grants that authorised entry `index`, or `None` if this node did not record them. Reads from disk.
     pub fn noted_grants(&self, index: u64) -> Result<Option<Vec<Granted>>> {
         let note = self.core.store.view().note(index).map_err(internal)?;
         Ok(note.as_deref().and_then(decode))
@@ -29,7 +28,7 @@ pub(crate) fn encode(granted: &[Granted]) -> Vec<u8> {
     note
 }
 
-/// None for a note that this binary cannot read. Such an entry counts as one without a note.
+/// Decodes a note. An unreadable note is treated as missing.
 fn decode(note: &[u8]) -> Option<Vec<Granted>> {
     let mut rest = note.strip_prefix(&[VERSION])?;
     let mut granted = Vec::new();

@@ -1,8 +1,8 @@
-//! Observers: nodes that follow a realm without taking part in its decisions.
+//! Observers: nodes that replicate a realm without taking part in consensus.
 //!
-//! An observer is no member. The caller feeds it the entries of a member's log, and it runs them as a member does,
-//! checking every signature. That member could omit an entry unnoticed, so the observer compares its chains with those
-//! that the voters sign.
+//! An observer is not a member. The caller feeds it entries from a member's log, which it executes normally, verifying
+//! every signature. Because that member could omit entries, the observer compares its chains with those signed by the
+//! voters.
 
 use crate::{
     Opening, Options, Realm, blocking,
@@ -22,22 +22,22 @@ use futures::future::BoxFuture;
 use std::sync::Arc;
 use v1::log_record::Body as DecidedBody;
 
-/// The node id of every observer. No member has it.
+/// Reserved node id shared by all observers.
 pub(crate) const OBSERVER: u64 = althing_log::NODE_MAX;
 
 /// Fetches the index that this node must reach for a linearizable read.
 pub type Guide = Box<dyn Fn() -> BoxFuture<'static, Result<u64>> + Send + Sync>;
 
-/// Fetches an image from an offset on: its size, and a part of it.
+/// Fetches part of an image at an offset. Returns the total size and the bytes.
 pub type FetchImage =
     Box<dyn Fn(Hash, u64) -> BoxFuture<'static, Result<(u64, Bytes)>> + Send + Sync>;
 
-/// Fetches some records with their results, from an entry on.
+/// Fetches a page of log records and their results, starting at an index.
 pub type FetchResults =
     Box<dyn Fn(u64) -> BoxFuture<'static, Result<Vec<v1::LogRecord>>> + Send + Sync>;
 
 impl Realm {
-    /// Makes a directory to observe the realm that begins with `genesis`.
+    /// Initialises an observer's directory from the realm's `genesis`.
     pub fn observe(options: &Options, genesis: &[u8]) -> Result<RealmId> {
         cluster::begin(&options.dir, genesis, OBSERVER, Default::default())?;
         Ok(realm_id(genesis))
@@ -46,7 +46,7 @@ impl Realm {
     /// Checks that this node is a member.
     ///
     /// # Errors
-    /// On an observer, which takes no writes.
+    /// Fails on an observer, which is read-only.
     pub fn check_decides(&self) -> Result<()> {
         self.core.cluster.check_decides()
     }
@@ -61,16 +61,16 @@ impl Realm {
         self.core.observer.light().map(|light| light.prefixes.as_slice())
     }
 
-    /// The bytes whose hash is the realm's id.
+    /// Returns the encoded genesis, whose hash is the realm id.
     pub fn genesis(&self) -> Vec<u8> {
         self.core.store.genesis().to_vec()
     }
 
-    /// Raw log entries from `from` on: at most `limit`, and after the first only as many as fit in `bytes_max`. With
-    /// results, only entries that have run here.
+    /// Returns up to `limit` raw log entries starting at `from`. Only the first may exceed `bytes_max`. If results are
+    /// requested, only locally applied entries are returned.
     ///
     /// # Errors
-    /// `not-found` when `from` is no longer kept.
+    /// `not-found` if `from` has been truncated.
     pub async fn decided(
         &self,
         from: u64,
@@ -99,7 +99,7 @@ impl Realm {
         blocking(attach).await
     }
 
-    /// The entry that an observer wants next.
+    /// Returns the index of the next entry that this observer needs.
     ///
     /// # Errors
     /// `unavailable` when the log has stopped.
@@ -112,11 +112,10 @@ impl Realm {
         Ok(self.log.last()?.map_or(0, |last| last + 1))
     }
 
-    /// Takes entries from the log of a member; returns when they are on disk. `has_results` says whether the member
-    /// was asked for the results.
+    /// Durably appends entries from a member's log. `has_results` indicates whether their results were requested too.
     ///
     /// # Errors
-    /// `conflict` when they do not follow the entries here.
+    /// `conflict` if the entries do not continue the local log.
     pub async fn follow(&self, mut decided: Vec<v1::LogRecord>, has_results: bool) -> Result<()> {
         if let Some(light) = self.core.observer.light().filter(|_| has_results) {
             light.told(&mut decided);
@@ -124,13 +123,13 @@ impl Realm {
         self.log.follow(decided.into_iter().map(from_wire).collect()).await
     }
 
-    /// Both chains after the newest entry here.
+    /// Returns the chain hashes after the last applied entry.
     pub fn head(&self) -> Head {
         let Applied { index, entry_chain, result_chain, .. } = *self.core.store.view().applied();
         Head { index, entry_chain, result_chain }
     }
 
-    /// Both chains after the entry at `index`. None if this node does not have the entry yet, or no longer has it.
+    /// Returns the chain hashes after entry `index`, or `None` if it is not yet applied or has been pruned.
     pub fn head_at(&self, index: u64) -> Result<Option<Head>> {
         let found = self.core.store.view().fingerprint(index).map_err(internal)?;
         let head =
@@ -138,10 +137,10 @@ impl Realm {
         Ok(found.map(head))
     }
 
-    /// This node's signature of a head.
+    /// Signs `head` with this node's key.
     ///
     /// # Errors
-    /// `conflict` for a node that has no key of its own.
+    /// `conflict` if this node has no key.
     pub fn sign(&self, head: &Head) -> Result<(PublicKey, [u8; 64])> {
         let identity = self.core.cluster.identity.as_ref();
         let identity = identity.ok_or_else(|| {
@@ -152,10 +151,10 @@ impl Realm {
         Ok((identity.key.public(), head.sign(&self.core.id, &identity.key)))
     }
 
-    /// The state in a file for observers, and this node's signature of its values.
+    /// Returns a snapshot file for observers, with this node's signature over its checkpoint values.
     ///
     /// # Errors
-    /// `exhausted` when too many are read already, or the disk is low.
+    /// `exhausted` if too many snapshots are in use or disk space is low.
     pub async fn offer_state(&self) -> Result<(Arc<Outgoing>, v1::CheckpointSignature)> {
         let core = &self.core;
         let identity = core.cluster.identity.as_ref();
@@ -172,12 +171,12 @@ impl Realm {
         Ok((outgoing, values.sign(&core.id, &identity.key)))
     }
 
-    /// The file that is offered under this hash.
+    /// Looks up an offered snapshot by its file hash.
     pub fn offered_state(&self, file: &Hash) -> Option<Arc<Outgoing>> {
         self.core.cluster.links.outbox.named(file)
     }
 
-    /// Starts receiving a state, or resumes an earlier transfer.
+    /// Starts or resumes receiving a snapshot.
     pub fn receive_state(&self, offer: Offer) -> Result<Receiver> {
         let dir = &self.core.options.dir;
         let free = crate::disk::free_bytes(dir).unwrap_or(u64::MAX);
@@ -187,7 +186,7 @@ impl Realm {
     /// Replaces this node's state with a received snapshot.
     ///
     /// # Errors
-    /// `invalid` when it is malformed.
+    /// `invalid` if the snapshot is malformed.
     pub async fn take_state(&self, file: SnapshotFile) -> Result<()> {
         self.log.take_state(file).await
     }
@@ -197,7 +196,7 @@ impl Realm {
         self.core.stop.set(why);
     }
 
-    /// A part of an image, and the image's size; none when it is not here.
+    /// Returns part of an image and its total size, or `None` if it is not stored locally.
     pub fn image_part(
         &self,
         hash: &Hash,
@@ -242,14 +241,14 @@ impl Opening {
 }
 
 impl Offer {
-    /// The values that a voter signs.
+    /// Returns the checkpoint values that a voter signs.
     pub fn values(&self) -> CheckpointValues {
         self.applied.checkpoint(self.state_hash)
     }
 }
 
 impl Cluster {
-    /// Fails on an observer, which takes no writes.
+    /// Fails on an observer, which is read-only.
     pub(crate) fn check_decides(&self) -> Result<()> {
         if !self.observes() {
             return Ok(());

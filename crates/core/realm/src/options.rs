@@ -5,59 +5,57 @@ use althing_protocol::{PublicKey, v1};
 use althing_sandbox::{Backend, Reservation};
 use std::{path::PathBuf, time::Duration};
 
-/// How a node runs a realm.
+/// Node-local configuration for a realm.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The realm's directory.
     pub dir: PathBuf,
-    /// This node's identity among its peers. `None` for a node that connects to no other.
+    /// This node's identity among its peers. `None` disables peer networking.
     pub identity: Option<Identity>,
     /// Addresses of other members that override those in the state.
     pub meet: Vec<Elsewhere>,
-    /// The most envelopes between the intake and their outcome. Further ones fail with `exhausted`.
+    /// Maximum number of in-flight envelopes. Further ones fail with `exhausted`.
     pub queue_envelopes_max: usize,
-    /// The limit on their total size, in bytes.
+    /// Maximum total size of in-flight envelopes, in bytes.
     pub queue_bytes_max: usize,
     /// Free space of the file system below which writes are refused, in bytes.
     pub disk_low_water_bytes: u64,
     /// How long a flush of the log waits for more records, in microseconds.
     pub log_flush_wait_us: u64,
-    /// Entries that compaction leaves in the log.
+    /// Number of log entries retained by compaction.
     pub log_entries_keep: u64,
-    /// Bytes that compaction leaves in the log at most, even where that is fewer entries. Each 4 MiB
-    /// cost an open file.
+    /// Maximum log size after compaction, in bytes. Overrides `log_entries_keep`. Every 4 MiB needs an open file.
     pub log_bytes_keep: u64,
     /// The size of the state's page cache, in bytes.
     pub state_cache_bytes: usize,
     /// Unflushed state becomes durable after this long, in milliseconds.
     pub state_flush_idle_ms: u64,
-    /// A reader may hold one view for this long, in milliseconds: it keeps the file from shrinking.
+    /// Maximum lifetime of a view, in milliseconds. Open views prevent the file from shrinking.
     pub view_lifetime_ms: u64,
-    /// The most concurrent guest instances. Must exceed the number that queries never take
-    /// ([`RESERVED_INSTANCES`](althing_sandbox::limits::RESERVED_INSTANCES)).
+    /// Maximum concurrent guest instances. Must exceed
+    /// [`RESERVED_INSTANCES`](althing_sandbox::limits::RESERVED_INSTANCES), which queries cannot use.
     pub guest_instances_max: u32,
-    /// The backend that runs the code of guests.
+    /// Execution backend for guest code.
     pub guest_backend: Backend,
-    /// Whether instances live in slots that are reserved once.
+    /// Whether instances are allocated from a preallocated pool.
     pub guest_pooling: bool,
-    /// How much address space the memory of a guest has.
+    /// Address space reserved for each guest's memory.
     pub guest_reservation: Reservation,
-    /// A query of a guest may take this long, in milliseconds.
+    /// Timeout for guest queries, in milliseconds.
     pub query_deadline_ms: u64,
     /// How long a voter of higher priority must be healthy before it gets the leadership. This keeps a flapping node
     /// from taking the leadership each time.
     pub handover_after: Duration,
-    /// The election timeout. A lost leader has a successor after about 2.75 times this long.
+    /// Election timeout. Failover takes about 2.75 times this long.
     pub election_timeout: Duration,
-    /// For an observer that runs no entry: the keys that it keeps, by their prefixes.
+    /// Key prefixes to retain, if this node is a light observer.
     pub light: Option<Vec<Vec<u8>>>,
-    /// Makes the JSON that explains the first differing entry in the report of a divergence. Without it, the report
-    /// has no explanation.
+    /// Renders the first diverging entry's trace as JSON for the divergence report. If `None`, the trace is omitted.
     pub explanation_json: Option<ShowExplanation<serde_json::Value>>,
 }
 
 impl Options {
-    /// The defaults for a directory.
+    /// Returns the default options for the realm in `dir`.
     pub fn new(dir: impl Into<PathBuf>) -> Self {
         Self {
             dir: dir.into(),
@@ -88,21 +86,21 @@ impl Options {
 /// The new address of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Elsewhere {
-    /// Its key or its number.
+    /// The member's public key or id.
     pub member: String,
-    /// `HOST:PORT` at which it is reached.
+    /// The member's new `HOST:PORT`.
     pub address: String,
 }
 
-/// The inputs of a realm's genesis.
+/// Parameters for a new realm's genesis.
 #[derive(Clone, Debug)]
 pub struct Founding {
     /// The realm's display name.
     pub name: String,
-    /// Holds every grant.
+    /// The key that initially holds every grant.
     pub founder: PublicKey,
-    /// The first node's own key: it is member 1, a voter.
+    /// Public key of the first node, which becomes voter 1.
     pub node: PublicKey,
-    /// Further grants that exist from the start.
+    /// Additional initial grants.
     pub grants: Vec<v1::Grant>,
 }

@@ -1,6 +1,6 @@
-//! The work before a proposal that needs more than the state: images, capsules, and the answers of other nodes.
+//! Pre-proposal work that depends on more than the state: images, capsules and responses from other nodes.
 //!
-//! Native programs name their [`Prerequisite`]s. This module meets them, and knows no program or method.
+//! Native programs declare their [`Prerequisite`]s, and this module satisfies them without any program-specific logic.
 
 use crate::{
     blocking_with, cluster, halt::internal, realm::Core, supply::quorum_reads,
@@ -13,11 +13,11 @@ use std::{
     sync::Arc,
 };
 
-/// Meets the prerequisites of `batch`. That can take long, so the caller checks the signature and admits the batch
-/// first. If a contract may open capsules, returns their list for the entry.
+/// Satisfies `batch`'s prerequisites. This can be slow, so the caller should verify and admit the batch first. Returns
+/// the capsules that a contract may open, for inclusion in the entry.
 ///
 /// # Errors
-/// The reason why a prerequisite cannot be met.
+/// Fails if a prerequisite cannot be satisfied.
 pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1::Prepared>> {
     let prerequisites =
         core.machine.prerequisites(&core.store.view(), batch).map_err(internal)??;
@@ -65,7 +65,7 @@ async fn make_ready(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if image.semantics_min() <= view.semantics().map_err(internal)? {
         return Ok(());
     }
-    // Apply's error text is fixed by the old semantics, which cannot mention a switch.
+    // Suggest the semantics switch here, because the apply-time error text is frozen by the old semantics.
     let thing = match image.kind() {
         althing_sandbox::Kind::Placement => format!("image {hash}, a placement program"),
         _ => format!("image {hash}, which imports `capsules`"),

@@ -1,4 +1,4 @@
-//! The progress of apply on this node.
+//! Tracks how far this node has applied the log.
 
 use crate::halt::internal;
 use althing_protocol::{Error, Result, v1};
@@ -10,15 +10,15 @@ use tokio::{sync::watch, time::timeout};
 
 /// How long a read waits for this node to have applied an index.
 const AT_LEAST_WAIT: Duration = Duration::from_secs(30);
-/// Replayed entries that readers do not see yet, at most.
+/// Maximum number of entries replayed before they are published to readers.
 const REPLAY_HIDDEN_MAX: u64 = 4_096;
 
-/// The entries that readers see, and the end of the replay.
+/// Tracks the applied index visible to readers, and where the startup replay ends.
 #[derive(Default)]
 pub(crate) struct ApplyProgress {
     applied: watch::Sender<u64>,
-    /// The last index that is replayed: nobody waits for those entries one by one. While the log
-    /// opens, all are.
+    /// Last index of the startup replay, whose entries have no individual waiters. Covers all entries while the log is
+    /// opening.
     replayed_to: AtomicU64,
     /// The newest checkpoint that this node has computed since it started.
     checkpoint: watch::Sender<Option<u64>>,
@@ -42,7 +42,7 @@ impl ApplyProgress {
         self.applied.subscribe()
     }
 
-    /// The store's views must show entry `index` before this call.
+    /// Notifies readers that entry `index` is applied. It must already be visible in the store's views.
     pub(crate) fn publish(&self, index: u64) {
         self.applied.send_replace(index);
     }
@@ -65,14 +65,14 @@ impl ApplyProgress {
         self.replayed_to.store(index, Ordering::Release);
     }
 
-    /// Whether readers can do without the entries up to `newest` for now, because they are part of a replay.
+    /// Returns whether publishing entries up to `newest` can be deferred because a replay is in progress.
     pub(crate) fn may_hide(&self, newest: u64) -> bool {
         newest < self.replayed_to.load(Ordering::Acquire)
             && newest.saturating_sub(self.applied()) < REPLAY_HIDDEN_MAX
     }
 
-    /// Hands the index of this node's values to the signing task. Skipped during a replay: that task does not run yet, and the entry
-    /// is in the log already.
+    /// Notifies the signing task of a new local checkpoint. Skipped during replay, when that task is not running and
+    /// the checkpoint is already in the log.
     pub(crate) fn checkpoint_found(&self, index: u64) {
         if index > self.replayed_to.load(Ordering::Acquire) {
             self.checkpoint.send_replace(Some(index));
@@ -91,7 +91,7 @@ impl ApplyProgress {
         self.fuel.fetch_add(outcomes.iter().map(|o| o.fuel).sum(), Ordering::Relaxed);
     }
 
-    /// The instructions, the failures and the fuel since the node started.
+    /// Returns the instruction, failure and fuel totals since startup.
     pub(crate) fn counts(&self) -> [u64; 3] {
         [&self.instructions, &self.failures, &self.fuel].map(|it| it.load(Ordering::Relaxed))
     }

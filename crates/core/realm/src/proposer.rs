@@ -1,5 +1,4 @@
-//! Hands entries to the log in the order of the intake, without waiting for one to be applied before
-//! the next is proposed.
+//! Pipelines proposals to the log in intake order, without waiting for earlier ones to be applied.
 
 use crate::{
     intake::{Answer, GROUP_MAX, Place, reply},
@@ -16,14 +15,14 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 pub(crate) struct Proposal {
     pub(crate) entry: Vec<u8>,
-    /// None when nobody waits.
+    /// Channel for the outcomes, or `None` if no caller is waiting.
     pub(crate) answer: Option<Answer>,
     /// Released when the outcome is known.
     pub(crate) _permits: Option<[OwnedSemaphorePermit; 2]>,
     pub(crate) _place: Option<Place>,
 }
 
-/// Runs until the intake is gone and all proposals are answered.
+/// Runs until the intake closes and all proposals have completed.
 pub(crate) async fn run(
     log: RealmLog,
     passed: impl Stream<Item = Vec<Proposal>>,
@@ -32,14 +31,14 @@ pub(crate) async fn run(
     let own = stream::poll_fn(move |context| own.poll_recv(context)).ready_chunks(GROUP_MAX);
     let mut groups = pin!(stream::select(passed, own));
     let mut running: FuturesUnordered<BoxFuture<'static, ()>> = FuturesUnordered::new();
-    // The set above yields after each new member, and a yield wakes another worker. A lone writer gets by with this slot.
+    // Fast path for a single writer. The future set yields after each insertion, which wakes another worker thread.
     let mut lone = Fuse::<BoxFuture<'static, ()>>::terminated();
     loop {
         tokio::select! {
             group = groups.next() => {
                 let Some(group) = group else { break };
                 let mut proposing = propose(log.clone(), group).boxed();
-                // The first poll hands the group to the log's queue, which keeps the order.
+                // Poll once now to enqueue the batch in the log, preserving order.
                 if tokio::task::unconstrained(&mut proposing).now_or_never().is_none() {
                     match lone.is_terminated() {
                         true => lone = proposing.fuse(),

@@ -1,5 +1,5 @@
-//! Runs the queries of guests on dedicated threads with enough stack for nested guests. The threads never outnumber the
-//! instances for queries, and have a low priority. So a write never waits for a query.
+//! Runs guest queries on dedicated threads with enough stack for nested calls. The threads have low priority and never
+//! outnumber the query instances, so queries cannot block writes.
 
 use crate::{halt::internal, tasks::spawn_thread};
 use althing_protocol::{Error, Result};
@@ -13,9 +13,9 @@ use std::{
 };
 use tokio::sync::oneshot;
 
-/// The most queries that may wait for a thread.
+/// Maximum number of queued queries.
 const WAITING_MAX: usize = 1_024;
-/// The most threads on any machine.
+/// Maximum number of query threads.
 const THREADS_MAX: usize = 16;
 
 /// The argument is the time that the job spent in the queue.
@@ -58,7 +58,7 @@ impl Queries {
         (0..self.threads).map(start).collect()
     }
 
-    /// Refuses new and waiting queries. A running query goes on, up to its deadline.
+    /// Rejects new and queued queries. Running queries continue until their deadline.
     pub(crate) fn close(&self) {
         let mut waiting = self.shared.waiting.lock();
         waiting.is_closed = true;
@@ -71,12 +71,11 @@ impl Queries {
         self.shared.waiting.lock().jobs.len()
     }
 
-    /// Runs `ask` on one of the threads, and waits for its answer. `ask` must keep to its deadline, which starts when
-    /// it runs. A query that waited longer than that for a thread is refused.
+    /// Runs `ask` on a query thread and returns its result. `ask` must honour its deadline, which starts when it runs.
+    /// A query queued for longer than the timeout is rejected.
     ///
     /// # Errors
-    /// `exhausted` when the queue is full or the wait was too long; `unavailable` when the realm ends; the error of
-    /// `ask`.
+    /// `exhausted` if the queue is full or the wait timed out; `unavailable` on shutdown; or any error from `ask`.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         ask: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
@@ -85,7 +84,7 @@ impl Queries {
         let deadline_ms = self.deadline_ms;
         self.shared.push(Box::new(move |waited: Duration| {
             if answer.is_closed() {
-                // The caller has gone.
+                // The caller was cancelled.
                 return;
             }
             let result = match waited.as_millis() > u128::from(deadline_ms) {
@@ -145,7 +144,7 @@ mod tests {
     use althing_protocol::Kind;
     use std::sync::mpsc;
 
-    /// One thread, which is busy until something is sent.
+    /// Creates a single-thread pool that is blocked until the returned sender is used.
     fn busy_one(
         runtime: &tokio::runtime::Runtime,
         deadline_ms: u64,
@@ -157,7 +156,7 @@ mod tests {
         let first = Arc::clone(&queries);
         let went = Arc::new(Mutex::new(went));
         runtime.spawn(async move {
-            // A thread that is slow to wake may let a short deadline pass before it begins.
+            // Retry, because a short deadline may expire before the thread wakes up.
             loop {
                 let begun = begun.clone();
                 let went = Arc::clone(&went);

@@ -1,4 +1,4 @@
-//! Reading: views, and the log with its results.
+//! Read access to state views, log entries and their results.
 
 use crate::{Realm, blocking, halt::internal};
 use althing_machine::{GrantTable, Machine};
@@ -10,37 +10,37 @@ use tokio::sync::watch;
 
 pub use althing_operations::Freshness;
 
-/// A page of entries ends when its results have this many bytes. A small entry can have a large result.
+/// Maximum total size of the results in one page. A small entry can have a large result.
 const RESULTS_BYTES_MAX: usize = 16 << 20;
 
 /// An entry of the log with its result.
 #[derive(Clone, Debug)]
 pub struct LogEntry {
-    /// Its index.
+    /// Log index.
     pub index: u64,
-    /// Term of the leader that proposed it.
+    /// Term in which the entry was proposed.
     pub term: u64,
-    /// The encoded [`Entry`](althing_protocol::v1::Entry); none for the log's own entries, such as
-    /// a new leader's first.
+    /// The encoded [`Entry`](althing_protocol::v1::Entry), or `None` for Raft-internal entries, such as a new leader's
+    /// first.
     pub entry: Option<Bytes>,
-    /// The encoded [`Result`](althing_protocol::v1::Result); none for the log's own entries.
+    /// The encoded [`Result`](althing_protocol::v1::Result), or `None` for Raft-internal entries.
     pub result: Option<Vec<u8>>,
 }
 
 impl LogEntry {
-    /// Time and batch of the entry, if it has an author.
+    /// Returns the entry's timestamp and batch, if it is signed.
     pub fn signed(&self) -> Result<Option<(u64, Batch)>> {
         let Some(bytes) = &self.entry else { return Ok(None) };
         let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
         let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(None) };
-        // Apply rejected the malformed envelope, so it had no effect.
+        // A malformed envelope was rejected when applied, so it had no effect.
         let batch = Batch::decode(&signed.envelope.unwrap_or_default()).ok();
         Ok(batch.map(|batch| (entry.timestamp_us, batch)))
     }
 }
 
 impl Realm {
-    /// A view of the state, as fresh as asked.
+    /// Returns a state view with the requested freshness.
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped, no leader answers, or this node does not reach the index in time.
@@ -49,7 +49,7 @@ impl Realm {
         match read {
             Freshness::Local => {}
             Freshness::Linearizable => {
-                // Boxed: nearly each future of a node awaits a view, and the compiler limits their depth.
+                // Boxed because almost every future awaits a view, and the compiler limits type nesting depth.
                 let index = Box::pin(self.core.cluster.read_index()).await?;
                 self.core.progress.reach(index).await?;
             }
@@ -63,7 +63,7 @@ impl Realm {
         self.core.store.view()
     }
 
-    /// The machine, for reading its tables in a view. It checks no grant.
+    /// Returns the state machine, for reading its tables. Grants are not checked.
     pub fn machine(&self) -> &Machine {
         &self.core.machine
     }
@@ -71,13 +71,13 @@ impl Realm {
     /// Checks that the current grants allow `need` for `key`.
     ///
     /// # Errors
-    /// `denied`, naming the grant that is missing and the command that gives it.
+    /// `denied`, with the missing grant and the command to add it.
     pub fn allow(&self, key: &PublicKey, need: &RequiredGrant) -> Result<()> {
         let (grants, now_us) = self.grants()?;
         grants.allow(key, need, now_us)
     }
 
-    /// The grants that any author needs for `instructions`.
+    /// Returns the grants required to run `instructions`.
     pub fn needs_of(&self, instructions: &[v1::Instruction]) -> Result<Vec<RequiredGrant>> {
         let semantics = self.grants()?.0.semantics();
         let each = instructions.iter().map(|it| self.core.machine.needs_of(semantics, it));
@@ -101,11 +101,10 @@ impl Realm {
         self.core.progress.watch()
     }
 
-    /// Entries from `from` on that are applied here: at most `limit` of them, and after the first
-    /// only as many as stay within `bytes_max`.
+    /// Returns up to `limit` locally applied entries starting at `from`. Only the first may exceed `bytes_max`.
     ///
     /// # Errors
-    /// `not-found` when `from` is before the first entry kept.
+    /// `not-found` if `from` has been truncated.
     pub async fn entries(&self, from: u64, limit: u64, bytes_max: usize) -> Result<Vec<LogEntry>> {
         let first = self.log.first_kept()?;
         if from < first {
@@ -141,8 +140,8 @@ impl Realm {
         blocking(attach).await
     }
 
-    /// The last entries of `range`: at most `window` of them, and only as many as fit into `bytes_max`. If they do
-    /// not fit, `window` shrinks, so that the next call on the way back does not read in vain.
+    /// Returns up to `window` entries from the end of `range`, within `bytes_max`. Shrinks `window` if they do not fit,
+    /// to avoid wasted reads when paging backwards.
     pub async fn entries_before(
         &self,
         range: std::ops::Range<u64>,
@@ -160,7 +159,7 @@ impl Realm {
         }
     }
 
-    /// First entry that is kept.
+    /// Returns the index of the oldest retained entry.
     ///
     /// # Errors
     /// `unavailable` when the log has stopped.
@@ -175,7 +174,7 @@ mod tests {
     use std::sync::Arc;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn an_applied_entry_is_read_before_the_metrics_call_it_committed() {
+    async fn applied_entry_is_readable_while_commit_metrics_lag() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(dir.path()).await;
         let writer = Arc::clone(&realm);

@@ -37,7 +37,7 @@ use std::{
 };
 use tokio::time::timeout;
 
-/// How long a shutdown waits for this node's proposals to be decided.
+/// How long shutdown waits for pending proposals to commit.
 const DECIDE_WAIT: Duration = Duration::from_secs(5);
 
 /// The state that intake, apply, flusher and readers share.
@@ -57,7 +57,7 @@ pub(crate) struct Core {
     pub(crate) clock: LogClock,
     pub(crate) trusted_clock: TrustedClock,
     pub(crate) progress: ApplyProgress,
-    /// The other nodes.
+    /// Membership and peer communication.
     pub(crate) cluster: Cluster,
     pub(crate) intake: Intake,
 }
@@ -68,7 +68,7 @@ crate::prove_send_sync! { Core {
 } }
 
 impl Core {
-    /// Why the realm stopped on this node, with all that is known by now.
+    /// Returns why the realm stopped, including the latest divergence details.
     pub(crate) fn why_stopped(&self) -> Option<String> {
         let diverged = self.cluster.diverged.borrow();
         let found = diverged.as_ref().map(|found| found.reason(&self.options.dir));
@@ -93,7 +93,7 @@ pub struct Realm {
 crate::prove_send_sync!(Realm { core, log, replica, joins, running });
 
 impl Opening {
-    /// Opens the files.
+    /// Opens the realm's files without replaying the log.
     ///
     /// # Errors
     /// When a file is missing, locked, damaged, or of a newer version.
@@ -107,7 +107,7 @@ impl Opening {
         Uploads { blobs: Arc::clone(blobs), images: Arc::clone(&execution.images) }
     }
 
-    /// Replays the entries that the state lacks, and waits until the realm takes writes.
+    /// Replays unapplied entries and waits until the realm accepts writes.
     ///
     /// # Errors
     /// When this node was removed or has diverged, or the log, the listener or a thread cannot start.
@@ -117,7 +117,7 @@ impl Opening {
     }
 }
 
-/// The threads and tasks that a shutdown ends in turn.
+/// Background threads and tasks, stopped in order on shutdown.
 pub(crate) struct Running {
     pub(crate) apply: JoinHandle<()>,
     pub(crate) flusher: JoinHandle<()>,
@@ -128,7 +128,7 @@ pub(crate) struct Running {
 }
 
 impl Realm {
-    /// Makes a realm in an empty directory: its id is the hash of its genesis.
+    /// Creates a realm in an empty directory and returns its id, the genesis hash.
     ///
     /// # Errors
     /// `conflict` when the directory holds a realm; `invalid` for a bad `founding`.
@@ -139,7 +139,7 @@ impl Realm {
     /// Creates a realm that starts at the given semantics version.
     ///
     /// # Errors
-    /// As for [`create`](Self::create), and for a number that this binary does not run.
+    /// Same as [`create`](Self::create). Also fails if this binary does not support `semantics`.
     pub fn create_at(options: &Options, founding: Founding, semantics: u32) -> Result<RealmId> {
         let mut nonce = [0; 16];
         rand::rng().fill_bytes(&mut nonce);
@@ -170,7 +170,7 @@ impl Realm {
         Ok(id)
     }
 
-    /// The realm that a directory holds, if it holds one to open.
+    /// Returns the id of the realm in `dir`, if there is one.
     ///
     /// # Errors
     /// `unavailable` when the directory's file `id` cannot be read.
@@ -178,7 +178,7 @@ impl Realm {
         state_path(dir).exists().then(|| identity::read(dir)).transpose()
     }
 
-    /// Opens a realm, replays the entries that its state lacks, and waits until it takes writes.
+    /// Opens a realm, replays unapplied entries, and waits until it accepts writes.
     ///
     /// # Errors
     /// When a file is missing, locked, damaged, or of a newer version; those of [`Opening::finish`].
@@ -204,14 +204,14 @@ impl Realm {
     /// Submits an envelope that its author signed; returns its outcomes once they are durable.
     ///
     /// # Errors
-    /// The intake's refusals; `exhausted` when too much is in flight; `unavailable` when the outcome is unknown. In that
-    /// case the same envelope may be sent again, and takes effect once.
+    /// Any rejection by the intake; `exhausted` if too much is in flight; `unavailable` if the outcome is unknown, in
+    /// which case resending the same envelope is idempotent.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
         self.naming_switch(self.core.route(envelope, &Origin::Elsewhere).await).await
     }
 
-    /// Submits instructions in the name of a key that this node keeps for a caller. Calls that wait together may share
-    /// an entry. If the future is dropped, the instructions are sent whole or not at all.
+    /// Signs and submits instructions with a caller's locally stored key. Concurrent calls may share an entry. If the
+    /// future is dropped, either all instructions are sent or none.
     pub async fn submit_as(
         &self,
         key: &SecretKey,
@@ -220,7 +220,7 @@ impl Realm {
         self.naming_switch(self.core.submit_as(key, instructions).await).await
     }
 
-    /// Content-addressed files of this node.
+    /// Returns this node's content-addressed blob store.
     pub fn blobs(&self) -> &Arc<Blobs> {
         &self.core.blobs
     }
@@ -230,7 +230,7 @@ impl Realm {
         self.core.why_stopped().or_else(|| self.log.fault())
     }
 
-    /// Refuses new requests, answers the waiting ones, flushes the state, and ends the realm.
+    /// Shuts down gracefully: rejects new requests, completes pending ones and flushes the state.
     ///
     /// # Errors
     /// When the last flush failed. No acknowledged write is lost, because the log has it.
@@ -240,7 +240,7 @@ impl Realm {
         self.core.cluster.step_aside().await;
         for task in running.cluster {
             task.abort();
-            // The task holds the core until it has ended.
+            // Wait for the task to release its reference to the core.
             let _ = task.await;
         }
         self.core.intake.arrivals.store(None);
@@ -251,17 +251,17 @@ impl Realm {
         self.core.intake.proposals.store(None);
         match timeout(DECIDE_WAIT, &mut running.proposer).await {
             Ok(ended) => ended.map_err(internal)?,
-            // Too few voters answer. Waiting callers get `unavailable`: the outcome is unknown.
+            // No quorum is reachable. Pending callers get `unavailable`, since the outcome is unknown.
             Err(_) => {
                 running.proposer.abort();
                 let _ = running.proposer.await;
             }
         }
-        // Only now, because deciding the proposals needed the other nodes.
+        // Close peer connections only now, because committing the pending proposals needed them.
         self.core.cluster.close().await;
         history::save(&self.core).await;
         running.housekeeping.abort();
-        // The task holds the log and the store until it has ended.
+        // Wait for the task to release the log and the store.
         let _ = running.housekeeping.await;
         let log = self.log.shutdown().await;
         self.replica.work.store(None);

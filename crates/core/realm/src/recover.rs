@@ -1,12 +1,12 @@
-//! One node becomes the realm, and keeps the log.
+//! Disaster recovery: makes one node the realm's sole member, preserving the log.
 //!
-//! The log gets one more entry, which makes the node the only member. At that entry the state gets writes that no
-//! instruction made: the other members are removed, and a [`Recovery`] marks the new line of history.
+//! Recovery appends one membership entry, and modifies the state directly at that index: the other members are removed,
+//! and a [`Recovery`] marks the new line of history.
 //!
-//! A node that ran the older entries would not come to this state. So the log keeps them for `verify` and `audit`,
-//! and gives them to no other node: a machine that joins gets a snapshot.
+//! Replaying the older entries would not reproduce this state. They are kept for `verify` and `audit` but never
+//! replicated, so joining machines receive a snapshot.
 //!
-//! Nothing here survives a crash half way. Callers work on a copy of the realm's directory, and swap it in.
+//! Recovery is not crash-safe. Callers work on a copy of the realm directory and then swap it in.
 
 mod roll_call;
 mod survivor;
@@ -38,37 +38,36 @@ use std::{fs, path::Path};
 pub struct Recovered {
     /// The realm.
     pub realm: RealmId,
-    /// The number of this node, which is the only member now.
+    /// Member id of this node, now the sole member.
     pub member: u64,
-    /// The entry of the recovery. It follows the last entry that was kept.
+    /// Index of the recovery entry, which follows the last preserved entry.
     pub index: u64,
-    /// The name of the history from that entry on.
+    /// Name of the new line of history.
     pub line: String,
-    /// Whether this node took the place of a node with another key.
+    /// Whether this node replaced a member with a different key.
     pub is_elsewhere: bool,
-    /// The nodes that lost their membership. A node whose place this one took is among them.
+    /// The removed members, including any that this node replaced.
     pub former: Vec<FormerMember>,
     /// The programs that were disabled, because this machine lacks their images.
     pub disabled: Vec<String>,
 }
 
-/// A node that lost its membership by a recovery.
+/// A member removed by a recovery.
 #[derive(Clone, Debug, Serialize)]
 pub struct FormerMember {
-    /// Its number.
+    /// Member id.
     pub id: u64,
-    /// Its public key, in hexadecimal.
+    /// Public key, in hexadecimal.
     pub key: String,
-    /// `HOST:PORT` at which members reached it; empty if they could not.
+    /// The member's advertised `HOST:PORT`. Empty if it had none.
     pub address: String,
 }
 
 impl Realm {
-    /// Turns the realm directory `dir` of a stopped node into a realm whose only member is the node of `owner`. The
-    /// operator of `owner` gets every grant. Entries after the state are dropped. Blocks.
+    /// Makes `owner`'s node the sole member of the stopped realm in `dir`, and gives its operator every grant.
+    /// Unapplied entries are dropped. Blocks.
     ///
-    /// If the node is no member, it takes the place of the member that wrote the log. After an error or a crash,
-    /// `dir` is of no use.
+    /// If the node is not a member, it replaces the member that wrote the log. An error or crash leaves `dir` unusable.
     ///
     /// # Errors
     /// `conflict` when the log contradicts the state, or the node was removed; disk errors.
@@ -86,7 +85,7 @@ impl Realm {
         Ok(members.iter().any(|member| member.removed > since))
     }
 
-    /// The first entry that an observer may run. It needs a snapshot for the entries before.
+    /// Returns the first entry that an observer may replay. Anything earlier requires a snapshot.
     ///
     /// # Errors
     /// When the log has stopped, or the disk fails.
@@ -95,7 +94,7 @@ impl Realm {
         Ok(self.first_kept()?.max(recovery.map_or(0, |recovery| recovery.index + 1)))
     }
 
-    /// Refuses to run the log from the state of entry `base` to entry `index`, if a recovery lies between.
+    /// Fails if replaying from entry `base` to entry `index` would cross a recovery.
     pub(crate) fn check_no_recovery(&self, base: u64, index: u64) -> Result<()> {
         let recovery = Recovery::of(&self.core.store.view()).map_err(internal)?;
         let all =
@@ -151,7 +150,7 @@ pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered
     Ok(Recovered { realm, member, index, line: recovery.line, is_elsewhere, former, disabled })
 }
 
-/// The member that the node of `owner` is, or whose place it takes.
+/// Returns the member id of `owner`'s node, or of the member it replaces.
 fn place(dir: &Path, store: &Store, realm: &RealmId, owner: Owner) -> Result<u64> {
     let members = crate::repair::machine(*realm).members(&store.view()).map_err(internal)?;
     if let Some(own) = members.iter().find(|member| member.key == owner.node.0) {

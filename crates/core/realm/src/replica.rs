@@ -1,4 +1,4 @@
-//! How the log drives the realm.
+//! Adapts the realm to the log's replica interface.
 
 use crate::{apply, cluster, realm::Core, transfer};
 use althing_log::{Committed, Halt, Log, Position, Replica, SnapshotFile};
@@ -21,19 +21,19 @@ pub(crate) type Outcomes = Vec<v1::Outcome>;
 pub(crate) enum Work {
     /// Applies committed entries.
     Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Outcomes>, Halt>>),
-    /// Runs the entry with this index and these bytes, which is not committed yet.
+    /// Speculatively executes an uncommitted entry, given its index and bytes.
     Ahead(u64, Bytes),
     /// Replaces the state with a snapshot.
     Install(SnapshotFile, oneshot::Sender<Result<(), Halt>>),
 }
 
-/// The realm as the log sees it.
+/// The realm's implementation of the log's `Replica` trait.
 pub(crate) struct LogReplica {
     pub(crate) core: Arc<Core>,
     pub(crate) applier: apply::Shared,
     /// The channel to the apply thread, until the realm shuts down.
     pub(crate) work: ArcSwapOption<std::sync::mpsc::Sender<Work>>,
-    /// Entries that may stage an image, when they come into the log.
+    /// Sends newly appended entries that may stage an image to the prefetcher.
     pub(crate) staged: mpsc::Sender<Bytes>,
 }
 
@@ -62,7 +62,7 @@ impl Replica for LogReplica {
             && self.core.intake.shares.has_short_calls()
             && let Some(work) = self.work.load().as_ref()
         {
-            // If apply has ended, so has the log.
+            // Sending only fails once the apply thread has exited, and the log stops with it.
             work.send(Work::Ahead(index, bytes.clone())).ok();
         }
         if cluster::may_stage(bytes) {

@@ -1,9 +1,9 @@
-//! Spares the compiler a proof that it would repeat thousands of times.
+//! Reduces compile times by avoiding thousands of repeated `Send`/`Sync` checks.
 
-/// Proves once that a struct is `Send` and `Sync`, and then states it.
+/// Checks once that a struct's fields are `Send` and `Sync`, then implements both traits explicitly.
 ///
-/// For each future that holds a realm, the compiler walks all types below the realm anew: Raft, the engine and the
-/// store. These walks would take most of the time for checking `althing-node`. The statement ends each walk at this struct.
+/// For each future that holds a realm, the compiler otherwise rechecks every nested type in Raft, the engine and the
+/// store, which would dominate the time to check `althing-node`. Explicit impls stop the recursion at this struct.
 #[macro_export]
 macro_rules! prove_send_sync {
     ($name:ident { $($field:ident),+ $(,)? }) => {

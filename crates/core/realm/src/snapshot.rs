@@ -1,4 +1,4 @@
-//! Snapshots in files: saved from a running realm, restored into an empty directory.
+//! Saves snapshot files from a running realm and restores them into an empty directory.
 
 use crate::{
     Options, Realm, RollCall, blocking, blocking_with, cluster,
@@ -20,7 +20,7 @@ use std::{
 };
 use tempfile::{NamedTempFile, PersistError};
 
-/// The content of a snapshot.
+/// Summary of a snapshot.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RestoredSnapshot {
     /// The realm's id.
@@ -45,8 +45,7 @@ impl RestoredSnapshot {
 }
 
 impl Realm {
-    /// Writes the current state atomically to a file that must not exist. The file holds no images, because they are
-    /// blobs.
+    /// Atomically writes the current state to a new file. Images are stored as blobs and are not included.
     ///
     /// # Errors
     /// `conflict` when the file exists; disk errors.
@@ -78,13 +77,13 @@ impl Realm {
         blocking(move || restore_state(&options, &file, replaced.as_deref(), owner)).await
     }
 
-    /// Blocks until the snapshots that are being saved have their files.
+    /// Blocks until all in-progress snapshots are written.
     pub fn wait_for_snapshots(&self) {
         self.core.flusher.wait_until_saved();
     }
 
-    /// Hands each key of `sys` in a snapshot to `take`, with its value. A held capsule comes as its first path
-    /// and its record.
+    /// Calls `take` for each `sys` key and value in a snapshot. A held capsule is passed as its first path and its
+    /// record.
     ///
     /// # Errors
     /// When the file cannot be read, or is damaged.
@@ -104,17 +103,17 @@ impl Realm {
     /// The realm that a snapshot belongs to.
     ///
     /// # Errors
-    /// When the file cannot be read, or is no snapshot.
+    /// Fails if the file is unreadable or not a snapshot.
     pub fn of_snapshot(file: &Path) -> Result<RealmId> {
         Ok(realm_id(&read_header(file)?.genesis))
     }
 }
 
-/// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
+/// Saves the snapshot `before-semantics-N`, overwriting any left by an interrupted switch.
 pub(crate) async fn save_before_switch(core: &Arc<Core>, to: u32) -> Result<()> {
     let save = move |core: &Core| {
         let held = core.flusher.hold_to_save(&core.store);
-        // If another switch came first, its snapshot is the only way back.
+        // If the switch already happened, keep its snapshot, which is the only way to roll back.
         if held.view.semantics().map_err(internal)? >= to {
             return Ok(());
         }
@@ -127,7 +126,7 @@ pub(crate) async fn save_before_switch(core: &Arc<Core>, to: u32) -> Result<()> 
     blocking_with(core, save).await
 }
 
-/// Writes `view` beside `path`. `rename` gives the finished file its name.
+/// Writes `view` to a temporary file next to `path`, then calls `rename` to persist it.
 pub(crate) fn save(
     view: &View,
     path: &Path,
@@ -156,11 +155,11 @@ fn unsaved(path: &Path, error: &dyn std::fmt::Display) -> Error {
 /// The result of a restore.
 #[derive(Clone, Debug)]
 pub struct Restoration {
-    /// The snapshot, as it was checked.
+    /// Summary of the verified snapshot.
     pub snapshot: RestoredSnapshot,
-    /// Whether the snapshot was of another machine, whose place the owner took.
+    /// Whether the snapshot came from another machine, which this node replaced.
     pub is_elsewhere: bool,
-    /// The number of the restored node among the members.
+    /// The restored node's member id.
     pub member: u64,
     /// The nodes that lost their membership.
     pub former: Vec<FormerMember>,
@@ -202,7 +201,7 @@ fn restore_state(
     let store = store.map_err(|e| broken(file, &e))?;
     let realm = realm_id(&header.genesis);
     let roll_call = RollCall::of_state(realm, &store.view())?;
-    // A learner has the entries after the snapshot, so it cannot stay either.
+    // Learners must be removed too, because they have entries newer than the snapshot.
     let voter = voter.filter(|_| roll_call.members.len() <= 1);
     if let Some(replaced) = replaced {
         copy_dir(&replaced.join("blobs"), &dir.join("blobs")).map_err(|e| at(&e))?;
@@ -227,7 +226,7 @@ fn restore_state(
         Some(writes) => store.amend(writes).map_err(internal)?,
         None => header.state_hash,
     };
-    // From here on the chains are recomputed: `log verify` starts at this index.
+    // Store the chain hashes so that `log verify` can start at this index.
     let values = header.applied.checkpoint(state_hash);
     store.checkpoint_put(&values).map_err(internal)?;
     cluster::is_member(&store, voter, Default::default())?;
@@ -258,10 +257,10 @@ pub(crate) fn has_image(blobs: &Blobs, image: &[u8]) -> bool {
     Hash::try_from(image).is_ok_and(|hash| blobs.size(&hash).is_ok_and(|size| size.is_some()))
 }
 
-/// Present until the log has been started after a restore.
+/// Local metadata key set by a restore and cleared once the log has started.
 pub(crate) const RESTORED: &str = "restored";
 
-/// Copies a directory; all of it is on disk when this returns.
+/// Copies a directory and syncs it to disk.
 fn copy_dir(from: &Path, to: &Path) -> std::io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
@@ -278,7 +277,7 @@ fn copy_dir(from: &Path, to: &Path) -> std::io::Result<()> {
     sync(to)
 }
 
-/// Makes the names in a directory survive a power loss.
+/// Syncs a directory so that its entries survive a power loss.
 fn sync(dir: &Path) -> std::io::Result<()> {
     File::open(dir)?.sync_all()
 }

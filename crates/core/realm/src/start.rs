@@ -173,7 +173,7 @@ impl Opening {
     }
 }
 
-/// The images that entries to come may call, as of the state on disk.
+/// Returns the images that future entries may call, according to the durable state.
 pub(crate) fn images_to_run(machine: &Machine, store: &Store) -> Result<BTreeSet<Hash>> {
     let images = machine.images_to_run(&store.view()).map_err(internal)?;
     images.iter().map(|image| Hash::try_from(image.as_slice())).collect()
@@ -207,7 +207,7 @@ fn engine(options: &Options) -> Result<Engine> {
     Ok(engine)
 }
 
-/// A realm that was never started has no log; one that was must have it.
+/// Opens the log, creating it on first start. A missing log is an error after that.
 async fn open_log(config: LogConfig, replica: Arc<LogReplica>) -> Result<RealmLog> {
     use althing_log::{Replica, Start};
     let begun = config.dir.join("wal").exists();

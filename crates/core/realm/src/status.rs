@@ -23,7 +23,7 @@ fn waits_for(core: &Core, standing: &Leadership) -> Option<String> {
     core.why_cannot_lead().map(|why| format!("the ability to lead: {why}"))
 }
 
-/// A realm on this node, at one moment.
+/// A realm's current status on this node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Status {
     /// The realm's id.
@@ -32,22 +32,22 @@ pub struct Status {
     pub name: String,
     /// Public key of the realm's founder.
     pub founder: String,
-    /// Number of the semantics that the realm runs.
+    /// The active semantics version.
     pub semantics: u32,
     /// Why the realm stopped on this node. Null while it is running.
     pub stopped: Option<String>,
     /// What this node is waiting for before it is fully operational. Null if it is not waiting.
     pub waits_for: Option<String>,
-    /// For an observer that was meant to run entries: why it no longer does.
+    /// Why this observer stopped executing entries and fell back to light mode, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub went_light: Option<String>,
-    /// This node's number among the members.
+    /// This node's member id.
     pub member: u64,
     /// This node's role: `voter`, `learner` or `observer`, or `none` until the leader has added it.
     pub role: String,
     /// Whether this node is the leader.
     pub leads: bool,
-    /// The leader's number, as far as this node knows.
+    /// The leader's member id, if known.
     pub leader: Option<u64>,
     /// Number of members that vote.
     pub voters: u64,
@@ -70,9 +70,9 @@ pub struct Status {
     /// How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not.
     #[serde(default)] // An older node lacks the field.
     pub clock_ahead_us: u64,
-    /// Chain over entries at `index`.
+    /// Entry chain hash at `index`.
     pub entry_chain: String,
-    /// Chain over results at `index`.
+    /// Result chain hash at `index`.
     pub result_chain: String,
     /// Hash of the state at `durable_index`.
     pub state_hash: String,
@@ -84,13 +84,13 @@ pub struct Status {
     pub failures: u64,
     /// Fuel used since the node started.
     pub fuel: u64,
-    /// Flushes of the log.
+    /// Number of log flushes.
     pub log_flushes: u64,
     /// Free space of the file system, in bytes.
     pub disk_free_bytes: Option<u64>,
     /// Whether this node refuses writes because too little space is free.
     pub is_disk_low: bool,
-    /// Guests on this node.
+    /// Guest execution status on this node.
     pub guests: Guests,
     /// The actors of the realm. Null if this node can no longer read its state.
     pub actors: Option<Actors>,
@@ -99,20 +99,19 @@ pub struct Status {
 /// Counts of actors and of their pending work.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Actors {
-    /// Actors, including stopped ones.
+    /// Number of actors, including stopped ones.
     pub total: u64,
-    /// Waiting messages.
+    /// Number of pending messages.
     pub waiting: u64,
-    /// Size of the waiting messages, in bytes.
+    /// Total size of pending messages, in bytes.
     pub waiting_bytes: u64,
-    /// Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
-    /// cannot.
+    /// Number of actors with a deliverable message. Excludes those whose program is disabled or being upgraded.
     pub ready: u64,
-    /// Dead letters that are kept.
+    /// Number of stored dead letters.
     pub letters: u64,
-    /// Timers.
+    /// Number of timers.
     pub timers: u64,
-    /// Subscriptions.
+    /// Number of subscriptions.
     pub subscriptions: u64,
     /// Programs whose actors are being migrated, or checked for waiting messages.
     pub upgrading: u64,
@@ -136,22 +135,22 @@ impl From<v1::ActorQueue> for Actors {
 /// How this node runs programs.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Guests {
-    /// How their code runs: `native` or `portable`.
+    /// Execution backend: `native` or `portable`.
     pub backend: String,
-    /// How their memory is reserved: `full`, `small` or `on-demand`.
+    /// Memory reservation mode: `full`, `small` or `on-demand`.
     pub memory: String,
     /// Images that are ready to be called.
     pub images_ready: u64,
-    /// Images that the node is compiling, or will soon.
+    /// Number of images being compiled or queued for compilation.
     pub images_preparing: u64,
     /// Number of queries that can run at the same time.
     pub query_threads: u64,
-    /// Waiting queries.
+    /// Number of queued queries.
     pub queries_waiting: u64,
 }
 
 impl Realm {
-    /// The time of the newest dead letter of actors, if this node can read one. Reads the disk.
+    /// Returns the timestamp of the latest actor dead letter, if available. Reads from disk.
     pub fn newest_letter_us(&self) -> Option<u64> {
         let letter = self.core.machine.newest_actor_letter(&self.core.store.view()).ok()??;
         Some(letter.timestamp_us)
@@ -204,7 +203,7 @@ impl Realm {
         })
     }
 
-    /// Images of active programs that are not ready since the realm was opened.
+    /// Returns how many of the images active at startup are not yet ready.
     pub fn images_unprepared(&self) -> usize {
         self.core.execution.images.unprepared()
     }

@@ -1,4 +1,5 @@
-//! The seam for the bytes that contracts read and write. The [`Supply`] finds them, and the realm decides on waits.
+//! Interface to the file contents that contracts read and write. The [`Supply`] provides the data, and the realm sets
+//! the retry policy.
 
 mod patience;
 
@@ -21,20 +22,20 @@ use std::{
     time::Duration,
 };
 
-/// Has the chunks and keys of one node. Unlike a [`Bulk`](crate::Bulk), it works while the realm replays its log.
+/// Provides a node's chunks and keys. Unlike [`Bulk`](crate::Bulk), it is available during log replay.
 pub trait Supply: Send + Sync {
     /// Serves a pipe that another member opened.
     fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()>;
 
-    /// Checks the seals of `capsules`, and waits until more than half of `voters` have their chunks and the realm keys.
-    /// Returns the id of the key for writers.
+    /// Verifies the seals of `capsules`, and waits until a majority of `voters` has their chunks and the realm keys.
+    /// Returns the key id to use for writing.
     fn prepare(
         self: Arc<Self>,
         capsules: Vec<Capsule>,
         voters: BTreeSet<u64>,
     ) -> BoxFuture<'static, Result<Vec<u8>>>;
 
-    /// As [`Contents::open`]. `entry` is set if the apply thread asks.
+    /// Like [`Contents::open`]. `entry` is set when called from the apply thread.
     ///
     /// # Errors
     /// Any error that `patience` does not retry.
@@ -45,7 +46,7 @@ pub trait Supply: Send + Sync {
         patience: Patience,
     ) -> Result<Box<dyn Reader>>;
 
-    /// As [`Contents::create`]. Without `stores`, the writer only computes the record.
+    /// Like [`Contents::create`]. If `stores` is false, the writer only computes the record.
     ///
     /// # Errors
     /// Any error that `patience` does not retry.
@@ -57,17 +58,17 @@ pub trait Supply: Send + Sync {
     ) -> Result<Box<dyn Writer>>;
 }
 
-/// The other members, as a [`Supply`] reaches them.
+/// Handle that a [`Supply`] uses to contact the other members.
 #[derive(Clone)]
 pub struct Fellows {
-    /// The realm of the members.
+    /// The realm id.
     pub realm: RealmId,
     me: u64,
     links: Links,
 }
 
 impl Fellows {
-    /// The numbers of the other members.
+    /// Returns the other members' ids.
     pub fn others(&self) -> Vec<u64> {
         self.links.others(self.me)
     }
@@ -82,7 +83,7 @@ impl Fellows {
 }
 
 impl Opening {
-    /// The other members. They can be reached once the realm begins to replay.
+    /// Returns a handle to the other members, usable once replay starts.
     pub fn fellows(&self) -> Fellows {
         let Core { id, cluster, .. } = &self.core;
         Fellows { realm: *id, me: cluster.me, links: cluster.links.clone() }
@@ -102,7 +103,7 @@ pub(crate) struct NodeContents {
 }
 
 impl NodeContents {
-    /// A query or an explanation waits for one chunk for at most `wait_max`.
+    /// Creates the adapter. `wait_max` is the per-chunk timeout for queries and explanations.
     pub(crate) fn new(wait_max: Duration) -> Self {
         Self { supply: OnceLock::new(), waits: Arc::new(Waits::new(wait_max)) }
     }
@@ -112,7 +113,7 @@ impl NodeContents {
     }
 
     fn supply(&self) -> Result<Arc<dyn Supply>> {
-        // The supply stores chunks, and notes which entries have read them.
+        // Abort speculative execution: the supply stores chunks and records which entries read them.
         if ahead::give_up() {
             return Err(Error::unavailable("capsules: the entry is not committed yet"));
         }

@@ -1,4 +1,4 @@
-//! Threads, locks, timers, and work that must stay off the reactor.
+//! Helpers for threads, timers and blocking work.
 
 use crate::halt::internal;
 use althing_operations::task::spawn_blocking;
@@ -10,7 +10,7 @@ use std::{
 };
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
-/// As [`blocking`], for work on a value that several tasks share.
+/// Like [`blocking`], but passes a shared value to the closure.
 pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
     shared: &Arc<S>,
     run: impl FnOnce(&S) -> Result<T> + Send + 'static,
@@ -19,7 +19,7 @@ pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
     blocking(move || run(&shared)).await
 }
 
-/// Runs work that reads the disk or calls a guest, off the reactor.
+/// Runs disk I/O or guest calls on a blocking thread.
 pub async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
@@ -35,7 +35,7 @@ pub(crate) fn spawn_thread(
     thread.spawn(run).map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
 }
 
-/// Ticks at once, and then after each `period`. A late tick causes no burst.
+/// Returns an interval that ticks immediately and then every `period`, without bursting after a delay.
 pub(crate) fn every(period: Duration) -> Interval {
     let mut ticks = interval(period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -24,18 +24,18 @@ pub(crate) fn options(dir: &Path) -> Options {
     Options { disk_low_water_bytes: 0, explanation_json: Some(traced_args), ..Options::new(dir) }
 }
 
-/// Stands in for the JSON of an explanation: the arguments of the instructions that ran again.
+/// Stub explanation renderer that returns the replayed instructions' arguments.
 fn traced_args(explanation: Explanation) -> Result<serde_json::Value> {
     let traced = explanation.explained.into_iter().flat_map(|explained| explained.instructions);
     Ok(traced.map(|one| one.instruction.args.escape_ascii().to_string()).collect())
 }
 
-/// A realm of one node, which founded it.
+/// Creates a single-node realm.
 pub(crate) async fn realm(dir: &Path) -> Arc<Realm> {
     found(options(dir), key(200).public()).await
 }
 
-/// The founder is `key(1)`.
+/// Creates a realm with `key(1)` as its founder.
 async fn found(options: Options, node: PublicKey) -> Arc<Realm> {
     let founding =
         Founding { name: "test".into(), founder: key(1).public(), node, grants: Vec::new() };
@@ -108,7 +108,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 /// The entries that a realm has applied from `first` on.
 pub(crate) async fn entries(realm: &Realm, first: u64) -> Vec<Committed> {
     let end = realm.core.progress.applied() + 1;
-    // Applied entries are committed, but the metrics by which `read` judges may say so a moment later.
+    // Avoid `read`, which relies on commit metrics that can briefly lag the applied index.
     let items = realm.log.written(first..end, usize::MAX).await.unwrap();
     assert_eq!(items.len() as u64, end - first);
     let committed = |Record { id, body }| Committed {
@@ -154,7 +154,7 @@ impl Follower {
         self.replica.apply(entries).await.unwrap();
     }
 
-    /// Makes everything durable and ends, as a node does that is shut down.
+    /// Flushes and stops the threads, as in a clean shutdown.
     pub(crate) fn close(self) {
         let Self { core, replica, apply, flusher } = self;
         replica.work.store(None);

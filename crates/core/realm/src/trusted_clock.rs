@@ -1,10 +1,10 @@
-//! A conservative version of this machine's clock, trusted enough to delete data by.
+//! A conservative system clock that is safe to use for age-based deletion.
 //!
-//! A clock that leaps ahead looks like a machine that was off for long. So a leap counts only once another member
-//! shows the same time, a person accepts the clock, or the node has run with it for its probation. Until then, the
-//! trusted time goes on from before the leap, as fast as time passes.
+//! A forward clock jump (a leap) is indistinguishable from a long downtime. It is only trusted once another member
+//! reports the same time, the operator confirms the clock, or a probation period has passed. Until then, trusted time
+//! advances in real time from before the jump.
 //!
-//! The leaps are remembered after that too, because what was dated before one may not be as old as it looks.
+//! Trusted jumps are still remembered, because data timestamped before one may be younger than it appears.
 
 use crate::{CLOCK_US_MIN, blocking_with, halt::internal, intake::now_us, realm::Core};
 use althing_protocol::Result;
@@ -19,13 +19,13 @@ use std::{
 /// The key of [`Trusted`] in the store's local table. Stored as JSON.
 const SAVED: &str = "trusted clock";
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// Seldom, to spare memory cards. A new leap, and one that begins to count, is saved at once.
+/// Save interval, kept long to limit SD card wear. New and newly trusted jumps are saved immediately.
 const SAVE_EVERY: Duration = Duration::from_hours(1);
-/// A smaller difference is no leap. After a restart, the saved time alone may be an hour old.
+/// Smaller differences are not treated as jumps. After a restart, the saved time may itself be an hour old.
 const DRIFT_US_MAX: u64 = 2 * 3_600_000_000;
-/// A leap up to this is a night or a weekend off.
+/// Maximum size of a short jump, such as being powered off for a night or a weekend.
 const SHORT_US_MAX: u64 = 3 * 86_400_000_000;
-/// Network time would have corrected the clock by then.
+/// Probation for short jumps. Network time would have corrected a wrong clock by then.
 const SHORT_PROBATION: Duration = Duration::from_mins(10);
 const LONG_PROBATION: Duration = Duration::from_hours(30 * 24);
 const LEAPS_MAX: usize = 128;
@@ -33,7 +33,7 @@ const LEAPS_MAX: usize = 128;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Trusted {
     us: u64,
-    /// The oldest comes first.
+    /// Recorded clock jumps, oldest first.
     #[serde(default)]
     leaps: Vec<Leap>,
 }
@@ -41,11 +41,11 @@ struct Trusted {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct Leap {
     us: u64,
-    /// The time that the clock leapt to.
+    /// The clock's value after the jump.
     to_us: u64,
-    /// A later entry that is dated before `to_us` may have got its time from a clock that was behind.
+    /// Entries after this index with a timestamp before `to_us` may have been stamped by a slow clock.
     after_entry: Option<u64>,
-    /// For how long the node has run since. None once the leap counts.
+    /// Uptime since the jump, or `None` once the jump is trusted.
     on_probation: Option<Duration>,
 }
 
@@ -118,7 +118,7 @@ impl Trusted {
         self.leaps.push(leap);
     }
 
-    /// Changes when a leap is found or begins to count.
+    /// Returns a summary that changes whenever a jump is detected or becomes trusted.
     fn outline(&self) -> Vec<(u64, bool)> {
         self.leaps.iter().map(|it| (it.to_us / DRIFT_US_MAX, it.on_probation.is_some())).collect()
     }
@@ -128,7 +128,7 @@ impl Trusted {
     }
 }
 
-/// Computes a lower bound on the age of something in the log. A leap only delays items that predate it.
+/// Computes a lower bound on the age of logged data. A clock jump only affects data that predates it.
 #[derive(Debug)]
 pub struct AgeClock {
     /// The earlier of the log's clock and this machine's.
@@ -137,12 +137,12 @@ pub struct AgeClock {
 }
 
 impl AgeClock {
-    /// How much of the time since the entry `index`, which is dated `dated_us`, may not have passed.
+    /// Returns how much of entry `index`'s apparent age, measured from `dated_us`, may be due to clock jumps.
     pub fn delay_us(&self, index: u64, dated_us: u64) -> u64 {
         let earlier =
             self.leaps.iter().filter(|it| it.after_entry.is_some_and(|after| index > after));
         let start_us = earlier.map(|leap| leap.to_us).fold(dated_us, u64::max);
-        // The first leap since may be the correction of the clock that gave the date, however short it is.
+        // The first later jump, however short, may have corrected the clock that produced the timestamp.
         let later = self.leaps.iter().filter(|leap| leap.to_us > start_us).enumerate();
         let doubtful =
             later.filter(|(at, it)| *at == 0 || it.is_long() || it.on_probation.is_some());
@@ -158,8 +158,8 @@ pub(crate) struct TrustedClock(Mutex<Running>);
 struct Running {
     trusted: Trusted,
     read: Instant,
-    /// The last entry before this start, until the first leap since: a board learns the time some while after its
-    /// start. Further leaps are those of a machine that was suspended.
+    /// Last log index at startup, consumed by the first jump, since a board syncs its clock some time after boot. Later
+    /// jumps are attributed to suspension.
     started_after: Option<u64>,
 }
 
@@ -174,7 +174,7 @@ impl TrustedClock {
         let mut trusted = saved.unwrap_or(Trusted::at(first_us));
         trusted.advance(Duration::ZERO, now_us(), &[], &mut Some(last_entry));
         if outline != Some(trusted.outline()) {
-            // A node must start on a full disk too.
+            // Startup must succeed even on a full disk.
             trusted.save(store).unwrap_or_else(warn_unsaved);
         }
         Ok(Self(Mutex::new(Running {
@@ -184,20 +184,20 @@ impl TrustedClock {
         })))
     }
 
-    /// The trusted time, if the clocks of other members show `others_us`. Never later than the machine's clock.
+    /// Returns the trusted time, given the other members' clocks. Never later than the system clock.
     pub(crate) fn now_us(&self, others_us: &[u64]) -> u64 {
         self.advance(others_us).us.min(now_us())
     }
 
     pub(crate) fn age_clock(&self, others_us: &[u64], log_us: u64) -> AgeClock {
-        // This is read first, so that a leap in between is among the leaps.
+        // Read the clock first, so that a concurrent jump is included in `leaps`.
         let own_us = now_us();
         let mut leaps = self.advance(others_us).leaps;
         leaps.retain(|leap| leap.to_us <= own_us.saturating_add(DRIFT_US_MAX));
         AgeClock { now_us: own_us.min(log_us).min(now_us()), leaps }
     }
 
-    /// A person has said that the machine's clock is right.
+    /// Trusts the current system time, after the operator has confirmed it.
     pub(crate) fn accept(&self) {
         let running = &mut *self.0.lock();
         (running.trusted, running.read) = (Trusted::at(now_us()), Instant::now());
@@ -211,12 +211,12 @@ impl TrustedClock {
     }
 }
 
-/// As [`TrustedClock::accept`], for the next start. Blocks.
+/// Like [`TrustedClock::accept`], but for a stopped node. Blocks.
 pub(crate) fn accept_at_rest(store: &Store) -> Result<()> {
     Trusted::at(now_us()).save(store)
 }
 
-/// Notices leaps, and saves the trusted time now and then. Runs until it is aborted.
+/// Detects clock jumps and periodically saves the trusted time, until aborted.
 pub(crate) async fn keep(core: Arc<Core>) {
     let (mut outline, mut saved_at) =
         (core.trusted_clock.0.lock().trusted.outline(), Instant::now());
@@ -241,7 +241,7 @@ mod tests {
 
     const DAY_US: u64 = 86_400_000_000;
 
-    /// The trusted day after each step: the days that pass, the day on the clock, and that of another member.
+    /// Returns the trusted day after each step. A step is (days elapsed, local clock, another member's clock).
     fn days(steps: &[(u64, u64, Option<u64>)]) -> Vec<u64> {
         let mut trusted = Trusted::at(100 * DAY_US);
         let step = |&(passed, own, other): &(u64, u64, Option<u64>)| {
@@ -253,25 +253,25 @@ mod tests {
     }
 
     #[test]
-    fn a_leap_counts_once_another_clock_shows_it() {
+    fn clock_jump_is_trusted_once_a_peer_confirms_it() {
         assert_eq!(days(&[(1, 101, None), (0, 141, None), (1, 142, Some(102))]), [101, 101, 102]);
         assert_eq!(days(&[(0, 140, None), (1, 141, Some(141))]), [100, 141]);
     }
 
     #[test]
-    fn a_leap_that_lasts_counts_after_thirty_days_and_a_later_one_after_thirty_more() {
+    fn each_long_clock_jump_is_trusted_after_thirty_days() {
         let steps = [(0, 140, None), (29, 169, None), (0, 500, None), (1, 501, None)];
         assert_eq!(days(&steps), [100, 129, 129, 170]);
     }
 
     #[test]
-    fn a_leap_that_was_corrected_leaves_nothing_behind() {
+    fn corrected_clock_jump_has_no_lasting_effect() {
         let steps = [(0, 140, None), (29, 129, None), (0, 169, None), (2, 171, None)];
         assert_eq!(days(&steps), [100, 129, 129, 131]);
     }
 
     #[test]
-    fn a_desktop_that_is_off_each_night_is_on_time_each_day() {
+    fn trusted_time_keeps_up_despite_nightly_shutdowns() {
         let mut trusted = Trusted::at(DAY_US / 3);
         for day in 1..=365 {
             let evening_us = day * DAY_US + DAY_US / 3;
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leap_delays_what_a_slow_clock_has_dated_and_nothing_that_came_later() {
+    fn clock_jump_only_delays_expiry_of_data_stamped_before_it() {
         for days in [2, 40] {
             let mut trusted = Trusted::at(100 * DAY_US);
             let now_us = (100 + days) * DAY_US;
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_board_that_starts_in_the_past_makes_no_leap_when_it_learns_the_time() {
+    fn time_sync_after_booting_in_the_past_is_not_a_jump() {
         assert_eq!(days(&[(0, 0, None), (1, 101, None)]), [100, 101]);
     }
 }

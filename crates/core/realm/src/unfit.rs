@@ -6,18 +6,18 @@ use std::fmt;
 /// Why a node hands over the leadership, and does not stand for election.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unfit {
-    /// Its realm has stopped, for this reason.
+    /// The realm has stopped, for the given reason.
     Stopped(String),
-    /// It was started from an old copy of its data.
+    /// The node started from an old copy of its data.
     WentBack,
     DiskLow,
-    /// Apply is waiting for an image that the node lacks.
+    /// The apply thread is blocked on a missing image.
     AwaitsImage(Hash),
-    /// Apply is waiting until an image is compiled.
+    /// The apply thread is blocked on compiling an image.
     Compiling(Hash),
-    /// Apply is waiting for the bytes of a capsule, as described.
+    /// The apply thread is blocked on a capsule's contents. Holds a description.
     AwaitsContents(String),
-    /// The majority has another time, as described.
+    /// The clock disagrees with the majority. Holds a description.
     WrongClock(String),
 }
 
@@ -56,7 +56,7 @@ mod tests {
     use althing_protocol::released;
 
     #[test]
-    fn a_released_member_finds_the_cause_in_the_text() {
+    fn older_releases_can_parse_the_cause_from_the_message() {
         let hash = Hash([7; 32]);
         let reasons = [
             Unfit::Stopped("the disk failed".into()),

@@ -1,14 +1,14 @@
-//! Points a client to the semantics switch when it asks a realm at semantics 1 for a newer feature.
+//! Suggests a semantics switch when a client requests a feature that semantics 1 lacks.
 //!
-//! The machine's error text is part of semantics 1 and never changes. So the node that the client asked replaces the
-//! message after the intake has refused. It appears in no outcome, and no other node sees it.
+//! The machine's error text is frozen by semantics 1, so the node serving the client rewrites the intake's rejection.
+//! The new message never reaches an outcome or another node.
 
 use crate::{Realm, cluster::left_behind, halt::internal, realm::Core};
 use althing_protocol::{Cause, Error, Result, released};
 use althing_state::View;
 use futures::FutureExt;
 
-/// The families of methods of `sys` that begin at [`SINCE`].
+/// The `sys` method families introduced in semantics [`SINCE`].
 const FAMILIES: [&str; 3] = ["capsules", "jobs", "leases"];
 const SINCE: u32 = 2;
 
@@ -16,12 +16,12 @@ impl Realm {
     /// Checks that the semantics version of `view` supports `family`.
     ///
     /// # Errors
-    /// `conflict`, with the command for the switch and the members that cannot follow.
+    /// `conflict`, with the command to switch and the members that lack support.
     pub async fn check_switched(&self, family: &str, view: &View) -> Result<()> {
         check_switched(&self.core, family, view).await
     }
 
-    /// Passes `answer` on, unless the intake refused a method that the switch would bring.
+    /// Returns `answer`, replacing the error if the method requires a semantics switch.
     pub(crate) async fn naming_switch<T>(&self, answer: Result<T>) -> Result<T> {
         if let Some(family) = answer.as_ref().err().and_then(unknown_family) {
             self.check_switched(family, &self.core.store.view()).await?;
@@ -30,7 +30,7 @@ impl Realm {
     }
 }
 
-/// As [`Realm::check_switched`], for any `thing`.
+/// Like [`Realm::check_switched`], but for an arbitrary feature described by `thing`.
 pub(crate) async fn check_switched(core: &Core, thing: &str, view: &View) -> Result<()> {
     // The table is cached, so this check seldom reads the disk.
     let number = core.machine.grants(view).map_err(internal)?.semantics();

@@ -1,7 +1,7 @@
-//! Uploads of blobs, also of images for a realm that cannot open without one.
+//! Blob uploads, including images that a realm needs in order to start.
 //!
-//! Before a realm takes requests, it runs the entries that its state lacks. If one of them calls a program whose image
-//! was lost, only an upload of that image can help.
+//! A realm replays unapplied entries before accepting requests. If one of them calls a program whose image was lost,
+//! startup blocks until the image is uploaded.
 
 use crate::{Realm, blocking_with, images::NodeImages};
 use althing_blobs::{BlobError, Blobs, Chunk};
@@ -31,10 +31,10 @@ impl Uploads {
         }
     }
 
-    /// Takes a chunk, as the operation [`blob::PUT`] does.
+    /// Stores a chunk, like the [`blob::PUT`] operation.
     ///
     /// # Errors
-    /// As the operation.
+    /// Same as [`blob::PUT`].
     pub async fn put(&self, input: blob::PutInput) -> Result<blob::Progress> {
         blocking_with(&self.blobs, move |blobs| receive(blobs, &input)).await
     }
@@ -50,7 +50,7 @@ impl Realm {
         blocking_with(self.blobs(), move |blobs| receive(blobs, &input)).await
     }
 
-    /// How much of a blob this node has. Reads the disk.
+    /// Returns a blob's upload progress. Reads from disk.
     pub fn blob_progress(&self, hash: &Hash) -> Result<blob::Progress> {
         progress(self.blobs().stat(hash))
     }

@@ -1,5 +1,5 @@
-//! The signatures that this node has checked before apply meets them. Each node checks a signature once: at its intake
-//! if it proposes the entry, and otherwise in apply.
+//! Tracks verified signatures so that each node checks them only once: at the intake if it proposes the entry,
+//! otherwise at apply time.
 
 use althing_protocol::{Hash, v1};
 use parking_lot::Mutex;
@@ -8,17 +8,17 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
-/// The most envelopes that are remembered between the intake and apply. The queue bounds those in flight, but lost
-/// proposals pile up. So the older half is dropped to make room.
+/// Maximum number of cached verifications. Lost proposals would otherwise accumulate, so the older half is evicted when
+/// full.
 const AT_INTAKE_MAX: usize = 1 << 16;
 
-/// Envelopes whose signature this node has checked: apply need not check them again.
+/// Envelopes whose signatures do not need verifying again at apply time.
 #[derive(Debug, Default)]
 pub(crate) struct Verified {
     /// Two generations, the newer first.
     at_intake: Mutex<[HashSet<Hash>; 2]>,
-    /// Entries up to this index need no check of their signatures: this node was the only voter, so
-    /// it checked them before they came into its log. It goes down only.
+    /// Entries up to this index were verified before being appended, because this node was the sole voter. Only ever
+    /// decreases.
     checked_to: AtomicU64,
 }
 
@@ -45,14 +45,14 @@ impl Verified {
         newer.insert(name);
     }
 
-    /// Whether the intake has checked this envelope, which is applied now.
+    /// Removes `envelope` from the cache and returns whether the intake had verified it.
     pub(crate) fn take(&self, envelope: &v1::Envelope) -> bool {
         let name = name(envelope);
         self.at_intake.lock().iter_mut().any(|checked| checked.remove(&name))
     }
 }
 
-/// Covers signature and body: the same signature over another body is another envelope.
+/// Computes the cache key from both signature and body, so that a signature cannot be reused for a different body.
 fn name(envelope: &v1::Envelope) -> Hash {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&(envelope.signature.len() as u64).to_le_bytes());
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn proposals_that_were_lost_make_room() {
+    fn lost_proposals_are_evicted() {
         let verified = Verified::default();
         let numbered =
             |n: u32| v1::Envelope { body: n.to_le_bytes().to_vec(), signature: vec![1; 64] };
@@ -102,7 +102,7 @@ mod tests {
         Committed { index, term, node, bytes: None, membership: None }
     }
 
-    /// A membership as the log writes it: its voters, and an empty address for each.
+    /// Encodes a Raft membership with one voter and an empty address.
     fn only_voter(id: u8) -> Vec<u8> {
         let bytes = vec![0x12, 3, 0x0a, 1, id, 0x1a, 2, 0x08, id];
         assert_eq!(althing_log::voters(&bytes).unwrap(), [u64::from(id)].into());
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn signatures_are_checked_from_the_entry_that_lets_another_node_lead() {
+    async fn signatures_are_verified_once_another_node_can_lead() {
         let dir = TempDir::new().unwrap();
         let first = realm(dir.path()).await;
         put(&first, "a", 1).await;
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_member_replays_without_a_check_only_the_entries_that_it_found_good() {
+    async fn replay_skips_verification_only_for_previously_verified_entries() {
         let dir = TempDir::new().unwrap();
         realm(dir.path()).await.shutdown().await.unwrap();
         let state = dir.path().join("state.redb");
@@ -177,13 +177,13 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn only_a_node_that_voted_alone_replays_without_a_check() {
+    async fn only_a_sole_voter_skips_verification_on_replay() {
         let dir = TempDir::new().unwrap();
         let first = realm(dir.path()).await;
         put(&first, "a", 1).await;
         first.shutdown().await.unwrap();
         drop(first);
-        // Each of these is in the log already when the node opens.
+        // These entries are already in the log at startup.
         let follower = Follower::open(dir.path());
         assert!(!checks(&follower).await, "its own intake did");
         let membership = Some(only_voter(2));

@@ -12,7 +12,7 @@ use althing_state::Applied;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Entries that are read and checked at a time, and their bytes.
+/// Maximum entries and bytes per verification batch.
 const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 8 << 20;
 
@@ -27,7 +27,7 @@ pub enum VerifyRange {
     Checkpoint(u64),
 }
 
-/// The result of a verification: everything that was recomputed agrees.
+/// Summary of a successful verification.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verified {
     /// Where the verified part of the log starts.
@@ -46,9 +46,9 @@ pub struct Verified {
     pub result_chain: String,
     /// The last entry that the state on disk includes. The log holds the entries after it.
     pub state_index: u64,
-    /// Hash of that state, recomputed from every pair.
+    /// Hash of the state on disk, recomputed from every pair.
     pub state_hash: String,
-    /// The other members whose chains were compared with this node's, and are the same.
+    /// Members whose chain hashes match this node's.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub same_as: Vec<u64>,
     /// The other members that could not be compared: they are offline, catching up, or of an older release.
@@ -56,13 +56,13 @@ pub struct Verified {
     pub not_compared: Vec<u64>,
 }
 
-/// The walk so far.
+/// State of an in-progress log verification.
 pub(crate) struct Walk {
     realm: RealmId,
-    /// The entry that the next page begins with.
+    /// Index at which the next page starts.
     pub(crate) next: u64,
     pub(crate) chains: [Hash; 2],
-    /// Chains after each index that a checkpoint may name: multiples of the interval.
+    /// Chain hashes at each multiple of the checkpoint interval.
     marks: Vec<(u64, [Hash; 2])>,
     pub(crate) done: Verified,
 }
@@ -73,7 +73,7 @@ impl Realm {
     /// `progress` gets the last index of each page, and the target index.
     ///
     /// # Errors
-    /// `internal`, naming the first entry that does not agree.
+    /// `internal`, with the first entry that fails verification.
     pub async fn verify(&self, progress: impl Fn(u64, u64) + Send) -> Result<Verified> {
         let start = self.verify_start().await?;
         let target = self.core.store.view().applied().clone();
@@ -102,7 +102,7 @@ impl Realm {
         self.verify_against_members(walk.done).await
     }
 
-    /// A log can be sound in itself, and still differ from the others.
+    /// Compares histories with the other members, since a self-consistent log can still have diverged.
     async fn verify_against_members(&self, mut verified: Verified) -> Result<Verified> {
         for (member, comparison) in self.compare_histories().await {
             let same_side = self.core.cluster.history.check_same_side(member);
@@ -120,8 +120,8 @@ impl Realm {
         Ok(verified)
     }
 
-    /// The checkpoint after which the log starts, if it was cut. After a repair, the state has no results for the
-    /// entries before its own.
+    /// Returns the checkpoint to start from, if the log was truncated. After a repair, results before the copied state
+    /// are unavailable.
     async fn verify_start(&self) -> Result<Option<CheckpointValues>> {
         let copied = blocking_with(&self.core, |core| copied_at(&core.store)).await?;
         let Some(cut) = self.log.first_kept()?.checked_sub(1).max(copied) else { return Ok(None) };
@@ -138,7 +138,7 @@ impl Realm {
 }
 
 impl Walk {
-    /// A walk that starts after the checkpoint `start`, or else at the first entry, and ends at `target`.
+    /// Starts verifying after checkpoint `start`, or from the first entry if `None`, up to `target`.
     pub(crate) fn new(realm: RealmId, start: Option<CheckpointValues>, target: &Applied) -> Self {
         let next = start.map_or(0, |at| at.index.saturating_add(1));
         let chains = start.map_or([Hash(realm.0); 2], |at| [at.entry_chain, at.result_chain]);

@@ -1,5 +1,5 @@
-//! Stores the result of the search for [joins](super::joins) in the realm, so that it survives log truncation and
-//! reaches new members and backups.
+//! Persists the [role assignments](super::joins) found in the log to the realm's state, so that they survive log
+//! truncation and are available to new members and backups.
 
 use super::joins::{Search, Source};
 use crate::{Freshness, GrantTable, Realm, View, halt::internal, kv};
@@ -18,7 +18,7 @@ struct Record {
     search: Search,
 }
 
-/// Loads the stored search. If none is usable, only the log is searched, which never grants more access. Blocks.
+/// Loads the persisted search state. Without it, only the log is searched, which never grants more access. Blocks.
 pub(super) fn load(view: &View, table: &GrantTable) -> Result<Option<Search>> {
     // In an older realm, any writer could forge the record.
     if !table.is_reserved(&write_need(), view.applied().timestamp_us) {
@@ -29,16 +29,16 @@ pub(super) fn load(view: &View, table: &GrantTable) -> Result<Option<Search>> {
     Ok(record.filter(|record| record.version == VERSION).map(|record| record.search))
 }
 
-/// The entry that wrote the record. Blocks.
+/// Returns the index of the entry that last wrote the record. Blocks.
 pub(super) fn revision(view: &View) -> Result<u64> {
     kv::revision(view, KEY)
 }
 
-/// Follows the changes of roles before the log loses them. If this node leads, it stores them with its key `node`.
+/// Scans the log for role changes before it is truncated. The leader also persists them, signing with its key `node`.
 /// Each node should call this about once a second.
 ///
 /// # Errors
-/// When the log cannot be read, or the realm refuses the write.
+/// Fails if the log cannot be read or the write is rejected.
 pub async fn record_joins(realm: &Realm, node: &SecretKey) -> Result<()> {
     let (table, now_us) = realm.grants()?;
     if !has_limited_member(&table, now_us) {
@@ -50,7 +50,7 @@ pub async fn record_joins(realm: &Realm, node: &SecretKey) -> Result<()> {
     if unrecorded(realm).await?.is_none() || !is_writer {
         return Ok(());
     }
-    // A new leader may not have applied the last record yet, which can reach further back than its own log.
+    // A new leader may not have applied the latest record yet, which may cover entries older than its own log.
     realm.view(Freshness::Linearizable).await?;
     let Some(search) = unrecorded(realm).await? else { return Ok(()) };
     let value = serde_json::to_vec(&Record { version: VERSION, search }).map_err(internal)?;
@@ -60,12 +60,12 @@ pub async fn record_joins(realm: &Realm, node: &SecretKey) -> Result<()> {
     Ok(())
 }
 
-/// The current search, if the record should be replaced by it.
+/// Returns the current search state if the persisted record is outdated.
 async fn unrecorded(realm: &Realm) -> Result<Option<Search>> {
     let known = realm.joins.current(realm).await?;
     let first_kept = realm.first_kept()?;
     let is_current = |source: &Source| {
-        // After the next change of grants, a node that has just started needs the log from the record on.
+        // Once the grants change again, a freshly started node needs every log entry since the record.
         let is_cut_off =
             source.next < first_kept && source.next + RENEWAL_ENTRIES_MIN < known.search.next;
         source.grants == known.search.grants && !is_cut_off
@@ -73,7 +73,7 @@ async fn unrecorded(realm: &Realm) -> Result<Option<Search>> {
     Ok((!known.source.as_ref().is_some_and(is_current)).then(|| known.search.clone()))
 }
 
-/// Whether anybody's view of the past depends on a role. Other realms need no record.
+/// Returns whether any subject's access to history depends on a role. If not, no record is needed.
 fn has_limited_member(table: &GrantTable, now_us: u64) -> bool {
     let log_read = RequiredGrant::new(SYS, "log_read");
     table.subjects().any(|subject| {

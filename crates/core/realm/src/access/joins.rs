@@ -1,5 +1,5 @@
-//! Finds the entries that gave keys their roles. The grant table does not record them, so this node searches its log,
-//! resuming from the [record](super::join_record) that the leader stores.
+//! Finds the log index at which each key was assigned each role. The grant table does not store this, so the node scans
+//! its log, resuming from the [record](super::join_record) persisted by the leader.
 
 use super::join_record;
 use crate::{GrantTable, LogEntry, Realm, blocking, halt::internal};
@@ -10,12 +10,12 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::{Mutex, MutexGuard};
 
-/// Bytes of entries per read.
+/// Maximum bytes per log read.
 const PAGE_BYTES_MAX: usize = 1 << 20;
-/// Later than each entry, and earlier than the present.
+/// Sentinel index above every real entry, but below `u64::MAX`, which stands for the current state.
 const NOT_YET: u64 = u64::MAX - 1;
 
-/// The entry that gave one key each of its roles.
+/// Maps each of a key's roles to the log index at which it was assigned.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Joins(BTreeMap<String, u64>);
 
@@ -27,16 +27,16 @@ impl Joins {
     }
 }
 
-/// Keeps the search between requests.
+/// Caches the search state between requests.
 #[derive(Default)]
 pub(crate) struct JoinCache(Mutex<Known>);
 
 #[derive(Default)]
 pub(super) struct Known {
     pub(super) search: Search,
-    /// None if the realm has no record that this node can resume from.
+    /// Progress of the persisted record, or `None` if this node cannot resume from one.
     pub(super) source: Option<Source>,
-    /// The revision of the record that was read last.
+    /// Revision of the most recently loaded record.
     revision: u64,
 }
 
@@ -46,14 +46,14 @@ pub(super) struct Source {
     pub(super) grants: Option<String>,
 }
 
-/// The changes of roles in the entries from `first` up to, but not including, `next`.
+/// Role changes found in the log range `first..next`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Search {
     first: u64,
     pub(super) next: u64,
-    /// The table's version before entry `next`. While it is unchanged, no role has changed and no entry needs reading.
+    /// Grant table version before entry `next`. While it is unchanged, no role has changed and the scan can be skipped.
     pub(super) grants: Option<String>,
-    /// By public key, in hexadecimal.
+    /// Role assignments, keyed by hex-encoded public key.
     found: BTreeMap<String, Joins>,
 }
 
@@ -63,7 +63,7 @@ impl JoinCache {
         Ok(known.search.found.get(&key.to_string()).cloned().unwrap_or_default())
     }
 
-    /// Advances the search to this node's state. Progress is kept if the call is cancelled.
+    /// Advances the search to the last applied entry. Progress is kept if the call is cancelled.
     pub(super) async fn current(&self, realm: &Realm) -> Result<MutexGuard<'_, Known>> {
         let mut known = self.0.lock().await;
         let first_kept = realm.first_kept()?.max(1);
@@ -79,7 +79,7 @@ impl JoinCache {
         }
         let search = &mut known.search;
         if !search.can_resume(&state.grants, first_kept) {
-            // In the lost entries, any role may have been taken away and given again.
+            // Start over: the truncated entries may have revoked and reassigned any role.
             *search = Search { first: first_kept, next: first_kept, ..Search::default() };
         }
         if search.grants.take().as_ref() != Some(&state.grants) {
@@ -92,16 +92,16 @@ impl JoinCache {
     }
 }
 
-/// What the search needs of one state.
+/// Inputs to the search, read from a single state view.
 struct State {
-    /// The first entry that is not applied.
+    /// Index of the first unapplied entry.
     end: u64,
     table: Arc<GrantTable>,
-    /// The version of the table.
+    /// Grant table version.
     grants: String,
-    /// The revision of the record.
+    /// Revision of the persisted record.
     revision: u64,
-    /// The record, unless it is known already.
+    /// The persisted record, or `None` if already loaded.
     new_record: Option<Search>,
 }
 
@@ -126,7 +126,7 @@ impl Search {
         self.next >= first_kept || self.grants.as_deref() == Some(grants)
     }
 
-    /// Makes `found` list exactly the roles of `table`. So the limit on roles also bounds the record.
+    /// Syncs `found` with the roles in `table`, so that the role limit also bounds the record's size.
     fn keep_members_of(&mut self, table: &GrantTable) {
         let before = std::mem::take(&mut self.found);
         for (role, key) in table.with_role("") {
@@ -167,7 +167,7 @@ impl Search {
             };
             let Ok(member) = v1::RoleMember::decode(instruction.args.as_slice()) else { continue };
             let Ok(key) = PublicKey::try_from(member.key.as_slice()) else { continue };
-            // A retry has the outcome of the entry in which the instruction ran.
+            // Skip retries, whose outcome carries the index of the original execution.
             let has_run = |outcome: &v1::Outcome| {
                 outcome.index == entry.index
                     && matches!(outcome.result, Some(v1::outcome::Result::Output(_)))

@@ -1,4 +1,4 @@
-//! The one check for each item of a list, a search, a watch or the trash.
+//! Per-item read authorisation for lists, searches, watches and the trash.
 //!
 //! A grant for the prefix authorises a request, but there may be a private folder below the prefix. So a response holds
 //! its items in a [`Visible`]. Adding an item requires a [`Clearance`], which only a [`ReadCheck`] can create.
@@ -23,7 +23,7 @@ const NODE_RECORDS_PREFIX: &[u8] = b"/.althing/nodes/";
 /// An exclusive grant for one of these methods makes a folder private.
 const READS: [&str; 2] = ["get", "list"];
 
-/// The proof that one item has passed a [`ReadCheck`].
+/// Proof that an item passed a [`ReadCheck`].
 #[derive(Debug)]
 pub struct Clearance(());
 
@@ -36,7 +36,7 @@ pub struct ReadCheck {
     /// The method that each item requires, and the prefix of the request.
     asked: RequiredGrant,
     is_exempt: bool,
-    /// The log shows its readers the whole past anyway.
+    /// Whether the caller may read the log, which exposes all history anyway.
     reads_log: bool,
     joins: Joins,
     /// The result of [`Self::since`] for the prefix, if nothing below it is private. Saves a table lookup per item.
@@ -44,17 +44,17 @@ pub struct ReadCheck {
 }
 
 impl ReadCheck {
-    /// For a list of the keys that begin with `prefix`.
+    /// Creates a check for listing the keys under `prefix`.
     pub fn of_list(realm: &Realm, context: &Context, prefix: impl Into<Vec<u8>>) -> Result<Self> {
         Self::of(realm, context, RequiredGrant::new(SYS, "list").at(prefix))
     }
 
-    /// For an operation whose items each require the method of `asked`.
+    /// Creates a check that requires a grant for the method in `asked` on each item.
     pub fn of(realm: &Realm, context: &Context, asked: RequiredGrant) -> Result<Self> {
         Self::of_caller(realm, &*context.authority, &context.caller, asked)
     }
 
-    /// The same for a stream.
+    /// Like [`Self::of`], but for streams.
     pub fn of_caller(
         realm: &Realm,
         authority: &dyn Authority,
@@ -112,13 +112,14 @@ impl ReadCheck {
         items.into_iter().filter_map(|item| Some((self.present(path(&item))?, item))).collect()
     }
 
-    /// Whether the caller may get the key `path` now, whatever the request is about.
+    /// Returns whether the caller may currently `get` `path`, regardless of the request's method and prefix.
     pub fn may_get(&self, path: &str) -> bool {
         let need = RequiredGrant::new(SYS, "get").at(path);
         self.is_exempt || self.table.allows(&self.key, &need, self.now_us)
     }
 
-    /// Whether `path` is private, and none of its readers may read `folder`. Then nobody moves files between the two.
+    /// Returns whether `path` is private and shares no reader with `folder`, so that nobody can move files between
+    /// them.
     pub fn are_apart(&self, path: &str, folder: &str) -> bool {
         let needs = [path.to_owned(), format!("{folder}/")];
         let needs = needs.map(|path| RequiredGrant::new(SYS, "get").at(path));
@@ -129,7 +130,8 @@ impl ReadCheck {
             && !self.table.subjects().any(reads_both)
     }
 
-    /// If the caller may not read `path`, the innermost private folder around it, without a final slash.
+    /// Returns the innermost private folder containing `path`, without a trailing slash, or `None` if the caller may
+    /// read `path`.
     pub fn closed_folder(&self, path: &str) -> Option<String> {
         if self.may_get(path) {
             return None;
@@ -141,12 +143,12 @@ impl ReadCheck {
         Some(String::from_utf8_lossy(&innermost.prefix).trim_end_matches('/').to_owned())
     }
 
-    /// The first entry that the caller sees at the prefix, if that is later than the entry `from`.
+    /// Returns the first log index visible to the caller under the prefix, if it is greater than `from`.
     pub fn later_start(&self, from: u64) -> Option<u64> {
         self.since(&self.asked.path).map(|since| since + 1).filter(|first| *first > from.max(1))
     }
 
-    /// The entry after which the caller has had the right to `path`.
+    /// Returns the log index at which the caller gained access to `path`.
     fn since(&self, path: &[u8]) -> Option<u64> {
         if self.is_exempt {
             return Some(0);
@@ -170,7 +172,7 @@ pub fn is_shown<'a>(
 /// Applies the [`ReadCheck`] rule for node records to a read of the single key `path`.
 ///
 /// # Errors
-/// `denied` if the key is such a record, and the caller may not read the log.
+/// `denied` if the key is a node record and the caller may not read the log.
 pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> Result<()> {
     if !path.starts_with(NODE_RECORDS_PREFIX) {
         return Ok(());
@@ -185,7 +187,7 @@ pub fn check_record_of_nodes(realm: &Realm, context: &Context, path: &[u8]) -> R
     })
 }
 
-/// Whether an exclusive grant keeps any reader from the key `path`.
+/// Returns whether an exclusive grant restricts reading `path`.
 pub fn is_private(table: &GrantTable, path: &[u8], now_us: u64) -> bool {
     READS.iter().any(|method| table.is_reserved(&RequiredGrant::new(SYS, *method).at(path), now_us))
 }
@@ -202,7 +204,7 @@ fn shown_since(
     if need.program != SYS || need.method != "list" {
         return Some(granted);
     }
-    // A list shows values, so it must not have a key whose get is reserved for others.
+    // Lists include values, so they must omit keys that only others may `get`.
     let get = RequiredGrant::new(SYS, "get").at(need.path.clone());
     Some(if table.is_reserved(&get, now_us) { granted.max(since(&get)?) } else { granted })
 }

@@ -1,4 +1,4 @@
-//! A list that holds only checked items.
+//! A list type that only accepts items that passed the read check.
 
 use super::Clearance;
 use althing_protocol::Result;
@@ -28,15 +28,15 @@ impl<T> Visible<T> {
         Visible(self.0.into_iter().map(change).collect())
     }
 
-    /// As [`Self::map`].
+    /// Fallible version of [`Self::map`].
     ///
     /// # Errors
-    /// The first error of `change`.
+    /// Returns the first error from `change`.
     pub fn try_map<U>(self, change: impl FnMut(T) -> Result<U>) -> Result<Visible<U>> {
         self.0.into_iter().map(change).collect::<Result<_>>().map(Visible)
     }
 
-    /// Takes the list apart, for building another one.
+    /// Yields each item with its clearance, for building another list.
     pub fn into_cleared(self) -> impl Iterator<Item = (Clearance, T)> {
         self.0.into_iter().map(|item| (Clearance(()), item))
     }

@@ -1,8 +1,8 @@
-//! Runs a call while its entry is still being flushed and replicated.
+//! Speculatively executes a call while its entry is being flushed and replicated.
 //!
-//! For a lone caller, the apply thread would be idle during that time. The machine only computes an entry's effects, and
-//! changes nothing. So the effects wait here, unseen, until the same entry is committed at the same index. If another
-//! entry takes that index, they are dropped.
+//! With a single caller, the apply thread would otherwise be idle during that time. The machine computes an entry's
+//! effects without changing the state. The effects are buffered until the same entry commits at the same index, and
+//! discarded if a different one does.
 
 use super::Applier;
 use althing_log::Committed;
@@ -28,8 +28,8 @@ thread_local! {
 static ATTEMPT: Cell<Attempt> = const { Cell::new(Attempt::None) };
 }
 
-/// To be called before a run waits, or touches anything outside the state. If the entry is not committed yet, this
-/// returns true: the caller must fail, and the effects of the run are dropped.
+/// Aborts speculative execution. Call this before blocking or accessing anything outside the state. If it returns true,
+/// the entry is uncommitted: the caller must fail, and the effects are discarded.
 pub(crate) fn give_up() -> bool {
     let is_ahead = ATTEMPT.get() != Attempt::None;
     if is_ahead {
@@ -38,13 +38,13 @@ pub(crate) fn give_up() -> bool {
     is_ahead
 }
 
-/// The effects of an entry, and the time that the machine took for them.
+/// An entry's effects and execution time.
 pub(super) struct Run {
     pub(super) effects: machine::Applied,
     pub(super) took: Duration,
 }
 
-/// The run of an entry that is not committed yet.
+/// Result of speculatively executing an uncommitted entry.
 pub(super) struct Ahead {
     index: u64,
     bytes: Bytes,
@@ -58,7 +58,7 @@ impl Ahead {
 }
 
 impl Applier {
-    /// Runs a signed entry, if it is the next one. After a failure, it runs again when it is committed.
+    /// Speculatively executes a signed entry if it is next in the log. On failure, it is executed again once committed.
     pub(super) fn run_ahead(&mut self, index: u64, bytes: Bytes) {
         let Ok(entry) = decode::<v1::Entry>("entry", &bytes) else { return };
         let is_signed = matches!(entry.kind, Some(v1::entry::Kind::Signed(_)));
@@ -66,7 +66,7 @@ impl Applier {
             return;
         }
         self.core.execution.images.kept.applies(index);
-        // The effects are used only if the signature turns out to be good.
+        // The effects are only used if the signature is later verified.
         let at = EntryAt { index, entry: &entry, is_verified: true };
         let begun = Instant::now();
         ATTEMPT.set(Attempt::Running);
@@ -76,7 +76,7 @@ impl Applier {
         }
     }
 
-    /// The run of `committed`, if it was made ahead.
+    /// Takes the speculative result for `committed`, if there is one.
     pub(super) fn take_ahead(&mut self, committed: &Committed, is_verified: bool) -> Option<Run> {
         self.ahead
             .take()

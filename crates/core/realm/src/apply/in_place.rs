@@ -1,4 +1,5 @@
-//! Applies one small entry on the log's own task: a change of one key, or a call that has run [ahead](super::ahead).
+//! Applies a small entry inline on the log's task: a single-key write, or a call already executed
+//! [speculatively](super::ahead).
 //!
 //! For a single writer, the round trip to the apply thread takes longer than applying such an entry. An entry that may
 //! still run a guest, or may wait for the flusher, always goes to the thread.
@@ -12,7 +13,7 @@ const ENTRY_BYTES_MAX: usize = 4 << 10;
 const WRITES_BYTES_MAX: usize = 16 << 10;
 
 impl Shared {
-    /// None if the apply thread must take the entries.
+    /// Applies `entries` inline, or returns `None` if they must go to the apply thread.
     pub(crate) fn apply_in_place(
         &self,
         entries: &[Committed],
@@ -36,7 +37,7 @@ impl Applier {
             || committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL)
             || Checked::saves_at(committed.index);
         let machine = &self.core.machine;
-        // An instruction that has a footprint notifies no actor.
+        // Instructions with a footprint never trigger an actor.
         let runs_no_guest = |instruction: v1::Instruction| {
             machine.handling(&instruction).has_one_key
                 && matches!(machine.footprint(&self.tip.view(), &instruction), Ok(Some(_)))
@@ -45,7 +46,7 @@ impl Applier {
             && (self.has_run(committed) || only_instruction(committed).is_some_and(runs_no_guest))
     }
 
-    /// Whether only a few writes of the entry remain to be merged.
+    /// Returns whether the entry was executed speculatively and its write set is small.
     fn has_run(&self, committed: &Committed) -> bool {
         let ahead = self.ahead.as_ref().filter(|ahead| ahead.is_of(committed));
         ahead.is_some_and(|ahead| ahead.run.effects.writes.bytes() <= WRITES_BYTES_MAX)

@@ -1,4 +1,4 @@
-//! Decodes committed entries, and checks their signatures together, which takes half the time.
+//! Decodes committed entries and batch-verifies their signatures, which halves the verification time.
 
 use super::Applier;
 use althing_log::Committed;
@@ -6,14 +6,14 @@ use althing_protocol::{Batch, Result, decode, v1, verify_all};
 
 pub(super) struct Read {
     pub(super) entry: Result<v1::Entry>,
-    /// The entry has a good signature, or needs none. Otherwise the machine names the fault in the outcome.
+    /// Whether the signature is valid or not required. If false, the machine reports the error in the outcome.
     pub(super) is_verified: bool,
 }
 
 impl Applier {
     pub(super) fn read(&self, entries: &[Committed]) -> Vec<Read> {
         let mut all: Vec<_> = entries.iter().map(|committed| self.read_one(committed)).collect();
-        // A light observer runs nothing.
+        // Light observers do not execute entries, so they skip verification.
         let is_due = |read: &&mut Read| !read.is_verified && self.core.observer.light().is_none();
         let due = all.iter_mut().filter(is_due).filter_map(|Read { entry, is_verified }| {
             let envelope = signed(entry)?.envelope.as_ref()?;
@@ -38,7 +38,7 @@ impl Applier {
     }
 }
 
-/// The batch of a signed entry, if both can be read.
+/// Decodes the batch in a signed entry. Returns `None` if either is malformed.
 pub(crate) fn batch_of(entry: &[u8]) -> Option<Batch> {
     Batch::decode(signed(&decode("entry", entry))?.envelope.as_ref()?).ok()
 }

@@ -1,4 +1,4 @@
-//! Which calls share an envelope, and how each call gets its part of the answer.
+//! Merges calls into shared envelopes and distributes the outcomes back to the callers.
 
 use super::session::is_refusal;
 use crate::{
@@ -12,11 +12,12 @@ use std::{
 };
 use tokio::sync::OwnedSemaphorePermit;
 
-/// Calls in one envelope. Their largest outcomes together fit into a message between nodes.
+/// Maximum calls per envelope, chosen so that their outcomes always fit in one peer message.
 const CALLS_MAX: usize = 128;
-/// The total size of their args. Above this, sharing a signature saves nothing.
+/// Maximum total argument size per envelope. Above this, sharing a signature saves nothing.
 const ARGS_BYTES_MAX: usize = 256 << 10;
-/// The calls of an entry share one budget of writes. A contract pays at least two units of fuel for each byte.
+/// Minimum fuel needed to exhaust the write budget shared by an entry's calls. A contract pays at least two units per
+/// byte.
 const FUEL_OF_FULL_ENTRY: u64 = 2 * (limits::SCOPE_WRITES_BYTES_MAX - 2 * ARGS_BYTES_MAX) as u64;
 
 /// The instructions of one request.
@@ -27,15 +28,16 @@ pub(super) struct Call {
     pub(super) _permits: OwnedSemaphorePermit,
 }
 
-/// The calls of one envelope. If they are several, each has one instruction.
+/// Calls that share an envelope. Only single-instruction calls are merged.
 pub(super) struct MergedCalls {
     pub(super) calls: Vec<Call>,
-    /// The only call is of a kind that never shares an entry.
+    /// Whether this is a single call that must have an entry to itself.
     pub(super) is_apart: bool,
 }
 
-/// Packs calls in their order. Two calls that write one key never share an entry: both would get one revision, and
-/// a compare-and-swap would miss the second write. Slow calls go in small envelopes, so that others can come between.
+/// Packs calls into envelopes, in order. Two writes to the same key never share an entry: they would get the same
+/// revision, and a compare-and-swap would miss the second. Slow calls go in small envelopes, so that others can
+/// interleave.
 pub(super) fn pack(core: &Core, author: &PublicKey, calls: Vec<Call>) -> VecDeque<MergedCalls> {
     let view = core.store.view();
     let weights = core.intake.shares.weigh(author, calls.iter().map(|call| &call.instructions[0]));
@@ -45,7 +47,7 @@ pub(super) fn pack(core: &Core, author: &PublicKey, calls: Vec<Call>) -> VecDequ
     let mut work = 0.0;
     for (call, weight) in calls.into_iter().zip(weights) {
         let (keys, size) = match call.instructions.as_slice() {
-            // If the state cannot be read, the intake says so.
+            // State read errors are ignored here because the intake reports them.
             [only] => (core.machine.footprint(&view, only).ok().flatten(), only.args.len()),
             _ => (None, 0),
         };
@@ -83,7 +85,7 @@ impl MergedCalls {
         match (<[Call; 1]>::try_from(self.calls), result) {
             (Ok([only]), result) => reply(only.answer, result),
             (Err(calls), Ok(outcomes)) => return hand_out(calls, outcomes),
-            // Bisect down to the refused call, because each batch forwarded to another node costs a flush.
+            // Bisect to find the rejected call, because each batch forwarded to another node costs a flush.
             (Err(mut calls), Err(error)) if is_refusal(&error) => {
                 let later = calls.split_off(calls.len() / 2);
                 return vec![Self::of(calls), Self::of(later)];
@@ -119,7 +121,7 @@ mod tests {
     use std::sync::Arc;
     use tokio::sync::{Semaphore, oneshot};
 
-    /// How many calls are retried after a success and a failure that used this much fuel.
+    /// Returns the number of retries, given the fuel used by one successful and one failed call.
     fn again(succeeded: u64, failed: u64) -> usize {
         let call = || {
             let _permits = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();

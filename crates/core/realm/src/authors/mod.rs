@@ -1,4 +1,4 @@
-//! Signs and sends the calls of callers whose keys this node keeps.
+//! Signs and submits calls on behalf of callers whose keys are stored on this node.
 //!
 //! Each key has a queue. The first call is sent immediately. Calls that arrive meanwhile wait, and are then sent
 //! together: `merged_calls.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each
@@ -24,15 +24,14 @@ use tokio::{
     task::unconstrained,
 };
 
-/// Instructions of one caller in flight: half the window, so that numbers lost to refusals at the
-/// intake never push the rest out of it.
+/// Maximum in-flight instructions per caller. Half the session window, so that sequence numbers wasted on intake
+/// rejections never push the rest out of the window.
 const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
 
-/// The most envelopes per key that may be past the intake before calls wait. With only one, the CPUs would idle during
-/// its flush.
+/// Maximum admitted envelopes in flight per key. With only one, the CPUs would idle during its flush.
 const ADMITTED_MAX: usize = 2;
 
-/// Callers that have submitted something.
+/// Per-key submission state, created on first use.
 #[derive(Default)]
 pub(crate) struct Authors(Mutex<HashMap<PublicKey, Arc<Author>>>);
 
@@ -45,14 +44,14 @@ struct Author {
 #[derive(Default)]
 struct Queue {
     calls: Vec<Call>,
-    /// A task sends the calls. It ends when it finds none.
+    /// Whether a task is draining the queue. It exits when the queue is empty.
     is_served: bool,
-    /// When the last envelope that found the realm unavailable was sent, and its error.
+    /// Send time and error of the last envelope that failed with `unavailable`.
     unavailable: Option<(Instant, Error)>,
 }
 
 impl Core {
-    /// Signs `instructions` with a key that this node keeps: puts them into its queue, and waits for the outcomes.
+    /// Queues `instructions` for signing with a locally stored key, and waits for the outcomes.
     pub(crate) async fn submit_as(
         self: &Arc<Self>,
         key: &SecretKey,
@@ -71,7 +70,7 @@ impl Core {
         let (answer, outcomes) = oneshot::channel();
         let call = Call { instructions, answer, came: Instant::now(), _permits };
         if !author.push(call) {
-            // A task of its own settles the numbers of the session even if the caller goes away.
+            // Spawn a task so that the session's sequence numbers are updated even if the caller is cancelled.
             spawn(author.serve(Arc::clone(self), key.clone()));
         }
         outcomes.await.map_err(internal)?
@@ -89,14 +88,14 @@ impl Authors {
 }
 
 impl Author {
-    /// Says whether a task serves the queue already.
+    /// Enqueues `call` and returns whether a task is already draining the queue.
     fn push(&self, call: Call) -> bool {
         let mut queue = self.queue.lock();
         queue.calls.push(call);
         std::mem::replace(&mut queue.is_served, true)
     }
 
-    /// If no call waits and the task `is_idle`, the task must end.
+    /// Takes the queued calls. If there are none and `is_idle` is set, the calling task must exit.
     fn take_waiting(&self, is_idle: bool) -> Vec<Call> {
         let mut queue = self.queue.lock();
         queue.is_served = !(is_idle && queue.calls.is_empty());
@@ -141,13 +140,13 @@ impl Author {
         }
     }
 
-    /// Later calls do not wait for this merged batch, because the leader may compile an image for it first.
+    /// Sends a batch without blocking later calls, because the leader may first have to compile an image for it.
     fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, merged_calls: MergedCalls) {
         let author = Arc::clone(self);
         let core = Arc::clone(core);
         let key = key.clone();
         let mut sending = async move { author.send(&core, &key, merged_calls, None).await }.boxed();
-        // The first poll takes the merged batch to the intake, ahead of the later calls.
+        // Poll once now so that this batch reaches the intake before later calls.
         if unconstrained(&mut sending).now_or_never().is_none() {
             spawn(sending);
         }
@@ -175,8 +174,8 @@ impl Author {
         merged_calls.answer(result)
     }
 
-    /// Drops the calls whose callers went away. If a call has waited while a whole envelope was tried in vain, the call
-    /// gets that error. Otherwise, without a quorum, the waiting times of a long queue would add up.
+    /// Drops cancelled calls, and fails those queued before the last `unavailable` envelope was sent. Otherwise,
+    /// without a quorum, the timeouts of a long queue would add up.
     fn drop_hopeless(&self, calls: &mut Vec<Call>) {
         calls.retain(|call| !call.answer.is_closed());
         if let Some((sent, error)) = &self.queue.lock().unavailable {

@@ -1,4 +1,4 @@
-//! The sessions in which this node numbers the instructions of a caller.
+//! Manages the sessions that assign sequence numbers to a caller's instructions.
 
 use super::merged_calls::MergedCalls;
 use crate::{halt::internal, intake::Origin, realm::Core};
@@ -8,22 +8,22 @@ use rand::Rng;
 use std::{collections::BTreeSet, ops::Range, sync::Arc};
 use tokio::sync::{Mutex, Notify};
 
-/// How often an envelope is signed again because its session has closed.
+/// Maximum number of times an envelope is re-signed because its session was closed.
 const REOPEN_MAX: usize = 3;
-/// How often the lookup is retried if the sequence number is already taken.
+/// Maximum retries when opening a session hits an already used sequence number.
 const OPEN_MAX: usize = 3;
 
-/// The session of one key. It is opened at its first use.
+/// A key's session, opened lazily.
 #[derive(Default)]
 pub(super) struct Signer(Mutex<Option<OpenSession>>);
 
 struct OpenSession {
     session: u64,
-    /// The next number.
+    /// Next sequence number.
     next: u64,
-    /// The first number of each envelope whose outcome is not known.
+    /// First sequence number of each in-flight envelope.
     outstanding: BTreeSet<u64>,
-    /// The highest number that the log decided.
+    /// Highest sequence number with a committed outcome.
     decided: u64,
 }
 
@@ -61,7 +61,7 @@ impl Signer {
         ))
     }
 
-    /// Takes `count` numbers, opening a session if there is none with room.
+    /// Reserves `count` sequence numbers. Opens a new session if there is none or its window is full.
     async fn take(
         &self,
         core: &Arc<Core>,
@@ -69,7 +69,7 @@ impl Signer {
         count: u64,
     ) -> Result<(u64, Range<u64>)> {
         let mut open_session = self.0.lock().await;
-        // While the leader prepares a slow envelope, quick ones must not push its numbers out of the window.
+        // Fast envelopes must not push a slow one out of the session window while the leader is still preparing it.
         let has_room = |open: &OpenSession| {
             open.outstanding
                 .first()
@@ -78,7 +78,7 @@ impl Signer {
         let open = match open_session.take().filter(has_room) {
             Some(open) => open,
             None => {
-                // Boxed: the future of each later call need not carry its size.
+                // Boxed to keep this function's future small in the common case.
                 let session = Box::pin(open(core, key)).await?;
                 OpenSession { session, next: 1, outstanding: BTreeSet::new(), decided: 0 }
             }
@@ -90,7 +90,7 @@ impl Signer {
         Ok((open.session, numbers))
     }
 
-    /// Records the result of the envelope with `numbers`. The numbers of a refused envelope are free again.
+    /// Records an envelope's result. If it was rejected, its sequence `numbers` can be reused.
     async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
         let mut open_session = self.0.lock().await;
         let Some(open) = open_session.as_mut().filter(|open| open.session == session) else {
@@ -99,7 +99,7 @@ impl Signer {
         open.outstanding.remove(&numbers.start);
         match result {
             Ok(_) => open.decided = open.decided.max(numbers.end - 1),
-            // The outcome is unknown: the numbers may be decided yet.
+            // Abandon the session: the outcome is unknown, so the envelope may still commit.
             Err(error) if !is_refusal(error) => *open_session = None,
             Err(_) if open.outstanding.is_empty() => open.next = open.decided + 1,
             Err(_) if open.next == numbers.end => open.next = numbers.start,
@@ -108,7 +108,7 @@ impl Signer {
     }
 }
 
-/// Whether the session is gone, and nothing was decided.
+/// Returns whether the envelope had no effect because its session is closed.
 fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
     let is_missing = |error: &Error| released::closed_session(error) == Some(session);
     match result {
@@ -120,8 +120,8 @@ fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
     }
 }
 
-/// Opens a session, with the author's next number in session 0. Where this node is behind, that number
-/// may be taken: then it is looked up again.
+/// Opens a session using the author's next sequence number in session 0. Retries if the number is already used, which
+/// can happen when this node lags.
 async fn open(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
     let mut opened = open_once(core, key).await;
     for _ in 0..OPEN_MAX {
@@ -142,7 +142,7 @@ async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
     let view = core.store.view();
     let (sequence, _) = core.machine.session_list(&view, &author).map_err(internal)?;
     drop(view);
-    // The label is random: two holders of a key that race for a number must not get the same session.
+    // Use a random label, so that two users of the same key racing for a sequence number get different sessions.
     let label = format!("node {:016x}", rand::rng().next_u64());
     let instructions = vec![sys::session_open(label)];
     let batch = Batch { realm: core.id, author, session: 0, sequence, instructions };

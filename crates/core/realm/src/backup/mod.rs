@@ -1,9 +1,9 @@
 //! Backs up and restores the state, the log and the images.
 //!
 //! ```text
-//!   Moment    one state of a running realm, and the log that leads to it
-//!   records   the bytes of the log in a backup
-//!   rebuild   builds a realm's folder from these bytes, and verifies them
+//!   Moment    a consistent view of a running realm's state and log
+//!   records   the log's encoding in a backup
+//!   rebuild   verifies a backup and rebuilds the realm directory from it
 //! ```
 
 mod rebuild;
@@ -25,14 +25,14 @@ use std::{
 };
 use tokio::runtime::Handle;
 
-/// The most entries and bytes per read.
+/// Maximum entries and bytes per read.
 const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 4 << 20;
-/// The log may report an entry as committed a little after the state shows the entry.
+/// Timeout for the log's commit index to catch up with the state, which it can briefly lag.
 const COMMIT_WAIT: Duration = Duration::from_secs(10);
 const COMMIT_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// One state of a running realm. While it is held, the log is not truncated and chunk collection waits. All functions
+/// A point-in-time view of a running realm. Holding it pauses log truncation and chunk garbage collection. All methods
 /// block.
 pub struct Moment<'a> {
     realm: &'a Realm,
@@ -41,14 +41,14 @@ pub struct Moment<'a> {
 }
 
 impl Realm {
-    /// Holds the current state. Blocks. `runtime` is the one that runs the realm.
+    /// Pins the current state for a backup. Blocks. `runtime` must be the realm's runtime.
     pub fn moment(&self, runtime: Handle) -> Moment<'_> {
         Moment { realm: self, runtime, held: self.core.flusher.hold_to_save(&self.core.store) }
     }
 }
 
 impl Moment<'_> {
-    /// The state.
+    /// Returns the pinned state.
     pub fn view(&self) -> &View {
         &self.held.view
     }
@@ -62,10 +62,10 @@ impl Moment<'_> {
         written.map(drop).map_err(|error| Error::unavailable(error.to_string()))
     }
 
-    /// Writes the kept entries up to the state's entry, each with its result and its note.
+    /// Writes the retained log entries up to the pinned state, each with its result and note.
     ///
     /// # Errors
-    /// When the disk or `out` fails; `unavailable` when the log is cut meanwhile.
+    /// Fails on I/O errors, or with `unavailable` if the log is truncated concurrently.
     pub fn write_log(&self, mut out: impl Write) -> Result<()> {
         let store = &self.realm.core.store;
         let last = self.view().applied().index;
@@ -91,7 +91,7 @@ impl Moment<'_> {
         Ok(())
     }
 
-    /// At least one entry from `next` on.
+    /// Reads a non-empty page of entries starting at index `next`.
     fn page(&self, next: u64, last: u64) -> Result<Vec<Record>> {
         let log = &self.realm.log;
         let until = Instant::now() + COMMIT_WAIT;
@@ -108,7 +108,7 @@ impl Moment<'_> {
         }
     }
 
-    /// The images on this node, and the images that programs need. Asks the other members for missing ones.
+    /// Returns the locally stored images and those in use by programs. Fetches missing ones from other members.
     pub fn images(&self) -> Result<(BTreeSet<Hash>, BTreeSet<Hash>)> {
         let core = &self.realm.core;
         let needed = images_in_use(&core.machine, self.view())?;

@@ -41,20 +41,20 @@ impl Rebuild {
         Ok(Self { dir: dir.to_owned(), store, blobs: Blobs::open(dir.join("blobs"))? })
     }
 
-    /// The realm of the state.
+    /// Returns the id of the restored realm.
     pub fn realm(&self) -> RealmId {
         realm_id(&self.store.genesis())
     }
 
-    /// The state.
+    /// Returns the restored state.
     pub fn view(&self) -> View {
         self.store.view()
     }
 
-    /// Adds the log. Its signatures must hold, and its chains must end at the chains of the state.
+    /// Restores the log, verifying its signatures and that its final chain hashes match the state.
     ///
     /// # Errors
-    /// `invalid`, naming the first entry that does not agree; when the disk fails.
+    /// `invalid` with the first entry that fails verification, or a disk error.
     pub fn log(&self, mut input: impl Read) -> Result<Verified> {
         let start: Start = records::read(&mut input)?.ok_or_else(|| damaged(&"it is empty"))?;
         let (applied, state_hash) = self.store.durable_values();
@@ -96,9 +96,9 @@ impl Rebuild {
         Ok(self.blobs.put(bytes).map(drop)?)
     }
 
-    /// Makes the node of `owner` the only member.
+    /// Completes the restore, making `owner`'s node the sole member.
     pub fn finish(self, owner: Owner) -> Result<Recovered> {
-        // Any entry of the log may have run any of the images, so they stay as long as these entries.
+        // Any log entry may have used any image, so retain all images until these entries are truncated.
         let images = self.blobs.list()?.into_iter().map(|(image, _)| image).collect();
         let kept = KeptImages::open(&self.store)?;
         kept.update(self.store.durable().index, &images, 0);
@@ -132,7 +132,7 @@ fn entry(stored: &Stored) -> LogEntry {
     LogEntry { index: id.index, term: id.term, entry, result }
 }
 
-/// The results of `page`, each with the chains after it.
+/// Pairs each result in `page` with the chain hashes after its entry.
 fn past([mut entry_chain, mut result_chain]: [Hash; 2], page: &[Stored]) -> Vec<Past> {
     let past = |stored: &Stored| {
         let index = stored.record().id.index;
@@ -153,7 +153,7 @@ mod tests {
     use std::sync::Arc;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn only_the_log_that_leads_to_the_state_is_taken() {
+    async fn restore_rejects_a_log_that_does_not_match_the_state() {
         let dir = tempfile::tempdir().unwrap();
         let realm = realm(&dir.path().join("source")).await;
         // The value fills several raw blocks of the snapshot.

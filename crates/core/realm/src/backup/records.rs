@@ -1,5 +1,4 @@
-//! The log in a backup: one [`Start`], then a [`Stored`] for each entry. Each message follows its length, a
-//! little-endian u32.
+//! Backup log format: one [`Start`], then a [`Stored`] per entry. Each message has a little-endian u32 length prefix.
 
 use althing_log::{Body, Id, Record};
 use althing_protocol::{CheckpointValues, Error, Hash, Result};
@@ -7,15 +6,15 @@ use bytes::Bytes;
 use prost::Message;
 use std::io::{self, Read, Write};
 
-/// One message, in bytes: far more than an entry and its result can have.
+/// Maximum message size, well above the largest possible entry plus result.
 const MESSAGE_BYTES_MAX: u32 = 256 << 20;
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Start {
-    /// The member that kept the log.
+    /// The member whose log was backed up.
     #[prost(uint64, tag = "1")]
     pub(super) member: u64,
-    /// The entry after which the log begins.
+    /// The last truncated entry, if any.
     #[prost(message, optional, tag = "2")]
     pub(super) purged: Option<Id>,
     #[prost(message, repeated, tag = "3")]
@@ -31,7 +30,7 @@ struct Checkpoint {
     hashes: Vec<u8>,
 }
 
-/// An entry with neither `command` nor `membership` is a leader's first.
+/// A backed-up log entry. The blank entry that starts a leader's term has neither `command` nor `membership`.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Stored {
     #[prost(message, required, tag = "1")]
@@ -98,7 +97,7 @@ pub(super) fn write(out: &mut impl Write, message: &impl Message) -> Result<()> 
     written.map_err(|error| Error::unavailable(format!("backup of the log: {error}")))
 }
 
-/// The next message. None at the end.
+/// Reads the next message, or returns `None` at end of input.
 pub(super) fn read<M: Message + Default>(input: &mut impl Read) -> Result<Option<M>> {
     // Allocate for the bytes actually read, not for the claimed length.
     let mut take = |length: u32| -> io::Result<Vec<u8>> {
@@ -129,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_that_is_cut_or_too_long_is_refused() {
+    fn truncated_or_oversized_message_is_rejected() {
         let mut bytes = Vec::new();
         let start = Start::new(3, Some(Id::default()), &[]);
         write(&mut bytes, &start).unwrap();

@@ -1,4 +1,4 @@
-//! The address at which the other members reach this node.
+//! Determines the address that this node advertises to other members.
 //!
 //! A node that listens on all interfaces advertises the machine's current address, so it follows DHCP changes.
 
@@ -7,7 +7,7 @@ use crate::Realm;
 use althing_protocol::{Error, Result};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 
-/// Reserved for documentation, so only the default route leads there.
+/// An address reserved for documentation, which only matches the default route.
 const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
 
 impl Realm {
@@ -24,7 +24,7 @@ impl Realm {
 }
 
 impl Cluster {
-    /// Where others reach this node; empty if they cannot.
+    /// Returns the advertised address, or an empty string if this node cannot be dialled.
     pub(crate) fn address(&self) -> String {
         let Some(identity) = &self.identity else { return String::new() };
         let Some(bound) = self.links.peers().and_then(|peers| peers.local_addr()) else {
@@ -40,7 +40,7 @@ impl Cluster {
         }
     }
 
-    /// This machine's address on the way to another member, else on the default route, else on any interface.
+    /// Returns the local IP used to reach another member, falling back to the default route, then to any interface.
     fn present_ip(&self, takes_ipv6: bool) -> IpAddr {
         let directory = self.links.directory();
         let others = directory.current().filter(|member| member.id != self.me);

@@ -1,4 +1,5 @@
-//! The seam for data that is too large for the log: keys hold records, and the bytes go from node to node.
+//! Interface for data too large for the log. The state only stores records, and the data is sent directly between
+//! nodes.
 
 use super::{Cluster, kind};
 use crate::Realm;
@@ -8,12 +9,12 @@ use althing_state::View;
 use futures::future::BoxFuture;
 use std::sync::{Arc, Weak};
 
-/// Keeps the bulk data of a node.
+/// A node's bulk data store.
 pub trait Bulk: Send + Sync {
     /// Serves a pipe that another member opened.
     fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()>;
 
-    /// If the value of `key` is the record of a capsule, the size of the capsule in bytes.
+    /// Returns the capsule's size in bytes if `value` is a capsule record.
     fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64>;
 }
 
@@ -31,7 +32,7 @@ impl Realm {
         Box::pin(self.core.cluster.links.pipe(member, kind::BULK)).await
     }
 
-    /// The size of the bulk data in bytes, if `value` is a record of such data.
+    /// Returns the data size in bytes if `value` is a bulk data record.
     pub fn bulk_size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
         self.core.cluster.bulk()?.size(view, key, value)
     }
@@ -41,12 +42,12 @@ impl Realm {
         self.core.cluster.me
     }
 
-    /// The last entry that this node has applied, and the last one that it has written.
+    /// Returns the last applied index and the last log index.
     pub fn log_ends(&self) -> (u64, u64) {
         (self.core.progress.applied(), self.log.last().ok().flatten().unwrap_or(0))
     }
 
-    /// Whether this node leads. The answer may be half a second old.
+    /// Returns whether this node is the leader. May be up to half a second stale.
     pub fn leads(&self) -> bool {
         self.core.cluster.leads()
     }

@@ -1,4 +1,4 @@
-//! The progress of a node that catches up with its realm.
+//! Reports a node's progress in catching up with the leader.
 
 use crate::Realm;
 use std::time::Duration;
@@ -6,24 +6,24 @@ use tokio::time::timeout;
 
 /// Timeout for the leader's read index.
 const LEADER_WAIT: Duration = Duration::from_secs(1);
-/// How long this node may take to reach that index. Under load it is always a little behind.
+/// Timeout for applying up to the leader's read index. Under load, a node always lags slightly.
 const CATCH_UP_WAIT: Duration = Duration::from_millis(200);
 
 /// This node's progress in catching up.
 #[derive(Clone, Debug)]
 pub struct CatchUp {
-    /// The last entry that is applied here.
+    /// Last locally applied index.
     pub applied: u64,
-    /// The last decided entry when the leader was asked. `None` if the leader was not reached.
+    /// The leader's commit index, or `None` if the leader was unreachable.
     pub decided: Option<u64>,
     /// Received and total bytes of a snapshot in transfer.
     pub snapshot: Option<(u64, u64)>,
-    /// Whether the log has this node among its members.
+    /// Whether this node is in the Raft membership.
     pub is_in_log: bool,
 }
 
 impl CatchUp {
-    /// Whether the node has all that the realm has decided.
+    /// Returns whether the node is a Raft member and has applied all committed entries.
     pub fn is_done(&self) -> bool {
         self.is_in_log && self.decided.is_some_and(|decided| self.applied >= decided)
     }
@@ -37,7 +37,7 @@ impl Realm {
             timeout(LEADER_WAIT, core.cluster.read_index()).await.ok().and_then(Result::ok);
         let mut applied = core.progress.watch();
         if let Some(decided) = decided {
-            // A timeout shows in the result: `applied` is below `decided`.
+            // On timeout, the result simply has `applied` below `decided`.
             let _ = timeout(CATCH_UP_WAIT, applied.wait_for(|now| *now >= decided)).await;
         }
         let applied = *applied.borrow();

@@ -1,5 +1,5 @@
-//! Compares this node's clock with the other voters' clocks. Entries get the leader's time, so a node with a wrong
-//! clock must not lead. If no majority can tell which clock is wrong, entries get no later time than another voter shows.
+//! Detects clock skew between voters. The leader timestamps entries, so a node with a wrong clock must not lead. If no
+//! majority agrees on the time, timestamps are capped at the latest clock among the other voters.
 
 use super::{Cluster, health::hear};
 use crate::{
@@ -14,15 +14,15 @@ use std::{
     time::Duration,
 };
 
-/// The largest difference at which two clocks still agree, in microseconds.
+/// Maximum tolerated clock skew, in microseconds.
 pub(super) const DIFFERENCE_US_MAX: i64 = 5_000_000;
 /// The retry delay for callers while the leader hands over, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
-/// How often a silent voter is asked for its clock, and the pause between two questions.
+/// Maximum attempts to query a voter's clock, and the delay between them.
 const ASKS_MAX: usize = 4;
 const ASK_PAUSE: Duration = Duration::from_millis(250);
 
-/// What this node knows about the other voters' clocks.
+/// The latest reading of the other voters' clocks.
 #[derive(Debug, Default)]
 pub(super) struct PeerClocks(Mutex<PeerTime>);
 
@@ -33,7 +33,7 @@ enum PeerTime {
     SoleVoter,
     /// No other voter has answered yet.
     NoAnswerYet,
-    /// The latest of their clocks.
+    /// Reading from the voter whose clock is furthest ahead.
     Latest(Reading),
 }
 
@@ -53,7 +53,7 @@ impl PeerTime {
     }
 }
 
-/// Whether a majority of the voters shares a clock that is not this node's.
+/// Returns a description of the skew if a majority of voters agree on a time that differs from this node's.
 pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String> {
     let fresh = cluster.pulse.fresh();
     let offsets = fresh.iter().filter(|(id, _)| voters.contains(id));
@@ -81,21 +81,21 @@ fn off_by(mut offsets_us: Vec<i64>, quorum: usize) -> Option<i64> {
     Some(agree[agree.len() / 2])
 }
 
-/// Whether `missing` further answers could still show that the clock is off.
+/// Returns whether the `missing` responses could still prove the local clock wrong.
 fn may_be_off(offsets_us: &[i64], missing: usize, quorum: usize) -> bool {
     let far = offsets_us.iter().filter(|us| us.unsigned_abs() > DIFFERENCE_US_MAX.unsigned_abs());
     far.count() + missing >= quorum
 }
 
-/// Whether a quorum in `clocks_us` shares a clock that differs from that of voter `id`.
+/// Returns whether voter `id`'s clock is skewed relative to an agreeing quorum in `clocks_us`.
 pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> bool {
     let own_us = clocks_us.get(&id).copied().unwrap_or(0);
     let others = clocks_us.iter().filter(|(other, _)| **other != id);
     off_by(others.map(|(_, us)| us.saturating_sub(own_us)).collect(), quorum).is_some()
 }
 
-/// The offset of voter `id`'s clock from this node's, with retries. One missed answer from a busy voter must not let a
-/// wrong clock into the log, whose time never goes back.
+/// Measures voter `id`'s clock offset, with retries. Log time is monotonic, so one missed response from a busy voter
+/// must not let a wrong timestamp in.
 async fn poll_offset(cluster: &Cluster, id: u64) -> Result<i64> {
     for _ in 1..ASKS_MAX {
         if let Ok(heard) = hear(cluster, id).await {
@@ -107,7 +107,7 @@ async fn poll_offset(cluster: &Cluster, id: u64) -> Result<i64> {
 }
 
 impl Cluster {
-    /// The time that this node uses as leader: the log's clock, without any jump that no other voter shares.
+    /// Returns the timestamp to use as leader, ignoring clock jumps that no other voter confirms.
     pub(crate) fn leading_time_us(&self, clock: &LogClock) -> u64 {
         let peer_time = *self.witness.0.lock();
         clock.at_least(peer_time.confirms(crate::now_us()))
@@ -126,13 +126,13 @@ impl Cluster {
         };
     }
 
-    /// The current time on the clock of each other member that has answered recently.
+    /// Estimates the current clock of each member that responded recently.
     pub(crate) fn other_clocks_us(&self) -> Vec<u64> {
         self.pulse.fresh().values().map(|heard| heard.clock().now_us()).collect()
     }
 
     /// # Errors
-    /// `unavailable` when this node's clock was found to be off: it is about to hand over.
+    /// `unavailable` if this node's clock is skewed and it is about to transfer leadership.
     pub(super) fn check_clock_verdict(&self) -> Result<()> {
         self.pulse.clock().map_or(Ok(()), |why| {
             Err(Error::unavailable(format!(
@@ -143,8 +143,7 @@ impl Cluster {
         })
     }
 
-    /// Asks the other voters for their clocks, and judges this node's. Stops waiting once the missing answers cannot
-    /// matter.
+    /// Checks the local clock against the other voters. Returns early once pending responses cannot change the result.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| poll_offset(self, *id)).collect();
@@ -185,16 +184,16 @@ mod tests {
     const S: i64 = 1_000_000;
 
     #[test]
-    fn a_clock_is_off_when_a_majority_shares_another() {
+    fn clock_is_skewed_when_a_majority_agrees_on_another_time() {
         for (others_s, voters, off_s) in [
             (&[][..], 1, None),
-            // Of two voters, neither is a majority.
+            // With two voters, one is not a majority.
             (&[100][..], 2, None),
             (&[100, 101], 3, Some(101)),
             (&[-100, -99], 3, Some(-99)),
-            // The other one is off.
+            // A peer's clock is wrong, not this node's.
             (&[0, 100], 3, None),
-            // No two agree.
+            // All three clocks disagree.
             (&[100, 200], 3, None),
             (&[4, 5], 3, None),
             (&[6, 7], 3, Some(7)),
@@ -222,10 +221,10 @@ mod tests {
     }
 
     #[test]
-    fn the_leader_does_not_wait_for_clocks_that_cannot_matter() {
+    fn clock_check_returns_early_once_the_result_is_certain() {
         for (others_s, missing, voters, may) in [
             (&[][..], 0, 1, false),
-            // Of two voters, neither is a majority.
+            // With two voters, one is not a majority.
             (&[], 1, 2, false),
             (&[], 2, 3, true),
             (&[0], 1, 3, false),
@@ -240,8 +239,8 @@ mod tests {
     }
 
     #[test]
-    fn no_successor_has_a_clock_that_the_majority_does_not_share() {
-        // Member 1 hands over. Each pair is a voter and the offset of its clock from member 1.
+    fn voter_with_a_skewed_clock_is_not_a_successor() {
+        // Member 1 is the outgoing leader. Each pair is a voter and its clock offset from member 1.
         for (clocks_s, off) in [
             (&[(1, 0), (2, 100), (3, 0)][..], &[2][..]),
             // Member 1 has the wrong clock.
@@ -257,7 +256,7 @@ mod tests {
         }
     }
 
-    /// A peer that answers only `HEALTH`, with a clock this many seconds off. It refuses until the instant.
+    /// A mock peer that only serves `HEALTH`, with a clock offset in seconds. Rejects requests until the given instant.
     struct Other(i64, Instant);
 
     impl Handler for Other {
@@ -288,7 +287,7 @@ mod tests {
         }
     }
 
-    /// Makes a node with key `n` a member that does no more than [`Other`].
+    /// Adds a member with key `n`, backed by the [`Other`] mock.
     async fn add(realm: &Realm, n: u8, offset_s: i64) -> Peers {
         let listen = Some("127.0.0.1:0".parse().unwrap());
         let other = Other(offset_s, Instant::now() + 2 * ASK_PAUSE);

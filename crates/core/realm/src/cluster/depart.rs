@@ -1,4 +1,4 @@
-//! The end of this node's membership: it leaves, or was removed.
+//! Handles this node leaving or being removed from the realm.
 
 use super::{Cluster, check_votes_without, kind};
 use crate::{Realm, halt::internal, realm::Core};
@@ -9,7 +9,7 @@ use futures::future::join_all;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::timeout;
 
-/// Key of the store's local table: the entry that ended the membership, 8 bytes little endian.
+/// Local metadata key for the index (little-endian u64) of the entry that removed this node.
 const ENDED: &str = "member ended";
 /// Timeout for asking another member whether this node was removed.
 const ASK_WAIT: Duration = Duration::from_secs(2);
@@ -17,11 +17,11 @@ const ASK_WAIT: Duration = Duration::from_secs(2);
 const REMOVAL_WAIT: Duration = Duration::from_secs(10);
 
 impl Realm {
-    /// Ends this node's membership. The realm stops here once Raft no longer needs this node. Returns the index of the
-    /// entry that ended the membership, if the outcome still reached this node.
+    /// Leaves the realm, and stops it locally once Raft no longer needs this node. Returns the index of the removal
+    /// entry, if its outcome was received.
     ///
     /// # Errors
-    /// `conflict` when no quorum would answer without this node; `unavailable` when there is no leader.
+    /// `conflict` if the remaining reachable voters would not form a quorum; `unavailable` if there is no leader.
     pub async fn leave(&self) -> Result<Option<u64>> {
         let core = &self.core;
         let identity = core.cluster.identity.as_ref();
@@ -40,7 +40,7 @@ impl Realm {
         let left = core.submit_as(&identity.key, vec![sys::member_leave()]).await;
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
-            // The others refuse a removed member, so it may never get the outcome.
+            // Peers reject a removed member, so it may never receive the outcome.
             Err(_) if is_refused(&core.cluster).await => {
                 end(core, 0)?;
                 return Ok(None);
@@ -51,9 +51,9 @@ impl Realm {
         let index = outcome.index;
         outcome.into_output()?;
         let mut ended = core.cluster.ended.subscribe();
-        // The node has left even on timeout. It only takes part in Raft a little longer.
+        // The removal holds even on timeout. The node just participates in Raft a little longer.
         let has_ended = timeout(REMOVAL_WAIT, ended.wait_for(Option::is_some)).await.is_ok();
-        // The others may have let it go before it could apply that entry, and then it never will.
+        // Peers may have disconnected this node before it applied its removal, in which case it never will.
         if !has_ended && is_refused(&core.cluster).await {
             end(core, index)?;
         }
@@ -90,7 +90,7 @@ pub(super) fn end_if_removed(core: &Core) -> Result<()> {
 }
 
 /// # Errors
-/// `conflict` when this node's membership has ended: it must not vote again.
+/// `conflict` if this node was removed, since it must never vote again.
 pub(crate) fn check(store: &Store, me: u64) -> Result<()> {
     let ended = store.meta_get(ENDED).map_err(internal)?;
     let ended = ended.and_then(|bytes| <[u8; 8]>::try_from(bytes.as_slice()).ok());
@@ -109,8 +109,8 @@ fn words(id: u64, index: u64) -> String {
     )
 }
 
-/// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
-/// answers `unavailable`, because that member may be behind.
+/// Returns whether any member responds with `denied`, which means this node was removed. An unknown key gets
+/// `unavailable` instead, because the responder may be lagging.
 async fn is_refused(cluster: &Cluster) -> bool {
     let ask = |id| cluster.links.ask(id, kind::HEALTH, Bytes::new(), ASK_WAIT);
     let denied = |answer: Result<Bytes>| answer.is_err_and(|e| e.kind == Kind::Denied);

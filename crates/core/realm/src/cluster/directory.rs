@@ -5,7 +5,7 @@ use althing_peers::{Peer, PeerRole};
 use althing_protocol::{Error, PublicKey, Result, v1};
 use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map::Entry};
 
-/// The members as of some entry.
+/// The member list as of a log index.
 #[derive(Debug, Default)]
 pub(crate) struct MemberDirectory {
     as_of: u64,
@@ -17,8 +17,8 @@ pub(crate) struct MemberDirectory {
 }
 
 impl MemberDirectory {
-    /// Starts from `state`. If `told`, the list from another member, is of a later entry, it adds new members and
-    /// overrides keys and addresses. Members in `state` keep their roles.
+    /// Merges the local `state` with `told`, a peer's member list. If `told` is newer, it adds members and overrides
+    /// keys and addresses, but not roles.
     pub(crate) fn new(state: Members, told: Members, in_log: BTreeSet<u64>) -> Self {
         let as_of = state.as_of.max(told.as_of);
         let is_newer = told.as_of > state.as_of;
@@ -27,7 +27,7 @@ impl MemberDirectory {
         for member in told.members.into_iter().filter(|_| is_newer) {
             match members.entry(member.id) {
                 Entry::Vacant(unknown) => drop(unknown.insert(member)),
-                // After a restore on another machine, a member has another key than in the genesis.
+                // A member restored on another machine has a different key than in the genesis.
                 Entry::Occupied(known) => {
                     let known = known.into_mut();
                     (known.key, known.address) = (member.key, member.address);
@@ -39,17 +39,17 @@ impl MemberDirectory {
         Self { as_of, members, ids, in_log }
     }
 
-    /// All known members, also the removed ones.
+    /// Returns all known members, including removed ones.
     pub(crate) fn into_members(self) -> Members {
         Members { as_of: self.as_of, members: self.members.into_values().collect() }
     }
 
-    /// The entry as of which the members are known.
+    /// Returns the log index that this directory reflects.
     pub(crate) fn as_of(&self) -> u64 {
         self.as_of
     }
 
-    /// Whether `told` has a member that is not here, or at another address.
+    /// Returns whether `told` contains an unknown member or a changed address.
     pub(crate) fn differs(&self, told: &Members) -> bool {
         told.members.iter().any(|member| {
             let known = self.members.get(&member.id);
@@ -72,13 +72,13 @@ impl MemberDirectory {
         self.members.get(&id).filter(|member| self.is_here(member)).map(|member| member.id)
     }
 
-    /// The entry that ended the membership of `id`, if one did.
+    /// Returns the index at which member `id` was removed, if any.
     pub(crate) fn removed_at(&self, id: u64) -> Option<u64> {
         let member = self.members.get(&id).filter(|member| !member.is_current())?;
         Some(member.removed)
     }
 
-    /// Whether `key` may connect.
+    /// Returns the role of a connecting `key`, or an error if it may not connect.
     pub(crate) fn standing(&self, key: &PublicKey) -> Result<PeerRole> {
         match self.ids.get(key).and_then(|id| self.members.get(id)) {
             None => Ok(PeerRole::Stranger),

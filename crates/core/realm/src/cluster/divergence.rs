@@ -1,5 +1,5 @@
-//! Compares chains between nodes. A diverged node finds the first entry that differs, and the receiver of a snapshot
-//! has the other voters confirm the snapshot's chains.
+//! Compares hash chains between nodes, to find the first diverging entry and to verify a received snapshot with the
+//! other voters.
 
 use super::{Cluster, body_of, kind, list};
 use crate::{
@@ -22,17 +22,17 @@ use std::{
 use tokio::time::sleep;
 
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// Pause before the search for the first difference is repeated.
+/// Retry interval for the search for the first diverging entry.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A node's chains after an entry; empty when it does not know them.
+/// A node's chain hashes after an entry. Empty if unavailable.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Chains {
     #[prost(bytes = "vec", tag = "1")]
     entry: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     result: Vec<u8>,
-    /// The answering node knows that it has diverged.
+    /// Whether the responder has detected that it diverged.
     #[prost(bool, tag = "3")]
     is_wrong: bool,
 }
@@ -47,7 +47,7 @@ impl Chains {
     }
 }
 
-/// Answers with this node's chains after an entry, also after the realm has stopped.
+/// Handles a request for the chain hashes at an index. Works even after the realm has stopped.
 pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     let index = super::number("request for chains", body)?;
     let known = core.store.view().fingerprint(index).map_err(internal)?;
@@ -59,10 +59,10 @@ pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(chains.encode_to_vec().into())
 }
 
-/// Checks a snapshot's chains against the chains that other nodes have after the same entry.
+/// Checks a snapshot's chain hashes against other nodes' hashes at the same index.
 ///
 /// # Errors
-/// `conflict`, naming both sides, unless most nodes that know the chains agree with the sender.
+/// `conflict`, listing both sides, unless most nodes that have the hashes agree with the sender.
 pub(crate) fn judge(
     applied: &Applied,
     sender: u64,
@@ -106,11 +106,11 @@ pub(crate) fn answer(bytes: &[u8]) -> Result<Chains> {
     decode("chains of a node", bytes)
 }
 
-/// The first entry after which this node differs from member `id`; none when they agree up to
-/// the checkpoint.
+/// Finds the first entry at which this node diverges from member `id`. Returns `None` if they match up to the
+/// checkpoint.
 ///
 /// # Errors
-/// When that member does not answer or has diverged itself, or either node lacks the chains.
+/// Fails if the member is unreachable or has itself diverged, or if either node lacks the chain hashes.
 async fn compare_with(core: &Core, id: u64, checkpoint: u64) -> Result<Option<Difference>> {
     let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
     let chains = core.cluster.ask_chains(id, checkpoint).await?;
@@ -203,10 +203,10 @@ mod tests {
         Ok(Chains { entry: vec![1; 32], result: vec![n; 32], is_wrong })
     }
 
-    /// Member 1 sends a snapshot whose result chain is 1. Each case: the answers of the others, and the expected
-    /// refusal, if any.
+    /// Member 1 sends a snapshot with result chain 1. Each case lists the other members' responses and the expected
+    /// error, if any.
     #[test]
-    fn a_snapshot_must_match_most_nodes_that_know_the_chains() {
+    fn snapshot_chains_must_match_most_responding_nodes() {
         let silent = || Err(Error::unavailable("member: not reached"));
         let unknown = || Ok(Chains::default());
         let cases = [
@@ -214,7 +214,7 @@ mod tests {
             (vec![(2, silent()), (3, unknown())], None),
             (vec![(2, chains(1, false))], None),
             (vec![(2, chains(9, false))], Some("member 1 differ from the chains of member 2")),
-            // Member 2 knows that it has diverged.
+            // Member 2 reports itself as diverged.
             (vec![(2, chains(9, true))], None),
             (vec![(2, chains(1, false)), (3, chains(9, false))], None),
             (

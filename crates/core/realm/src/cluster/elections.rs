@@ -1,5 +1,4 @@
-//! Counts the elections of the last minutes, and remembers the slowest answer. So a person learns why a realm on slow
-//! machines keeps changing its leader.
+//! Tracks recent elections and the slowest poll response, to help diagnose frequent leader changes on slow machines.
 
 use crate::Realm;
 use parking_lot::Mutex;
@@ -11,16 +10,16 @@ use std::{
 /// The elections that this node has seen within [`Elections::WINDOW`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Elections {
-    /// Their number. Several within a second count as one.
+    /// Number of elections. Several within a second count as one.
     pub count: u64,
     /// This node's election timeout.
     pub timeout: Duration,
-    /// The member whose answer to a poll took longest, and that time.
+    /// The member with the slowest poll response, and its latency.
     pub slowest: Option<(u64, Duration)>,
 }
 
 impl Elections {
-    /// The time for which an election counts.
+    /// Length of the sliding window over which elections are counted.
     pub const WINDOW: Duration = Duration::from_secs(600);
 }
 
@@ -59,7 +58,7 @@ impl Record {
 }
 
 impl Realm {
-    /// The elections of the last minutes.
+    /// Returns statistics on recent elections.
     pub fn elections(&self) -> Elections {
         let history = self.core.cluster.elections.0.lock();
         Elections {

@@ -1,8 +1,7 @@
-//! Any node takes any request, and forwards to the leader the work that only a leader can do.
+//! Forwards leader-only work to the leader, so that any node can accept any request.
 //!
-//! Resending an envelope is safe: author, session and sequence make it take effect once. So a node retries while the
-//! leadership moves. The final answer covers all tries: once a try may have taken effect, a later refusal is reported
-//! as `unavailable`.
+//! Resending an envelope is idempotent thanks to its author, session and sequence number, so a node retries across
+//! leader changes. Once any attempt may have taken effect, a later rejection is reported as `unavailable`.
 
 use super::{
     Cluster, history, kind,
@@ -31,9 +30,10 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// While there is no leader, how often to check whether the voters respond.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The longest time until a voter that has come back is heard.
+/// Upper bound on the time to detect that a voter is back online.
 const AWAY_WAIT: Duration = Duration::from_millis(2_500);
-/// How long callers are asked to wait while too few voters answer, in milliseconds: a person must act.
+/// Retry delay suggested to callers while there is no quorum, in milliseconds. Long, because an operator must
+/// intervene.
 const AWAY_RETRY_MS: u64 = 30_000;
 
 pub(super) enum Leader {
@@ -42,12 +42,12 @@ pub(super) enum Leader {
     Nowhere,
 }
 
-/// Why a try gave no outcome.
+/// Why a submission attempt failed.
 #[derive(Debug)]
 enum Failed {
-    /// The envelope was not proposed. Another node may take it, or this node later.
+    /// The envelope was not proposed, so it can be retried here or on another node.
     NotBegun(Error),
-    /// An error of the intake or the connection. After `unavailable`, the envelope may have taken effect.
+    /// An intake or connection error. If it is `unavailable`, the envelope may have taken effect.
     Said(Error),
 }
 
@@ -59,10 +59,10 @@ impl From<Failed> for Error {
     }
 }
 
-/// The step after a failed try.
+/// What to do after a failed attempt.
 #[derive(Debug, PartialEq, Eq)]
 enum Next {
-    /// Try again, or return this error if the time is up.
+    /// Retry, or return this error if the deadline has passed.
     Again(Error),
     /// Return this error.
     Give(Error),
@@ -70,7 +70,7 @@ enum Next {
 
 #[derive(Debug, Default)]
 struct Tries {
-    /// Whether a try may have brought the envelope into the log.
+    /// Whether an earlier attempt may have appended the envelope to the log.
     may_be_done: bool,
 }
 
@@ -83,7 +83,7 @@ impl Tries {
                 self.may_be_done |= is_said;
                 Next::Again(error)
             }
-            // A full queue only delays the outcome of the earlier try.
+            // Keep retrying: a full queue only delays learning the earlier attempt's outcome.
             Kind::Exhausted if self.may_be_done => Next::Again(unknown(error)),
             _ if self.may_be_done => Next::Give(unknown(error)),
             _ => Next::Give(error),
@@ -104,7 +104,7 @@ impl Core {
     /// Submits an envelope through the current leader, and waits for its outcomes.
     ///
     /// # Errors
-    /// The refusals of the leader's intake; `unavailable` when the outcome is unknown.
+    /// Any rejection from the leader's intake, or `unavailable` if the outcome is unknown.
     pub(crate) async fn route(
         self: &Arc<Self>,
         envelope: v1::Envelope,
@@ -134,7 +134,7 @@ impl Core {
                 Err(Next::Give(error)) => return Err(error),
                 Err(Next::Again(error)) => error,
             };
-            // A realm of one node has nobody else to ask.
+            // A single-node realm has no other leader to retry with.
             if self.cluster.is_alone() || Instant::now() + PAUSE >= until {
                 return Err(error);
             }
@@ -145,8 +145,8 @@ impl Core {
         }
     }
 
-    /// Takes an envelope to this node's intake. A refusal rests on this node's state, so it counts only if this node
-    /// still leads. Otherwise a newer state may allow the envelope.
+    /// Submits an envelope to the local intake. A rejection is only final if this node is still the leader, because a
+    /// newer state might accept the envelope.
     async fn enter_as_leader(
         self: &Arc<Self>,
         envelope: v1::Envelope,
@@ -155,14 +155,14 @@ impl Core {
         self.cluster.prepare_to_lead(&self.progress).await.map_err(Failed::NotBegun)?;
         let entered = self.queue_at_intake(envelope, origin).await;
         if entered.as_ref().is_err_and(depends_on_state) {
-            // Only a majority can confirm that this node leads.
+            // Confirm leadership with a majority.
             let leads = async { Ok(self.cluster.log()?.read_index().await?) };
             leads.boxed().await.map_err(Failed::NotBegun)?;
         }
         entered.map_err(Failed::Said)
     }
 
-    /// Answers a member that has an envelope for the leader.
+    /// Handles an envelope forwarded by another member.
     pub(super) async fn answer_forwarded(self: &Arc<Self>, body: &[u8]) -> Result<Bytes> {
         let envelope: v1::Envelope = decode("envelope", body)?;
         let answer = match self.enter_as_leader(envelope, &Origin::Elsewhere).await {
@@ -190,14 +190,14 @@ impl Cluster {
         let body = Bytes::from(envelope.encode_to_vec());
         let answer = self.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
         let answer = answer.map_err(|error| name_old_leader(id, error))?;
-        // An unreadable answer is no refusal: the envelope may have taken effect.
+        // A malformed response is not a rejection: the envelope may have taken effect.
         decode("outcomes of the leader", &answer).map_err(internal)
     }
 
-    /// The index up to which a state shows all that was acknowledged before this call.
+    /// Returns an index that covers every write acknowledged before this call.
     ///
     /// # Errors
-    /// `unavailable` when nobody leads, or the leader is not reached.
+    /// `unavailable` if there is no leader or it is unreachable.
     pub(crate) async fn read_index(&self) -> Result<u64> {
         if self.observes() {
             let guide = self.guide.get().ok_or_else(|| internal("an observer without a guide"))?;
@@ -206,7 +206,7 @@ impl Cluster {
         let begun = Instant::now();
         let until = begun + READ_WAIT;
         loop {
-            // A read that waits for the only other voter fails if that voter leaves. The retry needs no other node.
+            // A read waiting on the only other voter fails if that voter leaves. A retry then succeeds locally.
             let was_alone = self.is_alone();
             let tried = match self.leader()? {
                 _ if self.history.has_gone_back() => Err(history::not_caught_up()),
@@ -234,7 +234,7 @@ impl Cluster {
     }
 
     async fn read_index_of(&self, id: u64) -> Result<u64> {
-        // An index of another history would make this node's state look current.
+        // A read index from a forked history could make stale local state look current.
         if !self.is_compared(id) {
             return Err(no_leader());
         }
@@ -243,7 +243,7 @@ impl Cluster {
         index.map(u64::from_le_bytes).map_err(|_| Error::internal("read index: not 8 bytes"))
     }
 
-    /// Runs `asking` until another leader than `id` is known, so that the caller can retry there. A frozen leader's
+    /// Runs `asking`, but aborts if `id` is replaced as leader so that the caller can retry. A frozen leader's
     /// connection looks alive for a while, and the request would hang.
     async fn while_it_leads<T>(
         &self,
@@ -266,8 +266,8 @@ impl Cluster {
         })
     }
 
-    /// The error for a request that needs a majority, while half of the voters or more are silent. `None` for
-    /// `AWAY_WAIT` after `asked`, because the voters may have just come back.
+    /// Returns a no-quorum error if at least half of the voters are unresponsive. Returns `None` within `AWAY_WAIT` of
+    /// `asked`, because they may have just reconnected.
     fn quorum_is_away(&self, asked: Instant) -> Option<Error> {
         if asked.elapsed() < AWAY_WAIT {
             return None;
@@ -288,7 +288,7 @@ impl Cluster {
                 forked.message += "; what this node has can be read with the freshness `local`";
                 return forked.retry_after_ms(AWAY_RETRY_MS);
             }
-            // The others are running, so a recovery would split the realm.
+            // Do not suggest recovery: the other members are running, so it would split the realm.
             if let Some(refusal) = self.pulse.refusal_as_copy().or_else(|| self.pulse.refusal()) {
                 return Error::unavailable(format!("the other members refuse this node: {refusal}"))
                     .retry_after_ms(AWAY_RETRY_MS);
@@ -304,10 +304,10 @@ impl Cluster {
         })
     }
 
-    /// Runs an operation that needs a majority. A leader that has lost its majority would otherwise wait for ever.
+    /// Runs `doing`, but aborts if the quorum is lost. A leader without a majority would otherwise wait for ever.
     ///
     /// # Errors
-    /// `unavailable`, once half of the voters or more are away.
+    /// `unavailable` once at least half of the voters are offline.
     async fn while_quorum_answers<T>(&self, doing: impl Future<Output = T>) -> Result<T> {
         let begun = Instant::now();
         let away = async {
@@ -330,7 +330,7 @@ impl Cluster {
         let Ok(log) = self.log() else { return };
         let mut watch = log.watch();
         let led = watch.wait_for(|now| now.leader.is_some());
-        // On timeout, the error of the last try gives the reason.
+        // Ignore the timeout. The caller reports the last attempt's error.
         let _ = timeout_at(until.min(Instant::now() + POLL_INTERVAL), led).await;
     }
 }
@@ -371,7 +371,7 @@ mod tests {
     }
     use Then::{Again, Give};
 
-    /// Each case: a series of failures, and the step after each.
+    /// Each case lists a sequence of failures and the expected action after each.
     #[test]
     fn a_refusal_after_an_uncertain_attempt_is_an_unknown_outcome() {
         let said = |kind| Failed::Said(Error::new(kind, "x"));
@@ -379,7 +379,7 @@ mod tests {
         let full = || Failed::Said(Error::exhausted("x").retry_after_ms(50));
         let cases: [(Vec<Failed>, Vec<Then>); 6] = [
             (vec![said(Kind::Denied)], vec![Give(Kind::Denied)]),
-            // Nothing was proposed: the caller may try again, also with another sequence number.
+            // Nothing was proposed, so the caller may retry, even with a new sequence number.
             (vec![full()], vec![Give(Kind::Exhausted)]),
             (
                 vec![not_begun(), not_begun(), full()],
@@ -389,7 +389,7 @@ mod tests {
                 vec![not_begun(), said(Kind::NotFound)],
                 vec![Again(Kind::Unavailable), Give(Kind::NotFound)],
             ),
-            // The first leader may have proposed it before it was lost.
+            // The first leader may have proposed the envelope before failing.
             (
                 vec![said(Kind::Unavailable), full(), not_begun(), said(Kind::Denied)],
                 vec![

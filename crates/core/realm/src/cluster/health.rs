@@ -1,5 +1,5 @@
-//! Health checks. Each member polls the voters every second. The leader polls all members, and so does a node that is
-//! unfit or hears no leader.
+//! Health checks. Each member polls the voters every second. The leader, unfit nodes and nodes without a leader poll
+//! all members.
 //!
 //! Polling also makes a node without an address reachable: the others use the connection that it opened.
 //!
@@ -26,39 +26,39 @@ use std::{
 /// The poll interval.
 const TICK: Duration = Duration::from_secs(1);
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
-/// How long an answer counts as fresh.
+/// How long a response is considered fresh.
 const FRESH: Duration = Duration::from_secs(5);
-/// Pause before the same warning is logged again.
+/// Minimum interval between identical warnings.
 const WARN_INTERVAL: Duration = Duration::from_secs(60);
 
-/// A node's answer to a health check.
+/// Response to a health check.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Health {
-    /// Its clock, in microseconds since the Unix epoch.
+    /// The responder's clock, in microseconds since the Unix epoch.
     #[prost(uint64, tag = "1")]
     pub(crate) now_us: u64,
-    /// The last entry that it has applied.
+    /// Last applied index.
     #[prost(uint64, tag = "2")]
     pub(crate) applied: u64,
-    /// Why it cannot lead; empty when it can.
+    /// Why the responder cannot be leader. Empty if it can.
     #[prost(string, tag = "3")]
     pub(crate) unfit: String,
-    /// The highest semantics version that its binary supports.
+    /// Highest semantics version supported by the responder.
     #[prost(uint32, tag = "4")]
     pub(crate) semantics: u32,
-    /// Its version, from [`Build::to_semver`].
+    /// The responder's version, from [`Build::to_semver`].
     #[prost(string, tag = "5")]
     pub(crate) version: String,
-    /// The members that it reaches. An older node does not say.
+    /// Members reachable from the responder. Not sent by older releases.
     #[prost(message, optional, tag = "6")]
     pub(crate) reach: Option<Reach>,
-    /// The name of the cause of `unfit`. An older node does not say.
+    /// Identifier for the cause of `unfit`. Not sent by older releases.
     #[prost(string, tag = "7")]
     pub(crate) unfit_cause: String,
-    /// It was started from an old copy of its data, and has not caught up.
+    /// Whether the responder started from an old copy of its data and has not caught up.
     #[prost(bool, tag = "8")]
     pub(crate) has_gone_back: bool,
-    /// The addresses of members that have no leader.
+    /// Address hints for members that cannot reach a leader.
     #[prost(btree_map = "uint64, string", tag = "9")]
     pub(crate) hints: BTreeMap<u64, String>,
 }
@@ -77,13 +77,13 @@ impl Health {
 #[derive(Clone, Debug)]
 pub(crate) struct HealthReport {
     pub(crate) health: Health,
-    /// Its clock minus this node's, accurate to half the round trip.
+    /// The peer's clock minus the local clock, accurate to half the round trip.
     pub(crate) offset_us: i64,
     at: Instant,
 }
 
 impl HealthReport {
-    /// The time that its clock shows now, if nobody has set it since. A jump of this node's clock changes nothing.
+    /// Returns a reading that extrapolates the peer's clock. Unaffected by local clock jumps.
     pub(super) fn clock(&self) -> Reading {
         Reading { us: self.health.now_us, at: self.at }
     }
@@ -103,23 +103,23 @@ pub(crate) struct Pulse {
     leaderless_since: Mutex<Option<Instant>>,
     /// When each member's last Raft call arrived.
     spoke: Mutex<BTreeMap<u64, Instant>>,
-    /// The complaint about this node's clock, if the majority has another.
+    /// Description of the skew, if this node's clock disagrees with the majority.
     clock: Mutex<Option<String>>,
-    /// The message with which another member refuses this node.
+    /// Error message from a member that rejects this node.
     refusal: Mutex<Option<String>>,
-    /// The same, if the reason is that another running node has the key of this one.
+    /// Error message from a member that rejects this node because another running node uses the same key.
     refusal_as_copy: Mutex<Option<String>>,
 }
 
 impl Pulse {
-    /// Answers that are fresh, by member.
+    /// Returns the recent health reports, keyed by member id.
     pub(crate) fn fresh(&self) -> BTreeMap<u64, HealthReport> {
         let heard = self.heard.lock();
         let fresh = heard.iter().filter(|(_, heard)| heard.at.elapsed() <= FRESH);
         fresh.map(|(id, heard)| (*id, heard.clone())).collect()
     }
 
-    /// The last answers, by member, however old.
+    /// Returns each member's latest report, including stale ones.
     pub(crate) fn heard(&self) -> BTreeMap<u64, HealthReport> {
         self.heard.lock().clone()
     }
@@ -129,7 +129,7 @@ impl Pulse {
         ms_since(&self.asks_since)
     }
 
-    /// For how long no leader has been in reach, in milliseconds; none while one is.
+    /// Returns the milliseconds since a leader was last reachable, or `None` if one is reachable now.
     pub(crate) fn leaderless_ms(&self) -> Option<u64> {
         ms_since(&self.leaderless_since)
     }
@@ -145,7 +145,7 @@ impl Pulse {
         spoke.get(&id).is_some_and(|at| at.elapsed() <= wait)
     }
 
-    /// Why others do not let this node in, if they do not.
+    /// Returns why other members reject this node, if they do.
     pub(crate) fn refusal(&self) -> Option<String> {
         self.refusal.lock().clone()
     }
@@ -154,7 +154,7 @@ impl Pulse {
         self.refusal_as_copy.lock().clone()
     }
 
-    /// Notes the refusals among the `errors` of one round.
+    /// Records any rejections among one polling round's `errors`.
     fn refused_with(&self, errors: &[Error]) {
         let of_kind = |kind| errors.iter().rfind(|error| error.kind == kind);
         *self.refusal.lock() = of_kind(Kind::Denied).map(|error| error.message.clone());
@@ -170,7 +170,7 @@ impl Pulse {
     }
 }
 
-/// Keeps in `since` the time at which `is_so` became true, and clears it when `is_so` is false.
+/// Sets `since` when `is_so` becomes true, and clears it when `is_so` is false.
 fn note_since(since: &Mutex<Option<Instant>>, is_so: bool) {
     let mut since = since.lock();
     *since = is_so.then(|| since.unwrap_or_else(Instant::now));
@@ -182,7 +182,7 @@ fn ms_since(since: &Mutex<Option<Instant>>) -> Option<u64> {
 }
 
 impl Core {
-    /// Why this node should not lead, if there is a reason.
+    /// Returns why this node is unfit to be leader, if it is.
     pub(crate) fn why_cannot_lead(&self) -> Option<Unfit> {
         let fault = || self.cluster.log().ok()?.fault();
         if let Some(reason) = self.why_stopped().or_else(fault) {
@@ -213,7 +213,7 @@ impl Core {
     }
 }
 
-/// Runs until it is aborted.
+/// Runs the health check loop until aborted.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut ticks = every(TICK);
     let mut said: Option<(String, Instant)> = None;
@@ -238,11 +238,11 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.cluster.pulse.refused_with(&errors);
             core.cluster.pulse.clock_is(clock::judge(&core.cluster, voters));
         } else {
-            // A node that hears a leader is not refused.
+            // Contact with a leader proves that this node is not being rejected.
             core.cluster.pulse.refused_with(&[]);
         }
         let unfit = core.why_cannot_lead().map(|unfit| unfit.to_string());
-        // Alone there is nobody to hand over to.
+        // A sole voter campaigns even when unfit, because nobody else can lead.
         let may = unfit.is_none() || standing.members.voters.len() <= 1;
         if may != campaigns {
             campaigns = may;
@@ -273,7 +273,7 @@ async fn poll(core: &Arc<Core>, members: Vec<u64>) -> Vec<Error> {
 
 async fn ask(core: &Arc<Core>, id: u64) -> Result<HealthReport> {
     let cluster = &core.cluster;
-    // A failed comparison is reported as not made.
+    // A failed history comparison is reported as unknown.
     let (heard, _) = tokio::join!(hear(cluster, id), history::compare(core, id));
     let is_forked = cluster.history.fork(id).is_some();
     if let Some(member) = cluster.links.directory().current().find(|member| member.id == id) {
@@ -304,7 +304,7 @@ pub(super) async fn hear(cluster: &Cluster, id: u64) -> Result<HealthReport> {
 }
 
 impl Cluster {
-    /// The other voters that report no problem and have a good clock, by descending priority.
+    /// Returns the other healthy voters without clock skew, by descending priority.
     pub(crate) fn successors(&self) -> Vec<u64> {
         let fresh = self.pulse.fresh();
         let directory = self.links.directory();

@@ -1,7 +1,8 @@
-//! Addresses that the state does not have yet.
+//! Gossips member addresses that are not yet in the state.
 //!
-//! A member that has joined or moved reports its address through the leader. If the leader does not listen, neither can
-//! dial the other. So a member without a leader tells its address in each poll, and the others pass it on in their answers.
+//! A new or moved member publishes its address through the leader. If the leader does not accept connections, neither
+//! can dial the other. A leaderless member therefore includes its address in each poll, and peers relay it in their
+//! responses.
 
 use althing_protocol::check_address;
 use parking_lot::Mutex;
@@ -10,13 +11,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A hint is repeated every second for as long as it is needed.
+/// Hint lifetime. Hints are resent every second while needed.
 const KEPT_FOR: Duration = Duration::from_secs(5);
 
-/// By member.
+/// Address hints, keyed by member id.
 #[derive(Default)]
 pub(super) struct Hints {
-    /// Only these are passed on, so that no hint circles for ever.
+    /// Hints received directly from the member. Only these are relayed, to prevent loops.
     first_hand: Mutex<BTreeMap<u64, Hint>>,
     passed_on: Mutex<BTreeMap<u64, Hint>>,
 }
@@ -38,7 +39,7 @@ impl Hint {
 }
 
 impl Hints {
-    /// Notes the address in a poll of `member`, if there is one.
+    /// Records the address that `member` sent in its poll, if any.
     pub(super) fn told_by(&self, member: u64, address: &str) {
         if let Some(hint) = Hint::new(address) {
             self.first_hand.lock().insert(member, hint);

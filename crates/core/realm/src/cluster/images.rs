@@ -17,16 +17,17 @@ use prost::Message;
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Timeout for one part.
+/// Timeout for fetching one part of a blob.
 const PART_WAIT: Duration = Duration::from_secs(10);
-/// Timeout for a node's answer on whether an image is ready.
+/// Timeout for an image readiness request.
 const STATE_WAIT: Duration = Duration::from_secs(2);
-/// How long an activation is held for a quorum. Less than a command waits, so that its user sees the reason.
+/// How long an activation waits for a quorum to be ready. Shorter than the CLI's timeout, so that the user sees the
+/// cause.
 const QUORUM_WAIT: Duration = Duration::from_secs(50);
-/// Pause between two polls of the voters' readiness.
+/// Interval between readiness polls.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Asks for a part of a blob, or of the file of a state.
+/// Request for part of a blob or snapshot file.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct PartRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -44,7 +45,7 @@ pub(super) struct Part {
     bytes: Vec<u8>,
 }
 
-/// Sends a part of a blob to the peer that asks for it.
+/// Handles a peer's request for part of a blob.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let wanted: PartRequest = decode("request for a blob", body)?;
     let hash = Hash::try_from(wanted.hash.as_slice())?;
@@ -54,13 +55,13 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
-/// Answers whether an image is ready here. If not, starts preparing it and reports the progress.
+/// Reports whether an image is ready locally. If not, starts preparing it and reports the progress.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
     let answer = move |images: &NodeImages| match images.prepare_from_anywhere(&hash)?.state {
-        // A refused image counts as ready, because apply does not wait for it.
+        // A rejected image counts as ready, because it does not block the apply thread.
         ImageState::Ready | ImageState::Refused => Ok(vec![1]),
-        // An older node reads any other answer than a single 1 as "not ready".
+        // Older releases treat any response other than `[1]` as "not ready".
         _ => Ok([&[0], images.progress(&hash).as_bytes()].concat()),
     };
     Ok(blocking_with(&core.execution.images, answer).await?.into())
@@ -69,12 +70,13 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
 /// Fetches a blob from another node, unless it is already stored. Only one such transfer runs at a time.
 ///
 /// # Errors
-/// `not-found` when no node that answers has it.
+/// `not-found` if no reachable node has the blob.
 pub(crate) async fn fetch_blob(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     if core.blobs.size(hash)?.is_some() {
         return Ok(());
     }
-    // Take the lock before the claim, so that apply never waits for a claim whose transfer is still queued.
+    // Take the global lock before the per-image lock, so that the apply thread never waits on a transfer that is still
+    // queued.
     let _turn = core.cluster.fetching.lock().await;
     fetch_out_of_turn(core, hash).await
 }
@@ -150,7 +152,7 @@ async fn fetch_from(core: &Arc<Core>, id: u64, hash: &Hash) -> Result<bool> {
 /// `unavailable`, naming the voters that are not ready.
 pub(crate) async fn quorum_has(core: &Arc<Core>, hash: &Hash) -> Result<()> {
     let until = Instant::now() + QUORUM_WAIT;
-    // A single voter waits for no other node, and apply reports a bad image.
+    // A sole voter has nobody to wait for, and a bad image is reported when the entry is applied.
     while core.cluster.standing()?.members.voters.len() > 1 {
         let members = distribute(core, hash, &[]).await?.join(", ");
         if members.is_empty() {
@@ -180,7 +182,7 @@ pub(crate) async fn distribute(core: &Arc<Core>, hash: &Hash, also: &[u64]) -> R
     Ok(ids.iter().zip(words).map(|(id, words)| format!("member {id} {words}")).collect())
 }
 
-/// `None` if the image is ready on member `id`.
+/// Returns member `id`'s progress with the image, or `None` if it is ready.
 async fn progress_on(core: &Arc<Core>, id: u64, hash: &Hash) -> Option<String> {
     let body = Bytes::copy_from_slice(&hash.0);
     let answer = match id == core.cluster.me {

@@ -1,5 +1,5 @@
-//! Joining. A machine sends its invitation to a member. The member submits the join, and answers with the genesis and
-//! the list of members.
+//! The join protocol. A machine sends its invitation to a member, which submits the join and responds with the genesis
+//! and the member list.
 
 use super::{
     Identity, is_member, kind,
@@ -20,13 +20,13 @@ use std::{fs, path::Path, sync::Arc, time::Duration};
 const JOIN_WAIT: Duration = Duration::from_secs(20);
 
 impl Realm {
-    /// Makes the machine with the identity in `options` a member of the realm of `token`, and prepares its directory
-    /// for [open](Realm::open). The log comes from the other members. Repeating an interrupted join gives the same
-    /// member. Returns the member's id.
+    /// Joins `token`'s realm using the identity in `options`, prepares the directory for [open](Realm::open), and
+    /// returns the member id. The log is replicated from the other members. Retrying an interrupted join yields the
+    /// same id.
     ///
     /// # Errors
-    /// `conflict` when the directory holds a realm; a member's refusal; `unavailable` when no contact in the token
-    /// answers.
+    /// `conflict` if the directory already contains a realm; `unavailable` if none of the token's contacts responds; or
+    /// a member's rejection.
     pub async fn join(options: &Options, token: &JoinToken) -> Result<u64> {
         let identity = options.identity.as_ref();
         let identity = identity.ok_or_else(|| internal("cannot join: this node has no key"))?;
@@ -64,10 +64,10 @@ pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Re
     fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(at)
 }
 
-/// Asks the token's contacts in turn, until one accepts or refuses. A refusal is final only if no earlier request was
-/// lost, because that request may have admitted the machine.
+/// Tries the token's contacts until one accepts or rejects the join. A rejection is not final if an earlier request
+/// went unanswered, because that one may have succeeded.
 async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
-    // The node reports a provisional address once it listens.
+    // A wildcard address is reported later, once the node is listening.
     let address = identity.address.as_str();
     let address = if super::address::is_provisional(address) { "" } else { address };
     let join = token.join(&identity.key.public(), address, identity.labels.clone());
@@ -98,7 +98,7 @@ async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
     Err(lost.unwrap_or_else(|| Error::invalid("join token: names no member to contact")))
 }
 
-/// Checks the invitation before the join becomes an entry on every node, because any machine may ask to join.
+/// Validates the invitation before the join is replicated, because anyone can send a join request.
 async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
     join.verify(&core.id)?;
     let check = || core.machine.check_join(&core.store.view(), join).map_err(internal);

@@ -12,14 +12,14 @@ use std::time::Duration;
 
 /// Timeout for a handover, including the election.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(15);
-/// Names the message's body in errors.
+/// Description of the request body, for error messages.
 const WHO: &str = "id of the next leader";
-/// Stands for "the fittest voter" in a message. No member has this id.
+/// Sentinel member id that selects the best available voter.
 const ANY: u64 = 0;
 
 impl Realm {
-    /// Makes the leader hand over to voter `to`, or else to the fittest other voter. Works on any node. Returns the new
-    /// leader.
+    /// Transfers leadership to voter `to`, or to the best other voter if `None`, and returns the new leader. Can be
+    /// called on any node.
     ///
     /// # Errors
     /// `conflict` when that voter cannot lead now; `unavailable` when there is no leader.
@@ -44,8 +44,8 @@ impl Cluster {
         self.hand_over(to).await.map(body_of)
     }
 
-    /// Before a shutdown: stops standing for election, and hands over if this node leads. Otherwise the realm would
-    /// have no leader until the others notice.
+    /// Stops campaigning and transfers leadership before a shutdown. Otherwise the realm would be leaderless until the
+    /// others time out.
     pub(crate) async fn step_aside(&self) {
         let Ok(log) = self.log() else { return };
         let standing = log.standing();
@@ -60,7 +60,7 @@ impl Cluster {
         }
     }
 
-    /// Gives the leadership to voter `to`, or else to the fittest that takes it.
+    /// Transfers leadership to voter `to`, or to the best voter that accepts it if `None`.
     pub(super) async fn hand_over(&self, to: Option<u64>) -> Result<u64> {
         let log = self.log()?;
         if let Some(to) = to {

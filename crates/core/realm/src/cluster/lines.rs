@@ -1,8 +1,9 @@
-//! Lines of history. A recovery begins a line, and nodes of different lines must never share a log.
+//! Detects nodes on a different line of history. Each recovery starts a new line, and nodes on different lines must
+//! never share a log.
 //!
-//! The keys keep the lines apart: a recovery removes all other members, and a machine that joins has a new key. This
-//! module lets both sides say so. A recovered node refuses its former members with the reason. It also probes
-//! their addresses, because two survivors that have removed each other would never meet.
+//! Keys already enforce the separation: a recovery removes all other members, and joining machines have new keys. This
+//! module adds diagnostics. A recovered node explains why it rejects former members. It also probes their addresses,
+//! because two survivors that removed each other would never connect.
 
 use super::{
     health::Health,
@@ -25,46 +26,46 @@ use std::{
 };
 use tokio::{sync::Notify, time::timeout};
 
-/// Part of each refusal by a recovered node. The refused node recognises these words, so they never change.
+/// Marker text in every rejection by a recovered node. Peers match on it, so it must never change.
 const MARK: &str = "has another history";
 /// Timeout for a former member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 /// The interval between rounds of probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(10);
-/// A node with another history counts for this long after it was last heard.
+/// How long a node with a different history is reported after its last contact.
 const KNOWN_FOR: Duration = Duration::from_secs(30);
 /// Probes end this long after the recovery, in microseconds: 30 days.
 const PROBES_US_MAX: u64 = 30 * 86_400 * 1_000_000;
 
-/// A node that runs, and has another history of this realm.
+/// A running node with a different history of this realm.
 #[derive(Clone, Debug)]
 pub struct OtherHistory {
-    /// Its member id, now or before the recovery.
+    /// The node's member id, current or from before the recovery.
     pub member: u64,
-    /// `HOST:PORT` at which members reached it; empty if they could not.
+    /// The node's advertised `HOST:PORT`. Empty if it had none.
     pub address: String,
-    /// Its error message, if it refuses this node.
+    /// The node's error message, if it rejects this node.
     pub says: Option<String>,
-    /// Whether a recovery in this node's history removed it.
+    /// Whether the node was removed by a recovery in the local history.
     pub is_former: bool,
 }
 
 pub(crate) enum Answer {
-    /// It accepts this node as a member.
+    /// The peer accepts this node as a member.
     Member(Box<Health>),
-    /// It runs, and refuses this node.
+    /// The peer is running but rejects this node.
     Refusal(Error),
-    /// It was not reached.
+    /// The peer is unreachable.
     Silence,
 }
 
-/// The line of this node, and the nodes that were seen on other lines.
+/// This node's last recovery, and the nodes seen with a different history.
 #[derive(Default)]
 pub(crate) struct Lines {
     own: ArcSwapOption<Recovery>,
-    /// By key, because a replaced node and its replacement have the same id.
+    /// Keyed by public key, because a node and its replacement share a member id.
     others: Mutex<BTreeMap<Vec<u8>, (OtherHistory, Instant)>>,
-    /// A former member has come back.
+    /// Signalled when a former member reconnects.
     came: Notify,
 }
 
@@ -73,7 +74,7 @@ impl Lines {
         self.own.store(recovery.map(Arc::new));
     }
 
-    /// The refusal for `key`, if the last recovery ended its membership.
+    /// Returns a rejection if `key` was removed by the last recovery.
     pub(super) fn refuse(&self, key: &PublicKey) -> Option<Error> {
         let own = self.own.load_full()?;
         let former = own.former.iter().find(|former| former.key == key.0)?;
@@ -88,7 +89,7 @@ impl Lines {
         )
     }
 
-    /// The refusal for a stranger that speaks as a member, if this node has recovered. The stranger may come from
+    /// Returns a rejection for an unknown key acting as a member, if this node was recovered. The key may belong to
     /// another restore of the same backup.
     pub(super) fn refuse_stranger(&self, key: &PublicKey) -> Option<Error> {
         let own = self.own.load_full()?;
@@ -98,7 +99,7 @@ impl Lines {
         )
     }
 
-    /// Notes how a current member has answered this node.
+    /// Records whether a current member rejected this node for having a different history.
     pub(super) fn answered(&self, member: &v1::Member, error: Option<&Error>) {
         match error {
             None => drop(self.others().remove(&member.key)),
@@ -141,12 +142,12 @@ fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
 }
 
 impl Realm {
-    /// The nodes that run with another history of this realm, as far as this node has met them lately.
+    /// Returns the recently seen nodes that run a different history of this realm.
     pub fn other_histories(&self) -> Vec<OtherHistory> {
         let cluster = &self.core.cluster;
         let mut others: Vec<_> =
             cluster.lines.others().values().map(|(it, _)| it.clone()).collect();
-        // The other side of a fork refuses this node in the same way, and is shown among the members.
+        // Skip forked members. They send the same rejection, but are already shown in the member list.
         others.retain(|other| other.is_former || cluster.history.fork(other.member).is_none());
         others
     }
@@ -169,12 +170,12 @@ pub(crate) async fn run(core: Arc<Core>) {
             }
             Err(error) => tracing::warn!(%error, "asking the former members failed"),
         }
-        // Either way it is time for the next round.
+        // Start the next round on notification or timeout.
         let _ = timeout(PROBE_INTERVAL, lines.came.notified()).await;
     }
 }
 
-/// Only the member that recovered probes: the former members know no other key of this line.
+/// Returns the former members to probe. Only the recovered member probes, because they recognise no other current key.
 fn to_probe(core: &Core) -> Vec<v1::Member> {
     let Some(own) = core.cluster.lines.own.load_full() else { return Vec::new() };
     if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > PROBES_US_MAX {
@@ -185,7 +186,7 @@ fn to_probe(core: &Core) -> Vec<v1::Member> {
     own.former.iter().filter(|former| !is_taken(&former.address)).cloned().collect()
 }
 
-/// Asks each of `nodes` for its health. The connections are new, because those of a realm are for its members.
+/// Sends a health check to each of `nodes`. Uses new connections, because the realm's are reserved for members.
 ///
 /// # Errors
 /// When this node cannot authenticate with `key`.

@@ -28,7 +28,7 @@ pub(crate) struct Links {
     directory: Arc<ArcSwap<MemberDirectory>>,
     /// `None` before the node listens, after it stopped, and on a node without an identity.
     peers: Arc<ArcSwapOption<Peers>>,
-    /// Snapshots in files for other nodes.
+    /// Snapshot files offered to other nodes.
     pub(crate) outbox: Arc<Outbox>,
     pub(super) hints: Arc<Hints>,
 }
@@ -43,7 +43,7 @@ impl Links {
         self.directory.load()
     }
 
-    /// The members, without member `me`.
+    /// Returns the ids of all current members except `me`.
     pub(crate) fn others(&self, me: u64) -> Vec<u64> {
         self.directory().current().map(|member| member.id).filter(|id| *id != me).collect()
     }
@@ -96,7 +96,7 @@ impl Links {
         Ok((peers, Peer { key, address: self.hints.address_of(id).unwrap_or(address) }))
     }
 
-    /// Asks member `id`.
+    /// Sends a request to member `id` and returns the response.
     ///
     /// # Errors
     /// `unavailable` when the member cannot be reached or does not answer; the member's own error.
@@ -165,14 +165,14 @@ pub(crate) fn exchange(
     })
 }
 
-/// Answers the appends of member `from` until either side ends, or the gate closes.
+/// Serves append requests from member `from` until the pipe closes or the history check fails.
 pub(crate) async fn exchange_here(log: &RealmLog, gate: Gate, from: u64, pipe: Pipe) {
     let (mut sender, receiver) = pipe.split();
     // Dropping the receiver early would close the pipe while the last answer is in flight. That answer tells the leader
     // where the logs differ. Without it, the leader retries for ever.
     let receiver = Arc::new(Mutex::new(receiver));
     let frames = stream::unfold(Arc::clone(&receiver), |receiver| async move {
-        // The answers end with the appends, and the sender sees that.
+        // Ending the request stream also ends the response stream, which the sender detects.
         let frame = receiver.lock().await.recv().await?.ok()?;
         Some((frame, receiver))
     });

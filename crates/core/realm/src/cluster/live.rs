@@ -1,4 +1,5 @@
-//! The liveness of the members, as one node sees it. The leader has the best view, because it hears from all.
+//! Member liveness as seen by one node. The leader's view is the most complete, because it is in contact with every
+//! member.
 
 use super::{
     Cluster, Comparison, Fork,
@@ -13,16 +14,16 @@ use prost::Message;
 use std::{collections::BTreeMap, time::Duration};
 
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// A member that is silent for longer counts as away. Each member is polled every second.
+/// Time without a response after which a member is considered offline. Members are polled every second.
 pub(crate) const SILENT_MS_MAX: u64 = 3_000;
 
-/// All members, at one moment.
+/// A point-in-time liveness report for all members.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Live {
     /// The member that made this report.
     #[prost(uint64, tag = "1")]
     pub(crate) by: u64,
-    /// The leader, if one is in reach.
+    /// The leader, if reachable.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) leader: Option<u64>,
     #[prost(uint64, tag = "3")]
@@ -35,10 +36,10 @@ pub(crate) struct Live {
 pub(crate) struct LiveMember {
     #[prost(enumeration = "InLog", tag = "1")]
     pub(crate) in_log: i32,
-    /// Entries by which the member lags. Only a leader's report has this.
+    /// Replication lag in entries. Only set in the leader's report.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) behind: Option<u64>,
-    /// Time since the member was last heard. `None` if it never was.
+    /// Time since the last contact with the member, if any.
     #[prost(uint64, optional, tag = "3")]
     pub(crate) heard_ms_ago: Option<u64>,
     /// The member's last health report.
@@ -47,10 +48,10 @@ pub(crate) struct LiveMember {
     /// The member's clock minus the reporting node's, in microseconds.
     #[prost(sint64, optional, tag = "5")]
     pub(crate) clock_us: Option<i64>,
-    /// For how long the member has lacked entries and applied none, once that is unusual.
+    /// How long the member has lagged without making progress. Only set above the stall threshold.
     #[prost(uint64, optional, tag = "6")]
     pub(crate) stalled_ms: Option<u64>,
-    /// How the member's history compares with the reporting node's. An older node does not say.
+    /// How the member's history compares with the reporting node's. Not sent by older releases.
     #[prost(enumeration = "Comparison", tag = "7")]
     pub(crate) history: i32,
     #[prost(message, optional, tag = "8")]
@@ -96,7 +97,8 @@ impl Realm {
 }
 
 impl Cluster {
-    /// The leader's report, or this node's if no leader answers. `own` is this node's health, if the caller shows it.
+    /// Fetches the leader's liveness report, falling back to the local one. `own` is this node's health, if the caller
+    /// needs it included.
     pub(crate) async fn live(&self, own: Option<Health>) -> Result<Live> {
         let here = self.live_report(own)?;
         let Some(leader) = here.leader.filter(|id| *id != self.me) else { return Ok(here) };
@@ -109,7 +111,7 @@ impl Cluster {
                 return Ok(here);
             }
         };
-        // The leader may be of an older release, or may not have met the other side.
+        // Add locally known forks, which the leader may not have seen or be too old to report.
         for (id, member) in told.members.iter_mut().filter(|(_, member)| member.fork.is_none()) {
             if let Some(fork) = self.history.fork(*id) {
                 (member.history, member.fork) = (Comparison::Forked.into(), Some(fork));
@@ -118,8 +120,8 @@ impl Cluster {
         Ok(told)
     }
 
-    /// The report for users and other nodes. A member that has not answered since this node began to poll counts as
-    /// silent for that long: a new leader knows no more.
+    /// Builds the liveness report for users and peers. Silence is measured from when this node started polling, since a
+    /// new leader has no earlier data.
     pub(crate) fn live_report(&self, own: Option<Health>) -> Result<Live> {
         let mut live = self.live_here(own)?;
         let asked_ms = self.pulse.asked_ms();
@@ -130,8 +132,9 @@ impl Cluster {
         Ok(live)
     }
 
-    /// The leader, if it is alive. This node counts if a majority of the voters answers it. Another node counts if it
-    /// is connected and sent a Raft call lately. Raft itself names a lost leader until it hears of a new one.
+    /// Returns the leader if it is live. This node qualifies if a majority of voters respond to it, and another if it
+    /// is connected and recently sent a Raft request. Raft itself keeps reporting a failed leader until there is a new
+    /// one.
     pub(crate) fn leader_in_reach(&self, standing: &Leadership) -> Option<u64> {
         let leader = standing.leader?;
         let is_there = match standing.leads {
@@ -152,7 +155,7 @@ impl Cluster {
         is_there.then_some(leader)
     }
 
-    /// The unadjusted report, for this node's own decisions.
+    /// Builds the raw liveness report, for internal decisions.
     pub(crate) fn live_here(&self, own: Option<Health>) -> Result<Live> {
         let log = self.log()?;
         let standing = log.standing();
@@ -207,9 +210,9 @@ impl Cluster {
 fn silence_ms(heard_ms_ago: Option<u64>, asked_ms: Option<u64>) -> Option<u64> {
     match (heard_ms_ago, asked_ms) {
         (Some(heard), Some(asked)) if heard <= asked => Some(heard),
-        // An answer takes a moment.
+        // Allow time for the first response.
         (_, Some(asked)) => Some(asked).filter(|ms| *ms > SILENT_MS_MAX),
-        // This node does not poll, so an old answer proves no silence.
+        // This node is not polling, so an old response does not mean that the member is offline.
         (heard, None) => heard.filter(|ms| *ms <= SILENT_MS_MAX),
     }
 }
@@ -221,10 +224,10 @@ mod tests {
     #[test]
     fn silence_counts_only_while_the_member_is_polled() {
         for (heard, asked, silent) in [
-            // A leader that heard the member, long ago or just now.
+            // A long-standing leader, with an old or a recent response.
             (Some(51_000), Some(900_000), Some(51_000)),
             (Some(400), Some(900_000), Some(400)),
-            // A new leader that never heard it, or did so when it led before.
+            // A new leader, with no response or one from an earlier term.
             (None, Some(51_000), Some(51_000)),
             (None, Some(900), None),
             (Some(3_600_000), Some(51_000), Some(51_000)),

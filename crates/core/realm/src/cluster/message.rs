@@ -12,10 +12,10 @@ pub(crate) fn read<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> 
 /// A request for the health of one node, or of all members.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Poll {
-    /// An older release sends an empty request, and rejects a response with an unknown field.
+    /// Whether the requester tolerates unknown response fields. Older releases do not, and send an empty request.
     #[prost(bool, tag = "1")]
     pub(crate) takes_any_field: bool,
-    /// The address of the asking node, while it has no leader to report it to.
+    /// The requester's address. Only set while it has no leader to report it to.
     #[prost(string, tag = "2")]
     pub(crate) address: String,
 }

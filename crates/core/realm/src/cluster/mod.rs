@@ -2,22 +2,22 @@
 //!
 //! ```text
 //!   directory  the members and their addresses     roster     keeps the directory up to date
-//!   service    answers the other nodes             report     publishes this node's address and labels
-//!   links      how the others are reached          forward    instructions and requests for the leader
+//!   service    handles peer requests               report     publishes this node's address and labels
+//!   links      connections to other members        forward    forwards requests to the leader
 //!   reconcile  the leader syncs Raft's membership with the state, and hands over
 //!   quorum     whether a voter may be removed      live       the liveness of the members
 //!   signing    collects signatures on checkpoints  divergence where nodes differ
-//!   repair_source  the state for a node that lost its own
+//!   repair_source  serves the state to a node being repaired
 //!   semantics  whether the members support a semantics version
-//!   ticks      work that is due without an instruction
+//!   ticks      proposes ticks when background work is due
 //!   bulk       pipes for data that is too large for the log
 //!   peer_service  requests to services that only some members run
-//!   lines      the nodes that have another history since a recovery
+//!   lines      detects nodes whose history differs after a recovery
 //!   readiness  checks before a leader proposes     clock      compares the voters' clocks
-//!   address    where the others reach this node    reach      which members this node reaches
+//!   address    this node's advertised address      reach      which members are reachable
 //!   elections  how often the leader has changed lately
 //!   history    compares the members' histories, and recognises a node that was started from an old copy
-//!   hints      the addresses of members that the state does not have yet
+//!   hints      gossips addresses that are not yet in the state
 //! ```
 
 mod address;
@@ -99,11 +99,11 @@ use std::{
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinHandle;
 
-/// Key of the store's local table: raft id of this node, 8 bytes little endian.
+/// Local metadata key for this node's Raft id (little-endian u64).
 const MEMBER: &str = "member";
-/// Key in the store's local table: the last member list that this node received.
+/// Local metadata key for the last member list received from a peer.
 const TOLD: &str = "members told";
-/// For how many entries a manually supplied address overrides the one in the state.
+/// Number of entries for which a manually supplied address overrides the one in the state.
 const MEET_ENTRIES: u64 = 64;
 /// Raft id of the node that founds a realm.
 const FIRST: u64 = 1;
@@ -111,12 +111,12 @@ const FIRST: u64 = 1;
 /// This node's key, address and labels among its peers.
 #[derive(Clone, Debug)]
 pub struct Identity {
-    /// The node's own key, which it proves on each connection.
+    /// The key that authenticates this node on each connection.
     pub key: SecretKey,
-    /// Where it listens for other nodes. If unset, it is only reached over its outgoing connections.
+    /// Listen address for peer connections. If `None`, the node is only reachable over its outgoing connections.
     pub listen: Option<SocketAddr>,
-    /// `HOST:PORT` at which others reach it; empty if they cannot. Port 0 stands for the port that it gets, and
-    /// `0.0.0.0` for the present address of its machine.
+    /// Advertised `HOST:PORT`, or empty if the node cannot be dialled. Port 0 is replaced by the bound port, and
+    /// `0.0.0.0` by the machine's current address.
     pub address: String,
     /// The labels that the node reports.
     pub labels: Vec<v1::Label>,
@@ -127,23 +127,23 @@ pub(crate) struct Cluster {
     /// Raft id of this node.
     pub(crate) me: u64,
     pub(crate) identity: Option<Identity>,
-    /// Labels that features set while the node runs. None takes a label away.
+    /// Labels set at runtime. `None` removes a label.
     changing: parking_lot::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
     pub(crate) history: History,
     lines: lines::Lines,
     /// Signalled when an entry may have changed the members, or another member sent a newer list.
     pub(crate) members_changed: watch::Sender<()>,
-    /// An unknown key has sent a Raft message.
+    /// Set when a Raft message arrives from an unknown key.
     heard_unknown_peer: AtomicBool,
-    /// One blob is fetched at a time, beside the image that apply waits for.
+    /// Serialises blob fetches, except for an image that blocks the apply thread.
     fetching: Mutex<()>,
-    /// One snapshot is received at a time.
+    /// Serialises incoming snapshot transfers.
     pub(crate) receiving: Mutex<()>,
     /// Received and total bytes of the snapshot in transfer.
     pub(crate) received: watch::Sender<Option<(u64, u64)>>,
     leads: AtomicBool,
-    /// Whether this node may propose, when it leads.
+    /// Tracks the checks that a leader must pass before proposing.
     readiness: readiness::LeaderReadiness,
     /// The health of the other members.
     pub(crate) pulse: health::Pulse,
@@ -152,15 +152,15 @@ pub(crate) struct Cluster {
     elections: elections::Record,
     /// The latest clock among the other voters.
     witness: clock::PeerClocks,
-    /// The newest valid checkpoint whose entry this node has applied.
+    /// Index of the latest valid checkpoint applied by this node.
     pub(crate) decided: watch::Sender<u64>,
     /// Set once this node finds that it differs from a signed checkpoint.
     pub(crate) diverged: watch::Sender<Option<Divergence>>,
-    /// The entry that ended this node's membership; 0 when it is not known which.
+    /// Index of the entry that removed this node, or 0 if the index is unknown.
     ended: watch::Sender<Option<u64>>,
     /// On an observer: fetches the index of the realm's newest entry.
     pub(crate) guide: OnceLock<Guide>,
-    /// The keeper of bulk data. Weak, because the keeper holds the realm.
+    /// The bulk data store. Weak, because it holds a reference to the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
     peer_services: peer_service::PeerServices,
     /// Set only while the realm runs, because the log refers back to the core.
@@ -198,13 +198,13 @@ impl Cluster {
         self.me == OBSERVER
     }
 
-    /// Whether this node began the realm's log; all others wait to be added to it.
+    /// Returns whether this node initialises the log. All other nodes wait to be added.
     pub(crate) fn is_founder(&self) -> bool {
         self.me == FIRST
     }
 
-    /// Whether this node is the only voter of a membership, as the log keeps it. The founder's first
-    /// entry makes it that.
+    /// Returns whether this node is the sole voter in the encoded Raft `membership`. Before the first entry, this is
+    /// true for the founder.
     pub(crate) fn votes_alone(&self, membership: &[u8]) -> Result<bool> {
         let voters = althing_log::voters(membership).map_err(internal)?;
         Ok(if voters.is_empty() { self.is_founder() } else { voters.into_iter().eq([self.me]) })
@@ -219,7 +219,7 @@ impl Cluster {
         })
     }
 
-    /// The leader and Raft's membership, as far as this node knows.
+    /// Returns the local view of the leader and the Raft membership.
     pub(crate) fn standing(&self) -> Result<Leadership> {
         Ok(self.log()?.standing())
     }
@@ -243,7 +243,7 @@ pub(crate) async fn meet(core: &Arc<Core>) -> Result<()> {
     Ok(())
 }
 
-/// Starts the tasks of a member. `staged` brings the appended entries that may stage an image.
+/// Spawns a member's background tasks. `staged` receives appended entries that may stage an image.
 pub(crate) fn spawn_tasks(
     realm: &Arc<Realm>,
     staged: mpsc::Receiver<Bytes>,
@@ -265,7 +265,7 @@ pub(crate) fn spawn_tasks(
 }
 
 impl Realm {
-    /// The leader and Raft's membership, as far as this node knows.
+    /// Returns the local view of the leader and the Raft membership.
     ///
     /// # Errors
     /// `unavailable` while the realm starts or stops.
@@ -273,7 +273,7 @@ impl Realm {
         self.core.cluster.standing()
     }
 
-    /// The leader, if this node is in touch with it.
+    /// Returns the leader if it is reachable.
     ///
     /// # Errors
     /// As for [`standing`](Self::standing).
@@ -281,24 +281,24 @@ impl Realm {
         Ok(self.core.cluster.leader_in_reach(&self.standing()?))
     }
 
-    /// The message with which another member refuses this node, if one does.
+    /// Returns the error message if another member is rejecting this node.
     pub fn refusal(&self) -> Option<String> {
         self.core.cluster.pulse.refusal()
     }
 
-    /// The message with which another member refuses this node as a copy of a running one, if one does.
+    /// Returns the error message if another member is rejecting this node as a clone of a running one.
     pub fn refusal_as_copy(&self) -> Option<String> {
         self.core.cluster.pulse.refusal_as_copy()
     }
 
-    /// The current members, as this node knows them.
+    /// Returns the current members according to the local state.
     pub fn members(&self) -> Result<Vec<v1::Member>> {
         let members = self.core.members()?;
         Ok(members.into_iter().filter(v1::Member::is_current).collect())
     }
 }
 
-/// A number as the body of a message. [`number`] reads it.
+/// Encodes a number as a message body. Inverse of [`number`].
 pub(crate) fn body_of(number: u64) -> Bytes {
     Bytes::copy_from_slice(&number.to_le_bytes())
 }

@@ -1,6 +1,6 @@
 //! Services that only some members run, and that any member can call.
 //!
-//! Wire format of a request: one byte for whether only a leader may answer, the topic, a zero, and the body.
+//! Request format: a leader-only flag byte, the topic, a zero byte, and the body.
 
 use super::{Cluster, forward::Leader, kind};
 use crate::Realm;
@@ -16,7 +16,7 @@ use std::{
 
 /// Handles the requests for one topic.
 pub trait PeerService: Send + Sync {
-    /// Answers a member. That member has checked the grants of its caller.
+    /// Handles a request from a member, which has already authorised its caller.
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>>;
 }
 
@@ -36,10 +36,10 @@ impl Realm {
         });
     }
 
-    /// Asks the [`PeerService`] of the leader, which may be this node. Another node must answer `within` this time.
+    /// Calls the [`PeerService`] on the leader, which may be this node. `within` is the timeout for remote calls.
     ///
     /// # Errors
-    /// `unavailable` when no leader answers, and the errors of the peer service.
+    /// `unavailable` if no leader responds, or any error from the service.
     pub async fn ask_leader(
         &self,
         topic: &str,
@@ -54,10 +54,10 @@ impl Realm {
         ask(&self.core.cluster, member, frame(FOR_LEADER, topic, &question), within).await
     }
 
-    /// Asks the [`PeerService`] of `member`, which may be this node. Another node must answer `within` this time.
+    /// Calls the [`PeerService`] on `member`, which may be this node. `within` is the timeout for remote calls.
     ///
     /// # Errors
-    /// `unavailable` when the member does not answer or has no such peer service, and the errors of the peer service.
+    /// `unavailable` if the member does not respond or run the service, or any error from the service.
     pub async fn ask_member(
         &self,
         member: u64,

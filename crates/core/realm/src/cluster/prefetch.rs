@@ -1,5 +1,5 @@
-//! Fetches images ahead of need. An image that an entry stages is fetched and compiled before apply reaches the entry.
-//! Images for rollbacks are fetched after a snapshot, which holds no images.
+//! Prefetches images. Staged images are fetched and compiled before their entry is applied. Rollback images are fetched
+//! after installing a snapshot, which does not contain images.
 
 use crate::{apply::batch_of, blocking_with, housekeeping::images_in_use, realm::Core};
 use althing_log::Body;
@@ -9,14 +9,14 @@ use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
 
-/// Capacity of the queue of appended entries. An entry that does not fit gets no prefetch.
+/// Capacity of the appended-entry queue. Entries that overflow it are not prefetched.
 pub(crate) const APPENDED_MAX: usize = 256;
-/// Bytes of the log that are read at once.
+/// Maximum bytes per log read.
 const PAGE_BYTES: usize = 1 << 20;
-/// Pause before the others are asked again for images that no node had.
+/// Retry interval for images that no node could provide.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Runs until it is aborted.
+/// Runs the prefetch tasks until aborted.
 pub(crate) async fn run(core: Arc<Core>, appended: mpsc::Receiver<Bytes>) {
     tokio::join!(scan_log(&core, appended), fetch_images_in_use(&core));
 }
@@ -55,18 +55,18 @@ async fn prepare(core: &Arc<Core>, entry: &[u8]) {
     for hash in staged(entry) {
         let core = Arc::clone(core);
         let prepare = move || {
-            // No owner holds the image before apply reaches the entry.
+            // Protect the blob from garbage collection: it is unreferenced until the entry is applied.
             core.blobs.touch(&hash)?;
             core.execution.images.prepare_from_anywhere(&hash)
         };
-        // An activation or a call of the image tries again.
+        // Failure is harmless: activating or calling the image retries.
         if let Ok(Err(error)) = spawn_blocking(prepare).await {
             tracing::warn!(%hash, %error, "preparing an image failed");
         }
     }
 }
 
-/// A quick search in the bytes for whether an entry may stage an image.
+/// Cheaply checks the raw bytes for whether an entry might stage an image.
 pub(crate) fn may_stage(entry: &[u8]) -> bool {
     memchr::memmem::find(entry, b"stage").is_some()
 }
@@ -82,7 +82,7 @@ fn staged(entry: &[u8]) -> Vec<Hash> {
     batch.instructions.iter().filter(is_stage).filter_map(hash).collect()
 }
 
-/// Fetches the programs' missing images: at the start, and whenever a snapshot or a new member may have come.
+/// Fetches missing program images at startup, and after each possible snapshot install or membership change.
 async fn fetch_images_in_use(core: &Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     loop {
@@ -97,7 +97,7 @@ async fn fetch_images_in_use(core: &Arc<Core>) {
     }
 }
 
-/// Returns whether this node now has all images of the programs.
+/// Fetches missing program images and returns whether all are now present.
 async fn fetch_missing(core: &Arc<Core>) -> Result<bool> {
     let look = |core: &Core| {
         let mut missing = images_in_use(&core.machine, &core.store.view())?;

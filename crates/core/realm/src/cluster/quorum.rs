@@ -1,5 +1,5 @@
-//! Checks whether voters may be removed. If too few remaining voters answer, the realm can decide nothing, not even to
-//! undo the removal. So the leader checks before it proposes.
+//! The leader's safety check before removing voters. If too few remaining voters are reachable, nothing could commit,
+//! not even undoing the removal.
 
 use super::{
     list,
@@ -10,7 +10,7 @@ use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
 /// # Errors
-/// `conflict` when without the votes of `gone` no quorum answers.
+/// `conflict` if no quorum would be reachable without the voters in `gone`.
 pub(crate) fn check_votes_without(core: &Core, gone: &BTreeSet<u64>) -> Result<()> {
     if !core.cluster.standing()?.leads {
         // The log refuses a follower's proposal, and the real leader runs this check.
@@ -23,11 +23,11 @@ pub(crate) fn check_votes_without(core: &Core, gone: &BTreeSet<u64>) -> Result<(
     check(&voters, gone, &live)
 }
 
-/// Checks that a majority of the remaining voters answers. A future voter does not count until it has caught up and
+/// Checks that a majority of the remaining voters is reachable. A pending voter only counts once it has caught up and
 /// votes in Raft.
 fn check(voters: &BTreeSet<u64>, gone: &BTreeSet<u64>, live: &Live) -> Result<()> {
     let left: BTreeSet<u64> = voters.difference(gone).copied().collect();
-    // The machine refuses to remove the last voter, with a better message. A non-voter may always go.
+    // The machine rejects removing the last voter with a better message. Removing a non-voter is always safe.
     if left.is_empty() || left.len() == voters.len() {
         return Ok(());
     }
@@ -65,7 +65,7 @@ mod tests {
         ids.into()
     }
 
-    /// Member 1 leads. `others` gives each other member's role in Raft and the time since it was heard.
+    /// Builds a report with member 1 as leader. `others` lists each peer's Raft role and time since last contact.
     fn live(others: &[(u64, InLog, Option<u64>)]) -> Live {
         let member = |in_log: InLog, heard_ms_ago| LiveMember {
             in_log: in_log.into(),
@@ -87,11 +87,11 @@ mod tests {
             (set([1, 2, 3]), set([3]), &three[..], None),
             (set([1, 2, 3]), set([2]), &three, Some("are not responding: 3")),
             (set([1, 2, 3]), set([2, 3]), &three, None),
-            // Never heard at all.
+            // Member 2 has never responded.
             (set([1, 2]), set([1]), &[(2, Voter, None)], Some("are not responding: 2")),
-            // Member 4 is no voter.
+            // Member 4 is not a voter.
             (set([1, 2]), set([4]), &[(2, Voter, down)], None),
-            // The machine refuses that.
+            // Removing the last voter is rejected by the machine instead.
             (set([1]), set([1]), &[], None),
             (set([1, 2]), set([1]), &[(2, Learner, up)], Some("have not caught up")),
             (set([1, 2, 3]), set([2]), &[(2, Voter, up), (3, Learner, up)], None),

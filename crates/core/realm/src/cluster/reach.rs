@@ -1,7 +1,7 @@
-//! Which members answer this node's polls, and which of them apply no entries.
+//! Tracks which members are reachable and which have stalled.
 //!
-//! Each member polls the voters, and passes the result on with its health. So the leader can tell whether the other
-//! members would find each other without it.
+//! Each member polls the voters and includes the result in its health report. This shows the leader whether the others
+//! could reach each other without it.
 
 use parking_lot::Mutex;
 use prost::Message;
@@ -13,10 +13,10 @@ use std::{
 /// A member is unreachable after this many consecutive missed polls. Counting polls instead of seconds avoids false
 /// alarms when this node wakes from sleep.
 const MISSES_MAX: u32 = 5;
-/// A member is stalled if it lacks entries, and has applied none for this long.
+/// A lagging member is considered stalled after this long without progress.
 const STALL: Duration = Duration::from_secs(10);
 
-/// The members that one node has polled. A member in neither list is still being tried.
+/// The members that a node can and cannot reach. Members in neither list are undetermined.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Reach {
     #[prost(uint64, repeated, tag = "1")]
@@ -30,17 +30,17 @@ pub(super) struct Polls(Mutex<BTreeMap<u64, Polled>>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Polled {
-    /// The last entry that the member has applied. None before its first answer.
+    /// The member's last applied index, or `None` before its first response.
     applied: Option<u64>,
-    /// Polls without an answer since then.
+    /// Number of consecutive unanswered polls.
     misses: u32,
-    /// The first poll that found the member behind, at that entry.
+    /// When the member was first seen lagging at its current index.
     behind_since: Option<Instant>,
 }
 
 impl Polls {
-    /// Notes one round: for each member the entry that it has applied, or None without an answer. `own` is the entry
-    /// that this node had applied before it asked. Members that were not asked are forgotten.
+    /// Records a polling round: each member's applied index, or `None` if it did not respond. `own` is the local
+    /// applied index before the round. Members not polled are dropped.
     pub(super) fn note(&self, round: impl IntoIterator<Item = (u64, Option<u64>)>, own: u64) {
         let mut polls = self.0.lock();
         let next = round.into_iter().map(|(id, answer)| {
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_is_missed_after_five_polls_and_reached_only_after_an_answer() {
+    fn member_is_unreachable_after_five_missed_polls_until_it_responds() {
         let polls = Polls::default();
         polls.note([(2, Some(7)), (3, None)], 7);
         for _ in 1..MISSES_MAX - 1 {
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stall_lasts_only_while_the_member_is_behind_and_applies_nothing() {
+    fn member_is_stalled_only_while_lagging_without_progress() {
         let polls = Polls::default();
         let since_after = |applied, own| {
             polls.note([(2, Some(applied))], own);

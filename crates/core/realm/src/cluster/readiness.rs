@@ -1,8 +1,8 @@
-//! Two checks before a leader proposes in a term: it has applied all earlier decided entries, and the majority does not
-//! contradict its clock.
+//! Checks that a leader must pass before proposing in a term: it has applied all committed entries, and the majority
+//! does not contradict its clock.
 //!
-//! With a stale state, the intake would refuse authors that hold a grant. Entries get the leader's time, which never goes
-//! back: one entry from a clock far ahead would expire grants and invitations early.
+//! With a stale state, the intake would reject authorised requests. Log time is monotonic, so a single entry from a
+//! fast clock would expire grants and invitations early.
 
 use super::{Cluster, clock::DIFFERENCE_US_MAX, forward::no_leader};
 use crate::{intake::now_us, log_clock::LogClock, progress::ApplyProgress};
@@ -16,13 +16,13 @@ use std::{
 };
 use tokio::sync::Mutex as AsyncMutex;
 
-/// Whether this node may propose.
+/// Caches the results of the leader's pre-proposal checks.
 #[derive(Debug, Default)]
 pub(super) struct LeaderReadiness {
-    /// The term in which this node led and had applied all that was decided before.
+    /// The last term in which this node, as leader, applied all previously committed entries.
     level_in: AtomicU64,
     taken: Mutex<Option<PassedCheck>>,
-    /// The time and error of the last failed try. One try runs at a time, and waiting callers share its result.
+    /// Time and error of the last failed attempt. Attempts are serialised, and waiting callers share the result.
     failed: AsyncMutex<Option<(Instant, Error)>>,
 }
 
@@ -54,7 +54,7 @@ impl LeaderReadiness {
         taken.as_ref().is_some_and(|taken| taken.holds(now))
     }
 
-    /// If the clock was set since the voters were asked, the time that it would show otherwise.
+    /// If the clock has jumped since the last check, returns the time it would show without the jump.
     fn time_before_jump_us(&self) -> Option<u64> {
         let taken = (*self.taken.lock())?;
         let elapsed_us = || u64::try_from(taken.at.elapsed().as_micros()).unwrap_or(u64::MAX);
@@ -68,15 +68,15 @@ impl LeaderReadiness {
 }
 
 impl Cluster {
-    /// The time for an entry. An envelope waits at the intake after [`Self::prepare_to_lead`], and the clock may jump
-    /// meanwhile. No entry gets the new time until the voters were asked about it.
+    /// Returns the timestamp for a new entry. The clock may jump while an envelope is queued after
+    /// [`Self::prepare_to_lead`], so jumps are ignored until checked against the voters.
     pub(crate) fn entry_time_us(&self, clock: &LogClock) -> u64 {
-        // In this order, no jump falls between the check and the reading.
+        // Read the clock before checking for a jump, so that none can be missed in between.
         let now_us = self.leading_time_us(clock);
         self.readiness.time_before_jump_us().map_or(now_us, |before_us| before_us.min(now_us))
     }
 
-    /// Makes sure that this node may propose. Usually an earlier check still holds.
+    /// Ensures that this node may propose. Usually returns a cached result.
     ///
     /// # Errors
     /// `unavailable` when this node does not lead, cannot catch up, or has a wrong clock.
@@ -114,7 +114,7 @@ impl Cluster {
         seen_to
     }
 
-    /// Applies all that was decided before this node led in `term`.
+    /// Waits until all entries committed before `term` are applied.
     async fn apply_backlog(&self, progress: &ApplyProgress, term: u64) -> Result<()> {
         let level_in = &self.readiness.level_in;
         if level_in.load(Ordering::Relaxed) != term {
@@ -149,7 +149,7 @@ mod tests {
         };
         let right_us = now_us();
         assert!(time_us() >= right_us);
-        // The voters were asked when the clock was a day earlier.
+        // Simulate a one-day clock jump since the last check.
         realm
             .core
             .cluster
@@ -171,7 +171,7 @@ mod tests {
             (later(7, 3_600, 3_600), true),
             (later(7, 3_600, 3_604), true),
             (later(8, 1, 1), false),
-            // Set forward, and back.
+            // The clock jumps forwards, then backwards.
             (later(7, 1, 60), false),
             (later(7, 60, 1), false),
             (later(7, 1, -3_600), false),

@@ -1,7 +1,7 @@
 //! The leader changes Raft's membership to match the state, one step at a time. It also hands the leadership to a voter
 //! of higher priority, or to one that the other members can dial.
 //!
-//! The next leader can repeat any step.
+//! Steps are idempotent, so a new leader can repeat any of them.
 
 use super::live::SILENT_MS_MAX;
 use crate::{realm::Core, tasks::every};
@@ -14,13 +14,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The interval of the checks while no change is signalled.
+/// Poll interval when no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
 /// The largest lag, in entries, at which a learner is promoted. A lagging voter counts towards the size of the quorum,
 /// but cannot help to commit.
 const VOTER_LAG_MAX: u64 = 1_024;
 
-/// Runs until the realm ends.
+/// Runs the reconciliation loop until shutdown.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     let mut ticks = every(TICK);
@@ -47,7 +47,7 @@ async fn step(core: &Arc<Core>, successor: &mut Successor) -> Result<()> {
         tracing::debug!(%error, "updating the members of the log is postponed");
         return Ok(());
     }
-    // Asking takes seconds, so the facts for the decision are read afterwards.
+    // Querying candidates can take seconds, so read the other inputs afterwards.
     let able = able_candidates(core).await?;
     let standing = log.standing();
     let mut members = core.members()?;
@@ -77,8 +77,8 @@ fn is_candidate(member: &v1::Member, standing: &Leadership) -> bool {
     member.is_voter() && !standing.members.voters.contains(&member.id)
 }
 
-/// The members that wait for a vote, have caught up, and run the semantics in force. An older binary takes entries
-/// until it meets the switch, and stops there. With a vote, that node could cost the realm its majority.
+/// Returns the pending voters that have caught up and support the active semantics. An older binary replicates up to
+/// the switch and then halts, so promoting it could cost the realm its quorum.
 async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
     let log = core.cluster.log()?;
     let standing = log.standing();
@@ -111,14 +111,14 @@ fn is_near(progress: &BTreeMap<u64, Progress>, id: u64, last: u64) -> bool {
     })
 }
 
-/// A silent member gets neither a vote nor the leadership.
+/// Returns whether the member responded recently, which is required for promotion and leadership.
 fn is_heard(progress: &Progress) -> bool {
     progress.heard_ms_ago.is_some_and(|ms| ms <= SILENT_MS_MAX)
 }
 
-/// The next step towards the members of the state, if any. A future voter is a learner until it has nearly caught up.
-/// The voters stay unchanged while too few of the new set answer, because that set could decide nothing. Learners are
-/// still added meanwhile, and may complete the new quorum.
+/// Computes the next step towards the membership in the state, if any. A pending voter remains a learner until nearly
+/// caught up. The voter set is not changed while the new set lacks a reachable quorum. Learners are still added, and
+/// may complete that quorum.
 fn wanted(
     standing: &Leadership,
     members: &[v1::Member],
@@ -137,7 +137,7 @@ fn wanted(
     let answers = |id: &&u64| **id == me || progress.get(id).is_some_and(is_heard);
     let can_decide =
         |voters: &BTreeSet<u64>| voters.iter().filter(answers).count() * 2 > voters.len();
-    // In a joint membership, keeping the current voters is no option.
+    // A joint configuration cannot fall back to the current voters.
     let today = (!now.is_joint).then(|| now.voters.clone());
     let voters = [Some(voters), today].into_iter().flatten().find(can_decide)?;
     let learners: BTreeSet<u64> = all.difference(&voters).copied().collect();
@@ -145,8 +145,8 @@ fn wanted(
     (!is_done).then_some(TargetMembers { voters, learners })
 }
 
-/// Whether the leader `me` has no address, and a member is silent. If that member has just joined or moved, the leader
-/// lacks its address too, and members of older releases do not pass it on.
+/// Returns whether leader `me` has no address while a member is unresponsive. If that member just joined or moved,
+/// neither can dial the other, and older releases do not relay addresses.
 fn may_shut_out_a_member(
     members: &[v1::Member],
     progress: &BTreeMap<u64, Progress>,
@@ -157,9 +157,9 @@ fn may_shut_out_a_member(
         && members.iter().any(|member| is_silent(member.id))
 }
 
-/// The candidate for the leadership, and since when it has qualified.
+/// Tracks the preferred next leader and how long it has been eligible.
 struct Successor {
-    /// How long a voter must qualify.
+    /// How long a voter must stay eligible before the handover.
     wait: Duration,
     candidate: Option<(u64, Instant)>,
 }
@@ -187,7 +187,7 @@ impl Successor {
         let outranks = |member: &v1::Member| match member.priority.cmp(&priority(me)) {
             Ordering::Greater => true,
             Ordering::Equal => needs_address && !member.address.is_empty(),
-            // It would hand the leadership back.
+            // A lower-priority voter would just transfer leadership back.
             Ordering::Less => false,
         };
         let candidates = members.iter().filter(|member| {
@@ -245,7 +245,7 @@ mod tests {
 
     /// Each case: Raft's voters and learners, the members in the state, their progress, and the expected step.
     #[test]
-    fn one_step_at_a_time() {
+    fn membership_changes_one_step_at_a_time() {
         use v1::MemberRole::{Learner, Voter};
         let far = 1_000_000;
         type Ids<'a> = &'a [u64];
@@ -266,12 +266,12 @@ mod tests {
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(5, 1))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 9_000))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 1))], Some((vec![1, 2], vec![]))),
-            // Demoted, and removed.
+            // Member 2 is demoted and member 3 is removed.
             (&[1, 2, 3], &[], &[(1, Voter), (2, Learner)], &[], Some((vec![1], vec![2]))),
             // All future voters are too far behind to take over.
             (&[1], &[2], &[(2, Voter)], &[(2, at(5, 1))], None),
-            // Two voters were removed concurrently, each while three of four answered. The other two would have no
-            // quorum until another member joins them.
+            // Two voters were removed concurrently, each while three of four were reachable. The remaining two lack a
+            // quorum until another member joins.
             (&[1, 2, 3, 4], &[], &[voter(3), voter(4)], &[up(2), up(3), down(4)], None),
             (
                 &[1, 2, 3, 4],
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_changed_while_a_change_is_undecided() {
+    fn membership_is_unchanged_while_a_change_is_uncommitted() {
         let mut now = standing(&[1], &[]);
         now.members.is_decided = false;
         let members = [member(1, v1::MemberRole::Voter), member(2, v1::MemberRole::Voter)];
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_without_an_address_makes_way_only_while_a_member_is_silent() {
+    fn leader_without_an_address_steps_down_only_if_a_member_is_unreachable() {
         let successor = |members: &[_], heard_ms_ago| {
             let progress = BTreeMap::from([(2, at(9, 1)), (3, at(9, heard_ms_ago))]);
             let mut steady =

@@ -11,13 +11,13 @@ use bytes::Bytes;
 use prost::Message;
 use std::sync::Arc;
 
-/// Describes the offered state.
+/// Describes the snapshot offered for a repair.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Seed {
     /// The realm's genesis. Its hash is the realm's id.
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) genesis: Vec<u8>,
-    /// The file, as an encoded offer.
+    /// The snapshot file's encoded `Offer`.
     #[prost(bytes = "vec", tag = "2")]
     pub(crate) offer: Vec<u8>,
     /// All current and former members.

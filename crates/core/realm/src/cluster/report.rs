@@ -5,21 +5,20 @@ use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// The interval of the checks while no change is signalled.
+/// Poll interval when no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
-/// Timeout for this node's report to reach the state.
+/// Timeout for this node's address and labels to appear in the state.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(1);
-/// The labels that [`Realm::set_label`] sets. After a start, each keeps its value in the state until it is set.
+/// Labels managed by [`Realm::set_label`]. After a restart, they keep their stored value until set again.
 const CHANGING: [&str; 1] = ["capsules_free"];
 
 impl Realm {
-    /// Sets a label that changes while the node runs. Each change costs an entry. If the node has too many labels,
-    /// this one is left out.
+    /// Sets a label at runtime. Each change appends a log entry. The label is omitted if the node has too many.
     pub fn set_label(&self, name: &str, value: Option<String>) {
         self.core.cluster.changing.lock().insert(name.to_owned(), value);
     }
 
-    /// Where others reach this node; empty when they cannot.
+    /// Returns the advertised address, or an empty string if this node cannot be dialled.
     pub fn peer_address(&self) -> String {
         self.core.cluster.address()
     }
@@ -33,8 +32,8 @@ impl Realm {
     }
 }
 
-/// Reports whenever the state has another address or other labels. This is a separate task, so that no other work waits
-/// for a leader with it. Runs until it is aborted.
+/// Republishes the address and labels whenever the state is out of date, until aborted. Runs as a separate task so that
+/// waiting for a leader blocks nothing else.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     let mut ticks = every(TICK);
@@ -49,10 +48,10 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Submits the report if it differs from the state. Does nothing on a node that is no member yet.
+/// Submits the report if it differs from the state. Does nothing if this node is not yet a member.
 ///
 /// # Errors
-/// When nobody leads, or the grant of the role `node` was taken away.
+/// Fails if there is no leader or the `node` role's grant was revoked.
 async fn report(core: &Arc<Core>) -> Result<()> {
     let Some(identity) = &core.cluster.identity else { return Ok(()) };
     let Some(said) = news(core)? else { return Ok(()) };
@@ -71,7 +70,7 @@ fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
     Ok(((&own.address, &own.labels) != (&said.address, &said.labels)).then_some(said))
 }
 
-/// Adds the labels that change to `labels`, which are in the order of their names.
+/// Merges the runtime labels into `labels`, which is sorted by name.
 fn with_changing(core: &Core, mut labels: Vec<v1::Label>, stored: &[v1::Label]) -> Vec<v1::Label> {
     let mut changing = core.cluster.changing.lock().clone();
     for label in stored.iter().filter(|label| CHANGING.contains(&label.name.as_str())) {
@@ -115,7 +114,7 @@ mod tests {
         let core = &realm.core;
         until("its address", async || news(core).unwrap().is_none()).await;
 
-        // Instructions that wait for an image use up all permits of the node's key.
+        // Exhaust the node key's in-flight limit with instructions blocked on an image.
         let fetching = core.cluster.fetching.lock().await;
         let stage = v1::Stage {
             program: "p".into(),

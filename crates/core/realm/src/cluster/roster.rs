@@ -1,8 +1,8 @@
-//! Updates the directory from the state, Raft's membership, and the lists of other members.
+//! Keeps the member directory in sync with the state, the Raft membership and peers' member lists.
 //!
-//! A node that was away, or has just joined, may not know the leader's key. It then refuses the entries that would
-//! introduce that key. So it asks the known members for their lists while it hears no leader, and after an unknown key
-//! has sent a Raft message.
+//! A node that was offline or has just joined may not recognise the leader's key, and would reject the very entries
+//! that add it. It therefore requests member lists from known peers while it has no leader, and after a Raft message
+//! from an unknown key.
 
 use super::{body_of, depart::end_if_removed, directory, kind, members, message::Members, number};
 use crate::{blocking, halt::internal, realm::Core, tasks::every};
@@ -19,7 +19,7 @@ use std::{
 
 /// How often the directory is compared with the log while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
-/// Pause between two requests for the list of members.
+/// Interval between member list requests.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
@@ -66,7 +66,7 @@ pub(crate) async fn learn(core: Arc<Core>) {
     }
 }
 
-/// Answers with the list of members, or with no bytes if the asking node's list is at least as new.
+/// Returns the member list, or an empty response if the requester's list is up to date.
 pub(super) fn answer_members(core: &Core, body: &[u8]) -> Result<Bytes> {
     let known = number("request for members", body)?;
     let here = members(&core.store, &core.machine)?;
@@ -81,7 +81,7 @@ fn look_up_members(core: &Core, in_log: BTreeSet<u64>) -> Result<()> {
     Ok(())
 }
 
-/// The last entry as of which this node knows the members.
+/// Returns the log index up to which the local member list is current.
 fn members_known(core: &Core) -> u64 {
     core.cluster.links.directory().as_of().max(core.store.view().applied().index)
 }
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(ask(known), Members::default());
         assert!(answer_members(core, &[1]).is_err());
 
-        // As old as the state.
+        // A list no newer than the state is ignored.
         hear_of_members(core, of(known, 7)).await.unwrap();
         assert!(!knows(core, 7));
         let mut changed = core.cluster.members_changed.subscribe();

@@ -1,7 +1,7 @@
 //! Checks whether the members support a semantics version.
 //!
-//! A binary stops at the switch to a number above its own. If too many voters stop, the realm decides
-//! nothing any more. So the leader asks the members before it proposes a switch.
+//! A node halts on a switch to a version that its binary does not support. If too many voters halt, nothing can commit,
+//! so the leader checks all members before proposing a switch.
 
 use super::{
     health::{self, Health},
@@ -21,16 +21,16 @@ const ANSWER_WAIT: Duration = Duration::from_millis(SILENT_MS_MAX);
 /// The retry delay for an unreachable member. Its node may be starting with a new binary.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A member, and the semantics that its binary runs.
+/// The semantics version that a member supports.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberSemantics {
-    /// The member's number.
+    /// Member id.
     pub id: u64,
     /// Whether the member votes, or will vote once it has caught up.
     pub votes: bool,
     /// Whether the member answered within 3 seconds.
     pub answers: bool,
-    /// The highest number that the member's binary runs. Absent if the member is not responding.
+    /// Highest semantics version that the member supports. Absent if the member is not responding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub runs: Option<u32>,
     /// Version of the member's binary. Absent if the member is not responding.
@@ -44,7 +44,7 @@ impl MemberSemantics {
         Self { id, votes, answers: runs.is_some(), runs, version }
     }
 
-    /// Whether the member said that its binary runs `number`.
+    /// Returns whether the member reported support for semantics version `number`.
     pub fn can_run(&self, number: u32) -> bool {
         self.runs.is_some_and(|runs| runs >= number)
     }
@@ -59,19 +59,19 @@ impl MemberSemantics {
 }
 
 impl Realm {
-    /// The semantics that each member runs. An observer reaches no member, and lists none.
+    /// Returns each member's supported semantics version. Empty on an observer, which cannot query members.
     pub async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
         self.core.semantics_of_members().await
     }
 
-    /// The learners that a switch to the number `to` would leave behind.
+    /// Returns the learners that do not support semantics version `to`.
     ///
     /// # Errors
-    /// `conflict` when a voter or the leader cannot follow, and without `anyway` when a learner cannot.
+    /// `conflict` if a voter or the leader lacks support, or if a learner does and `anyway` is not set.
     pub async fn left_behind_by_switch(&self, to: u32, anyway: bool) -> Result<Vec<u64>> {
         let left_behind = left_behind(&self.semantics_of_members().await?, to, anyway)?;
         match self.standing()?.leader {
-            // A leader that was demoted may still lead.
+            // A node demoted to learner may still be the leader.
             Some(leader) if left_behind.contains(&leader) => Err(old_leader(leader)),
             _ => Ok(left_behind),
         }
@@ -79,15 +79,15 @@ impl Realm {
 }
 
 impl Core {
-    /// On the leader: checks that the members can follow the switch, and saves the state for a rollback.
+    /// Checks that the members support the new version, and saves the state for a rollback. Runs on the leader.
     ///
     /// # Errors
-    /// `conflict` names the members that cannot follow; `unavailable` when the disk fails.
+    /// `conflict`, listing the members without support; `unavailable` on a disk error.
     pub(crate) async fn prepare_switch(self: &Arc<Self>, switch: &v1::Semantics) -> Result<()> {
         let &v1::Semantics { to, anyway } = switch;
         self.check_members_run(to, anyway).await?;
         save_before_switch(self, to).await?;
-        // A large state takes minutes to save. A voter may have come or gone meanwhile.
+        // Check again: saving a large state takes minutes, and the voters may have changed.
         self.check_members_run(to, true).await
     }
 
@@ -97,7 +97,7 @@ impl Core {
         left_behind(&self.ask_semantics(votes).await, to, false).map(drop)
     }
 
-    /// On any node: the semantics that each member runs. Empty on an observer, which reaches no member.
+    /// Returns each member's supported semantics version. Empty on an observer, which cannot query members.
     pub(crate) async fn semantics_of_members(&self) -> Result<Vec<MemberSemantics>> {
         if self.cluster.observes() {
             return Ok(Vec::new());
@@ -116,7 +116,7 @@ impl Core {
         Ok(members)
     }
 
-    /// Whether the binary of member `id` runs the number in force.
+    /// Returns whether member `id` supports the active semantics version.
     pub(super) async fn follows_semantics(&self, id: u64) -> Result<bool> {
         let number = self.store.view().semantics().map_err(internal)?;
         let health = health::of(&self.cluster, id, ANSWER_WAIT);
@@ -128,7 +128,7 @@ impl Core {
         Ok(votes(&in_state, &self.cluster.standing()?.members))
     }
 
-    /// Asks anew, because an earlier answer may be from a binary that was replaced since.
+    /// Queries each member directly, because a cached response may predate a binary change.
     async fn ask_semantics(&self, votes: BTreeMap<u64, bool>) -> Vec<MemberSemantics> {
         let ask = |(id, votes)| async move {
             MemberSemantics::new(id, votes, timeout(ANSWER_WAIT, self.next_health(id)).await.ok())
@@ -149,8 +149,8 @@ impl Core {
     }
 }
 
-/// Whether each member counts as a voter. While the voters change, the log needs a majority of the old
-/// voters and a majority of the new voters. So a vote in the state or in the log counts.
+/// Returns whether each member is a voter in either the state or Raft. Both count, because a membership change needs
+/// majorities of the old and the new voters.
 fn votes(in_state: &[v1::Member], in_log: &Members) -> BTreeMap<u64, bool> {
     let current = in_state.iter().filter(|member| member.is_current());
     let mut votes: BTreeMap<_, _> = current.map(|member| (member.id, member.is_voter())).collect();
@@ -158,10 +158,10 @@ fn votes(in_state: &[v1::Member], in_log: &Members) -> BTreeMap<u64, bool> {
     votes
 }
 
-/// The learners that a switch to `to` leaves behind.
+/// Returns the learners that do not support semantics version `to`.
 ///
 /// # Errors
-/// `conflict` when a voter cannot follow, and without `anyway` when a learner cannot.
+/// `conflict` if a voter lacks support, or if a learner does and `anyway` is not set.
 pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) -> Result<Vec<u64>> {
     let unable: Vec<_> = members.iter().filter(|member| !member.can_run(to)).collect();
     let otherwise = if unable.iter().any(|member| member.votes) {
@@ -179,8 +179,8 @@ pub(crate) fn left_behind(members: &[MemberSemantics], to: u32, anyway: bool) ->
     )))
 }
 
-/// Adds the remedy if `leader` refused a switch because its binary has no such method. That error text is part of
-/// semantics 1, so it never changes.
+/// Adds a hint if `leader` rejected a switch because its binary lacks the method. The matched error text is frozen by
+/// semantics 1.
 pub(super) fn name_old_leader(leader: u64, error: Error) -> Error {
     if released::unknown_method(&error) != Some("semantics") {
         return error;
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn no_voter_is_left_behind() {
+    fn switch_requires_support_from_every_voter() {
         let members = [member(1, true, Some(3)), member(2, true, Some(1)), member(3, true, None)];
         for anyway in [false, true] {
             let message = left_behind(&members, 2, anyway).unwrap_err().message;
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn learners_are_left_behind_only_on_request() {
+    fn switch_with_outdated_learners_must_be_forced() {
         let members = [member(1, true, Some(2)), member(2, false, Some(1)), member(3, false, None)];
         let message = left_behind(&members, 2, false).unwrap_err().message;
         assert!(message.contains("learner 2 runs only semantics 1, learner 3 is not"), "{message}");
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_refusal_of_a_switch_names_an_old_leader() {
+    fn old_leader_hint_is_added_only_to_rejected_switches() {
         let unknown = |method| {
             let message = format!("method {method} of sys: does not exist");
             Error::received(althing_protocol::Kind::NotFound, message, None)

@@ -17,7 +17,7 @@ use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use std::sync::{Arc, atomic::Ordering};
 
-/// Part of each refusal of a stranger, in every release.
+/// Text that every release includes when rejecting an unknown key.
 pub(super) const UNKNOWN: &str = "belongs to no member that this node knows";
 
 /// Serves the realm's members.
@@ -40,24 +40,26 @@ impl Handler for Service {
         }
         match self.standing(from)? {
             PeerRole::Member if kind == kind::HISTORY => Ok(()),
-            // Neither side of a fork may write to the other, or have it delete anything.
+            // Forked members must not be able to write or delete each other's data.
             PeerRole::Member => {
                 self.0.cluster.history.check_same_side(member(&self.0.cluster, from)?)
             }
             PeerRole::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
-            // The key may be a member that joined while this node was away. Only removed members are refused for good.
+            // The key may belong to a member that joined while this node was offline. Only removed members are rejected
+            // permanently.
             PeerRole::Stranger => {
                 if RAFT_KINDS.contains(&kind) {
                     self.0.cluster.heard_unknown_peer.store(true, Ordering::Relaxed);
                 }
-                // Only the leader knows all members.
+                // Only the leader's member list is guaranteed to be complete.
                 let parted = self.0.cluster.lines.refuse_stranger(from);
                 Err(parted.filter(|_| self.0.cluster.leads()).unwrap_or_else(|| stranger(from)))
             }
         }
     }
 
-    /// Apply may wait for an image, while capsules and forwarded requests fill the connection.
+    /// Prioritises blob requests, because the apply thread may be blocked on an image while other traffic saturates the
+    /// connection.
     fn is_urgent(&self, kind: Kind) -> bool {
         kind == kind::BLOB
     }
@@ -76,7 +78,7 @@ impl Handler for Service {
     fn pipe(&self, from: PublicKey, _: RealmId, kind: Kind, pipe: Pipe) -> BoxFuture<'static, ()> {
         let core = Arc::clone(&self.0);
         async move {
-            // Also while the log opens: two nodes that replay may each need a chunk of the other.
+            // Serve this even before the log is open: two replaying nodes may each need a chunk from the other.
             if kind == kind::SUPPLY {
                 return core.execution.contents.serve(pipe).await;
             }
@@ -157,7 +159,7 @@ mod tests {
     use crate::testing::{Follower, invite, key, realm, run};
     use althing_protocol::{Kind as ErrorKind, sys, v1};
 
-    /// An unknown key must not get a final refusal, because the refusing node may be behind.
+    /// An unknown key must get a retryable error, because the rejecting node may be lagging.
     #[tokio::test(flavor = "multi_thread")]
     async fn only_removed_members_are_denied() {
         let dir = tempfile::tempdir().unwrap();

@@ -21,14 +21,14 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// Pause before the missing voters are asked again.
+/// Retry interval for voters that have not signed yet.
 const PAUSE: Duration = Duration::from_millis(200);
 /// Timeout for a proposed checkpoint to be applied.
 const DECIDE_WAIT: Duration = Duration::from_secs(10);
 /// After this timeout, the round is left to the next leader or the next checkpoint.
 const ROUND_WAIT: Duration = Duration::from_secs(120);
 
-/// Runs until it is aborted, or the log ends.
+/// Runs signing rounds until aborted or the log shuts down.
 pub(crate) async fn run(core: Arc<Core>) {
     let Ok(log) = core.cluster.log() else { return };
     let mut standing = log.watch();
@@ -48,7 +48,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             }
             pending::<()>().await;
         };
-        // A newer checkpoint takes the place of the one that is voted on.
+        // A newer checkpoint supersedes the round in progress.
         tokio::select! {
             () = round => {}
             changed = standing.changed() => if changed.is_none() { return },
@@ -57,7 +57,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// The newest checkpoint of which this node has seen no entry.
+/// Returns the latest computed checkpoint if it has not yet appeared in the log.
 fn undecided(core: &Core, found: Option<u64>) -> Option<u64> {
     let newest = found.or_else(|| found_before(core))?;
     (newest > *core.cluster.decided.borrow()).then_some(newest)
@@ -73,7 +73,7 @@ fn found_before(core: &Core) -> Option<u64> {
     is_own.then_some(kept)
 }
 
-/// Returns when the checkpoint is decided.
+/// Collects signatures and proposes the checkpoint, retrying until it is applied.
 async fn run_round(core: &Core, index: u64) -> Result<()> {
     let mut decided = core.cluster.decided.subscribe();
     loop {
@@ -92,7 +92,7 @@ async fn run_round(core: &Core, index: u64) -> Result<()> {
     }
 }
 
-/// Asks until most voters agree.
+/// Polls the voters until a majority has signed the same values.
 async fn collect(core: &Core, index: u64) -> Result<v1::Checkpoint> {
     let mut round = checkpoint::signing_round(core.id, &core.machine, &core.store, index)?;
     if round.is_of_one() {
@@ -152,7 +152,7 @@ async fn ask_voter(core: &Core, voter: PublicKey, index: u64) -> Result<Option<V
 
 type Vote = (CheckpointValues, v1::CheckpointSignature);
 
-/// Answers with this node's signed values at a checkpoint, or with no bytes if it has none. Both nodes must be voters.
+/// Returns this node's signed checkpoint values, or an empty response if it has none. Both nodes must be voters.
 pub(super) fn vote(core: &Core, from: &PublicKey, body: &[u8]) -> Result<Bytes> {
     let identity = core.cluster.identity.as_ref();
     let identity = identity.ok_or_else(|| internal("cannot answer: this node has no key"))?;

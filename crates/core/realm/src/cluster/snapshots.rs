@@ -1,10 +1,10 @@
 //! Transfers a snapshot between two nodes. The frames of the pipe, in order:
 //!
 //! ```text
-//!   sender    the log's offer; the file's `Offer`
+//!   sender    Raft's snapshot offer; the file's `Offer`
 //!   receiver  the number of bytes that it already has
 //!   sender    the rest, in chunks; then the end of the stream
-//!   receiver  the answer of its log
+//!   receiver  Raft's response
 //! ```
 
 use super::{body_of, divergence};
@@ -71,7 +71,7 @@ async fn receive_file(
 ) -> Result<Bytes> {
     let of_log = next(pipe, FRAME_WAIT).await?;
     let offer = Offer::decode(&next(pipe, FRAME_WAIT).await?)?;
-    // Ask the log first, to avoid the transfer of a snapshot that it would refuse.
+    // Check with Raft first, to avoid transferring a snapshot that it would reject.
     if log.offered(from, of_log.clone())? != offer.position() {
         return Err(malformed("a position other than the one that its log offered"));
     }
@@ -103,7 +103,7 @@ async fn receive_file(
     Ok(answer)
 }
 
-/// Clears the progress of a transfer on drop. If the sender has gone, the node may catch up by entries instead.
+/// Clears the transfer progress on drop. If the sender disconnects, the node may catch up from the log instead.
 struct Progress<'a>(&'a watch::Sender<Option<(u64, u64)>>);
 
 impl Drop for Progress<'_> {

@@ -1,8 +1,8 @@
-//! Ticks: entries in which the machine does due work without an instruction. The leader proposes a tick when work is
-//! due, and the next one after that tick is applied.
+//! Proposes ticks, the entries that run the state machine's background work. The leader proposes one at a time whenever
+//! work is due.
 //!
-//! The state lists the due work, so this module remembers nothing. The next leader goes on, and a lost or repeated tick
-//! does no harm.
+//! Pending work is recorded in the state, so this module is stateless. A new leader simply continues, and lost or
+//! duplicate ticks are harmless.
 
 use crate::{
     blocking_with,
@@ -19,14 +19,14 @@ use tokio::{
 
 /// Timeout for a tick to be applied. The tick may be lost, so another one is proposed.
 const APPLY_WAIT: Duration = Duration::from_secs(10);
-/// Pause after a failure, such as a low disk, a wrong clock or a refusal by the log.
+/// Retry delay after a failure, such as low disk space, clock skew or a rejected proposal.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Under load, one check covers all entries of this interval. A check for each entry would slow each write.
+/// Minimum interval between checks under load. Checking after every entry would slow down writes.
 const CHECK_INTERVAL: Duration = Duration::from_millis(5);
-/// The longest sleep before a timer is checked again, because the clock may have been set.
+/// Maximum sleep before rechecking a timer, in case the clock was changed.
 const SLEEP_MAX: Duration = Duration::from_secs(5);
 
-/// Runs until it is aborted, or the log ends.
+/// Runs the tick loop until aborted or the log shuts down.
 pub(crate) async fn run(core: Arc<Core>) {
     let Ok(log) = core.cluster.log() else { return };
     let mut standing = log.watch();
@@ -56,7 +56,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Proposes ticks while work is due. Returns when to check again, if work can become due by time alone.
+/// Proposes ticks while work is due. Returns the delay until the next check, if a timer is pending.
 async fn propose_due_ticks(core: &Arc<Core>) -> Option<Duration> {
     loop {
         let failed = match due(core).await {
@@ -85,7 +85,7 @@ async fn due(core: &Arc<Core>) -> Result<Due> {
     blocking_with(core, read).await
 }
 
-/// Returns when a tick is applied here.
+/// Proposes a tick and waits until it is applied locally.
 async fn tick(core: &Arc<Core>) -> Result<()> {
     core.stop.check()?;
     core.disk.check(&core.cluster)?;

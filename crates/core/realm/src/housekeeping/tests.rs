@@ -6,7 +6,7 @@ use crate::{
 use althing_protocol::sys;
 use std::{fs, fs::File, sync::OnceLock, time::SystemTime};
 
-/// Makes every blob old, and waits until the current state is on disk.
+/// Backdates every blob and waits until the current state is flushed.
 async fn age(realm: &Realm) {
     let long_ago = SystemTime::now() - 2 * BLOB_AGE;
     for (hash, _) in realm.core.blobs.list().unwrap() {
@@ -20,7 +20,7 @@ async fn age(realm: &Realm) {
     }
 }
 
-/// The blobs that are left when the log begins with entry `first_kept`.
+/// Runs garbage collection as if the log started at `first_kept`, and returns the surviving blobs.
 async fn left(realm: &Realm, first_kept: u64) -> BTreeSet<Hash> {
     age(realm).await;
     remove_files(Arc::clone(&realm.core), first_kept).await.unwrap();
@@ -28,7 +28,7 @@ async fn left(realm: &Realm, first_kept: u64) -> BTreeSet<Hash> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
+async fn image_is_retained_while_a_program_or_log_entry_needs_it() {
     let dir = tempfile::tempdir().unwrap();
     let options = Options { state_flush_idle_ms: 1, ..options(&dir.path().join("realm")) };
     testing::realm(&options.dir).await.shutdown().await.unwrap();
@@ -60,7 +60,7 @@ async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
     realm.shutdown().await.unwrap();
 }
 
-/// An owner that knows its blob only some time after the realm has opened.
+/// A blob owner whose blob is only set after the realm has opened.
 #[derive(Default)]
 struct Late(OnceLock<Hash>);
 
@@ -71,7 +71,7 @@ impl BlobOwner for Late {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_owner_outside_the_realm_keeps_its_blobs() {
+async fn blobs_of_external_owners_are_retained() {
     let dir = tempfile::tempdir().unwrap();
     let options = Options { state_flush_idle_ms: 1, ..options(&dir.path().join("realm")) };
     testing::realm(&options.dir).await.shutdown().await.unwrap();

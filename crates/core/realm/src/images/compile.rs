@@ -1,5 +1,5 @@
-//! The thread that compiles. It never waits for the network: an image that is not here goes to the
-//! threads that fetch, and comes back with its bytes.
+//! The compiler thread. It never blocks on the network: missing images are passed to the fetch threads and requeued
+//! once downloaded.
 
 use super::{Loaded, NodeImages, image_cache::ImageCache, missing};
 use althing_blobs::BlobError;
@@ -13,7 +13,7 @@ use std::{
 };
 
 impl NodeImages {
-    /// Compiles the images of the queue, until the realm ends.
+    /// Compiles queued images until shutdown.
     pub(super) fn compile_all(&self) {
         // The compiler's worker threads inherit this thread's low priority.
         crate::background::yield_to_others();
@@ -37,7 +37,7 @@ impl NodeImages {
         }
     }
 
-    /// `None` if the bytes of the image are not here.
+    /// Compiles an image, or returns `None` if its blob is missing.
     fn compile(&self, hash: &Hash, progress: &Arc<Progress>) -> Option<Loaded> {
         let begun = Instant::now();
         let took = || begun.elapsed().as_millis() as u64;
@@ -47,7 +47,7 @@ impl NodeImages {
         }
         let bytes = match self.blobs.get(hash) {
             Ok(Some(bytes)) => bytes,
-            // A damaged blob was moved aside. Another node may have a sound one.
+            // A corrupt blob has been quarantined. Another node may have an intact copy.
             Ok(None) | Err(BlobError::Damaged { .. }) => return None,
             Err(error) => return Some(Err(Halt::new(format!("image {hash}: {error}")))),
         };

@@ -1,22 +1,21 @@
-//! Descriptions of contracts, kept in memory: a component may have 64 MiB, and each reading checks its
-//! hash.
+//! Caches contract descriptions, because extracting one means reading and hashing a component of up to 64 MiB.
 
 use super::NodeImages;
 use althing_protocol::{Error, Hash, Result};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The most descriptions in memory. Each has at most 256 KiB.
+/// Maximum number of cached descriptions, each up to 256 KiB.
 const KEPT_MAX: usize = 64;
 
-/// The descriptions of images, where an image has one.
+/// Cached descriptions by image hash. `None` if the image has none.
 pub(super) type Descriptions = Mutex<BTreeMap<Hash, Option<Arc<str>>>>;
 
 impl NodeImages {
     /// The description of the contract `hash`, as JSON.
     ///
     /// # Errors
-    /// `unavailable` while the image is on other nodes only.
+    /// `unavailable` until the image has been fetched from other nodes.
     pub(crate) fn description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
         // The lock is held during the read, so only one component is in memory at a time.
         let mut kept = self.descriptions.lock();

@@ -1,4 +1,4 @@
-//! The two threads that fetch missing images. One serves only apply, so the image that apply waits for never queues
+//! The two threads that fetch missing images. One is reserved for the apply thread, so that its image never queues
 //! behind another transfer.
 
 use super::{NodeImages, image_cache::ImageCache, missing};
@@ -12,7 +12,7 @@ use std::{
 };
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
-/// How often other nodes are asked for an image that apply needs.
+/// Retry interval for fetching an image that blocks the apply thread.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fetches an image into the blob store, if another node has it. Blocks.
@@ -21,9 +21,9 @@ pub(crate) type Source = Box<dyn Fn(&Hash, Lane) -> Result<()> + Send + Sync>;
 /// Which thread fetches an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lane {
-    /// Apply waits for the image. The source must begin at once.
+    /// The image blocks the apply thread, so the fetch must start immediately.
     Apply,
-    /// The source may let the image wait for other transfers.
+    /// The fetch may queue behind other transfers.
     Background,
 }
 
@@ -34,7 +34,7 @@ impl Lane {
     }
 }
 
-/// A lock for each image in transfer. If both lanes want one image, its bytes travel once.
+/// Per-image locks that prevent both fetch threads from downloading the same image.
 #[derive(Default)]
 pub(crate) struct Claims(Mutex<HashMap<Hash, Weak<AsyncMutex<()>>>>);
 
@@ -54,13 +54,12 @@ impl Claims {
 }
 
 impl NodeImages {
-    /// Fetches the missing images of one lane, until the realm ends. If apply waits for an image that no node has, its
-    /// job keeps retrying.
+    /// Fetches `lane`'s missing images until shutdown. An image that blocks the apply thread is retried indefinitely.
     pub(super) fn fetch_all(&self, lane: Lane) {
         while let Some(hash) = self.wait_for(|image_cache| lane.next(image_cache)) {
             let fetched = self.fetch(&hash, lane);
             let mut image_cache = self.image_cache.lock();
-            // The other lane may have been faster.
+            // The other fetch thread may have finished this job already.
             let Some(at) = image_cache.absent.iter().position(|absent| *absent == hash) else {
                 continue;
             };

@@ -11,26 +11,26 @@ use std::{
 
 /// The limit on compiled images in memory. Above it, unused ones are evicted.
 const READY_MAX: usize = 64;
-/// Failures that are remembered.
+/// Maximum number of cached failures.
 const FAILURES_MAX: usize = 256;
 
 #[derive(Default)]
 pub(super) struct ImageCache {
     pub(super) ready: HashMap<Hash, Arc<Image>>,
-    /// Why the last attempt failed. A refusal stays, a failure of this node may be tried again.
+    /// Last failure per image. Rejections are permanent, while node failures can be retried.
     pub(super) failures: BTreeMap<Hash, Failure>,
     /// The jobs that are queued or running.
     pub(super) jobs: HashMap<Hash, Arc<Job>>,
     /// Jobs that wait for the compiler.
     pub(super) queue: VecDeque<Hash>,
-    /// Jobs that wait for their bytes. A job stays here during its transfer.
+    /// Jobs whose image is waiting to be fetched or is being fetched.
     pub(super) absent: VecDeque<Hash>,
-    /// Images that programs ran when the realm was opened, until their first job ends.
+    /// Images active at startup whose first compile job has not finished.
     pub(super) first: BTreeSet<Hash>,
     pub(super) is_closed: bool,
-    /// The image that apply needs and that is not ready.
+    /// The image currently blocking the apply thread.
     pub(super) waits_for: Option<Hash>,
-    /// Whether no node that answers has that image.
+    /// Whether the `waits_for` image is missing from all reachable nodes.
     pub(super) is_nowhere: bool,
 }
 
@@ -47,7 +47,7 @@ pub(super) struct Job {
 }
 
 impl ImageCache {
-    /// Ends the job of an image.
+    /// Caches the result and completes the image's job.
     pub(super) fn end(&mut self, hash: &Hash, loaded: Loaded) {
         self.keep(hash, &loaded);
         self.first.remove(hash);

@@ -1,10 +1,9 @@
-//! Tracks the images that must stay on this node: those that programs of the state need, and those that entries of the
-//! log need. A node that joins or was away may still have to run these entries.
+//! Tracks the images to retain: those used by current programs, and those used by log entries that a new or lagging
+//! node may still have to apply.
 //!
-//! Apply records each image that an entry loads. Periodically, [`update`](KeptImages::update) finds the images that no
-//! program needs. No later entry can load such an image, so it is released once the log is cut past all entries that
-//! may have loaded it. The table is saved before the state, and entries after that state are replayed after a crash. So
-//! a crash loses track of no image.
+//! The apply thread records each image that an entry loads. [`update`](KeptImages::update) periodically finds images
+//! that no program uses. Later entries cannot load these, so each is released once all entries that may have loaded it
+//! are truncated. This is crash-safe: the table is saved before the state, and later entries are replayed.
 
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};
@@ -15,12 +14,12 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
-/// Key of the store's local table: a [`Table`].
+/// Local metadata key for the encoded [`Table`].
 const KEPT: &str = "images kept";
 
-/// The images that this node keeps.
+/// The set of images protected from garbage collection.
 pub(crate) struct KeptImages {
-    /// The entry that apply runs.
+    /// Index of the entry being applied.
     entry: AtomicU64,
     needs: Mutex<Needs>,
     /// Held while the table is written, so that an older table never overwrites a newer one.

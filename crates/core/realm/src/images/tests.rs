@@ -15,7 +15,7 @@ use tempfile::TempDir;
 /// Not a valid component, so it is rejected immediately.
 const BYTES: &[u8] = b"no component";
 
-/// The images of a node that fetches missing ones from `source`.
+/// Creates an image store that fetches missing images from `source`.
 async fn images(
     dir: &TempDir,
     source: impl Fn(&NodeImages, &Hash) -> Result<()> + Send + Sync + 'static,
@@ -32,12 +32,12 @@ fn nowhere() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_fetch_that_fails_as_apply_joins_it_is_retried() {
+async fn failed_background_fetch_is_retried_if_it_became_urgent() {
     let dir = TempDir::new().unwrap();
     let tries = AtomicU32::new(0);
     let images = images(&dir, move |images, hash| {
         if tries.fetch_add(1, Ordering::Relaxed) == 0 {
-            // Apply joins this background fetch, and has not begun to wait yet.
+            // Make this background fetch urgent before the apply thread starts waiting on it.
             images.enqueue(hash, true).unwrap();
             return nowhere();
         }
@@ -52,7 +52,7 @@ async fn a_fetch_that_fails_as_apply_joins_it_is_retried() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_apply_waits_for_an_image_that_no_node_has() {
+async fn unavailable_image_blocks_apply_but_fails_queries() {
     let dir = TempDir::new().unwrap();
     let images = images(&dir, |_, _| nowhere()).await;
     let hash = Hash::of(BYTES);
@@ -73,7 +73,7 @@ async fn only_apply_waits_for_an_image_that_no_node_has() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
+async fn node_can_shut_down_while_blocked_on_an_image() {
     let dir = TempDir::new().unwrap();
     let realm = testing::realm(dir.path()).await;
     let image = realm.core.blobs.put(&component(1)).unwrap();
@@ -98,7 +98,7 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
     call.await.unwrap().unwrap_err();
     drop(realm);
 
-    // The entry is in the log, and is run when the image is there.
+    // The entry is still in the log, and is applied once the image is restored.
     fs::remove_dir_all(&blobs).unwrap();
     fs::rename(&away, &blobs).unwrap();
     let realm = Realm::open(options).await.unwrap();
@@ -112,7 +112,7 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
 async fn progress_reports_bytes_and_keeps_the_last_failure_during_a_retry() {
     let dir = TempDir::new().unwrap();
     let images = images(&dir, |_, _| nowhere()).await;
-    // No thread takes a job any more.
+    // Stop the worker threads so that jobs stay queued.
     images.close();
     let hash = images.blobs.put(BYTES).unwrap();
     images.enqueue(&hash, true).unwrap();

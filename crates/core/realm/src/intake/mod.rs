@@ -1,7 +1,7 @@
 //! The intake: the checks that an envelope passes before it is proposed.
 //!
-//! The intake takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
-//! gets those that passed, when [`shares`] gives them their turn. Under load the groups grow by themselves.
+//! The intake drains the queued envelopes, batch-verifies their signatures and runs the machine's admission check.
+//! Accepted envelopes go to the proposer as scheduled by [`shares`]. Batches grow naturally under load.
 
 mod queue;
 mod shares;
@@ -25,12 +25,12 @@ use std::{
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
-/// Signatures checked at once: beyond this a batch gains nothing.
+/// Maximum signatures per verification batch. Larger batches are no faster.
 pub(crate) const GROUP_MAX: usize = 64;
-/// The intake aims at this many groups between itself and apply, and waits at most this long to fill one.
+/// Target number of batches in flight between intake and apply, and the maximum wait to fill one.
 const GROUPS_IN_FLIGHT: usize = 3;
 const GATHER_WAIT: Duration = Duration::from_millis(1);
-/// A group within both limits is checked in place: that takes less time than a change of threads and back.
+/// Batches within both limits are verified inline, which is faster than a round trip to another thread.
 const IN_PLACE_SIGNATURES_MAX: usize = 2;
 const IN_PLACE_BYTES_MAX: usize = 16 << 10;
 
@@ -54,19 +54,19 @@ impl Origin {
     }
 }
 
-/// An envelope on its way in. The permits bound how many there are, and their bytes, until the
-/// outcome is known.
+/// An envelope queued at the intake. Its permits count against the queue's length and size limits until the outcome is
+/// known.
 pub(crate) struct Arrival {
     pub(crate) envelope: v1::Envelope,
     pub(crate) batch: Batch,
     pub(crate) origin: Origin,
-    /// The capsules and the key that a quorum has for the batch.
+    /// The capsules and key that the batch needs, already available on a quorum.
     pub(crate) prepared: Option<v1::Prepared>,
     pub(crate) answer: Answer,
     pub(crate) permits: [OwnedSemaphorePermit; 2],
 }
 
-/// The groups that passed. Ends when all senders are gone, and no envelope waits for its turn.
+/// Returns a stream of admitted batches. Ends once all senders are dropped and no envelope is queued.
 pub(crate) fn passed(
     core: Arc<Core>,
     arrivals: mpsc::Receiver<Arrival>,
@@ -113,8 +113,8 @@ impl Drop for Entrance {
     }
 }
 
-/// Takes the next group. If many envelopes are in flight, more will come soon, and each group costs a check of
-/// signatures and a flush. So the intake then waits briefly, until the group has a part of them.
+/// Collects the next batch. Each batch costs a signature check and a flush, so when many envelopes are in flight this
+/// waits briefly for more to arrive.
 async fn gather(
     core: &Core,
     first: Arrival,
@@ -125,7 +125,7 @@ async fn gather(
         // The tasks of other writers may have envelopes ready.
         tokio::task::yield_now().await;
     }
-    // While guests keep apply busy, a wait would save nothing.
+    // Waiting for a larger batch gains nothing while guest execution is the bottleneck.
     let is_busy = core.intake.shares.waiting() > 0;
     let wanted =
         if is_busy { 1 } else { (core.intake.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX) };
@@ -175,7 +175,7 @@ fn take_turns(core: &Core, passed: Vec<Arrival>) -> Vec<Proposal> {
 
 fn admit(core: &Core, batch: &Batch) -> Result<IntakeDecision> {
     core.stop.check()?;
-    // A batch that only frees space passes until the disk is full.
+    // Batches that only free space are accepted until the disk is full.
     let frees = |instruction| core.machine.handling(instruction).frees_space;
     if core.disk.is_full() || !batch.instructions.iter().all(frees) {
         core.disk.check(&core.cluster)?;
@@ -197,13 +197,13 @@ fn let_in(core: &Core, Admitted { arrival, place }: Admitted) -> Proposal {
     Proposal { entry, answer: Some(arrival.answer), _permits: Some(arrival.permits), _place: place }
 }
 
-/// The machine's clock, in microseconds since the Unix epoch.
+/// Returns the system time in microseconds since the Unix epoch.
 pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// A submitter that went away does not want its answer.
+/// Sends the result to the submitter, if it is still waiting.
 pub(crate) fn reply(answer: Answer, result: Result<Vec<v1::Outcome>>) {
     let _ = answer.send(result);
 }

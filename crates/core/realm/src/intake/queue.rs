@@ -7,14 +7,14 @@ use arc_swap::ArcSwapOption;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// Envelopes between the queue's permits and the checks.
+/// Capacity of the channel for envelopes awaiting the intake's checks.
 const ARRIVALS_MAX: usize = 1_024;
-/// Ticks and checkpoints that wait for the proposer.
+/// Capacity of the channel for tick and checkpoint proposals.
 const OWN_PROPOSALS_MAX: usize = 64;
 /// The retry delay for callers when the queue is full, in milliseconds.
 const QUEUE_RETRY_MS: u64 = 50;
 
-/// Bounds the number and bytes of the envelopes between the intake and their outcome. A closed queue never reopens.
+/// Limits the number and total size of in-flight envelopes. Cannot be reopened once closed.
 pub(crate) struct Intake {
     envelopes: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
@@ -27,7 +27,7 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    /// Also returns the receivers for the checks and the proposer.
+    /// Creates the queue, along with the receivers for the intake task and the proposer.
     pub(crate) fn new(
         options: &Options,
     ) -> (Self, mpsc::Receiver<Arrival>, mpsc::Receiver<Proposal>) {

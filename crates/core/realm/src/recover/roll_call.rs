@@ -1,4 +1,4 @@
-//! Asks a realm's members before a restore, which would split a realm that still works.
+//! Probes a realm's members before a restore, because restoring a live realm would split it.
 
 use crate::{
     View,
@@ -12,7 +12,7 @@ use althing_state::Store;
 use std::path::Path;
 use tokio::runtime::Handle;
 
-/// The members to ask.
+/// The members to probe before a restore.
 #[derive(Clone, Debug)]
 pub struct RollCall {
     realm: RealmId,
@@ -22,26 +22,27 @@ pub struct RollCall {
 }
 
 impl RollCall {
-    /// The members in the state of a backup or a snapshot.
+    /// Reads the members from a backup's or snapshot's state.
     pub fn of_state(realm: RealmId, view: &View) -> Result<Self> {
         let mut members = machine(realm).members(view).map_err(internal)?;
         members.retain(v1::Member::is_current);
         Ok(Self { realm, members, here: None })
     }
 
-    /// The members that the stopped node in the realm directory `dir` knows. None if its state cannot be read. Blocks.
+    /// Reads the members from the stopped realm in `dir`. Returns `None` if its state is unreadable. Blocks.
     pub fn of_node(dir: &Path) -> Option<Self> {
         let store = Store::open(&state_path(dir)).ok()?;
         let call = Self::of_state(realm_id(&store.genesis()), &store.view()).ok()?;
         Some(Self { here: cluster::member_of(&store).ok(), ..call })
     }
 
-    /// Blocks, on a thread that has a runtime.
+    /// Checks that the realm is no longer operational. Blocks, and requires a Tokio runtime context.
     ///
     /// # Errors
-    /// `conflict` if other members respond, and the realm can go on with them.
+    /// `conflict` if enough members respond for the realm to continue.
     pub fn check_realm_is_lost(&self) -> Result<()> {
-        // A new disk has no member's key. But only a running member of this realm refuses a stranger as such.
+        // Probe with a random key, since a new disk has no member key. An unknown-key rejection proves that a member of
+        // this realm is running.
         let stranger = SecretKey::from_seed(&rand::random());
         let probe = cluster::probe(&stranger, &self.realm, &self.members);
         let answers = Handle::current().block_on(probe)?;

@@ -1,4 +1,5 @@
-//! A member that has outlived the majority: it runs the rest of its log, and makes sure that the others are gone.
+//! Recovery on a member that survived the loss of the majority: replays its remaining log and confirms that the others
+//! are gone.
 
 use super::{Recovered, alone};
 use crate::{
@@ -24,7 +25,7 @@ use std::{
 };
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
-/// An entry may wait this long for a chunk. No other member is asked, so only a slow disk or bucket can help.
+/// Timeout for an entry waiting on a chunk. Peers are not contacted, so this only allows for a slow disk or bucket.
 const CHUNK_WAIT: Duration = Duration::from_secs(10);
 /// How often to check whether apply has stalled.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -34,40 +35,40 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct Survived {
     /// The new realm.
     pub recovered: Recovered,
-    /// The log's time at the last entry that was kept, in microseconds since the Unix epoch.
+    /// Timestamp of the last preserved entry, in microseconds since the Unix epoch.
     pub last_us: u64,
     /// Entries of the log that this node could not run.
     pub stuck: Option<Stuck>,
-    /// The other members that still answer, each with the last entry that it has applied.
+    /// Last applied index of each other member that still responds.
     pub answering: BTreeMap<u64, u64>,
 }
 
 /// Entries that are dropped, because the first of them needs an image or a chunk that only other members had.
 #[derive(Clone, Debug, Serialize)]
 pub struct Stuck {
-    /// The first entry.
+    /// Index of the first dropped entry.
     pub first: u64,
-    /// The last entry.
+    /// Index of the last dropped entry.
     pub last: u64,
-    /// Names the image or chunk that the first entry waits for.
+    /// Description of the missing image or chunk.
     pub why: String,
 }
 
-/// The state of a stopped node after all entries of its log, committed or not.
+/// A stopped node's state after applying its whole log, including uncommitted entries.
 pub struct Replayed {
     /// The realm.
     pub realm: RealmId,
-    /// The number that the node had among the members.
+    /// The node's member id.
     pub member: u64,
-    /// The state.
+    /// The state after the replay.
     pub view: View,
-    /// The grants in it.
+    /// The grants in `view`.
     pub grants: Arc<GrantTable>,
-    /// The last entry that the node shares with the other side, if it knows of a fork.
+    /// Index of the last shared entry, if the node has detected a fork.
     pub forked_after: Option<u64>,
     /// Entries of the log that this node could not run.
     pub stuck: Option<Stuck>,
-    /// The view lasts only while its store is open.
+    /// Keeps the store open, which `view` requires.
     _core: Arc<Core>,
 }
 
@@ -91,11 +92,11 @@ impl Opening {
         })
     }
 
-    /// Runs all entries of the log, and then does [`Realm::recover`](crate::Realm::recover). The directory must be
-    /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
+    /// Applies the whole log, runs [`Realm::recover`](crate::Realm::recover), and saves the new state to `snapshot`.
+    /// The directory must be a copy, because an error leaves it unusable.
     ///
     /// # Errors
-    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; disk errors.
+    /// `conflict` if the realm does not need recovery or this node is unsuitable for it; disk errors.
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
         let core = Arc::new(self.core);
         let identity = core.cluster.identity.as_ref();
@@ -168,7 +169,7 @@ fn check_lost(
 /// Applies the entries that the state lacks, and flushes the state.
 fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
     let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
-    // Without a source, apply would halt at an absent image, and that would look like any other fault.
+    // Install a failing image source. With none, a missing image would halt the apply thread like any other fault.
     let images = &core.execution.images;
     images.set_source(Box::new(|_, _| Err(Error::not_found("recovery does not fetch images"))));
     let flusher = core.store.flusher();
@@ -218,7 +219,7 @@ fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<Strin
     }
 }
 
-/// The reason why apply is stuck for good, if it is. `went_on` is the last time that it was not waiting.
+/// Returns why the apply thread is permanently stuck, if it is. `went_on` is when it was last unblocked.
 fn stall_reason(core: &Core, went_on: &mut Instant) -> Option<String> {
     if let Some(image) = core.execution.images.nowhere() {
         return Some(format!("it waits for image {image}"));

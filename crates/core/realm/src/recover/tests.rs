@@ -29,7 +29,7 @@ async fn restart(realm: Arc<Realm>, options: Options) -> (Arc<Realm>, Vec<u8>) {
 
 /// After a crash, the state on disk lacks entries that the log has.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_survivor_runs_its_whole_log_up_to_an_entry_that_needs_a_lost_image() {
+async fn recovery_replays_the_log_until_an_image_is_missing() {
     let Three { dir, first, second, third } = Three::new().await;
     let own = || options(dir.path(), 3);
     let (third, old_state) = restart(third, own()).await;
@@ -72,9 +72,9 @@ async fn a_survivor_runs_its_whole_log_up_to_an_entry_that_needs_a_lost_image() 
     assert!(refused.message.contains("needs no recovery"), "{refused}");
 }
 
-/// A backup holds a log that is longer than its state.
+/// A backup's log can extend past its state.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_that_is_restored_twice_gives_two_lines_that_refuse_each_other() {
+async fn two_restores_of_one_backup_reject_each_other() {
     let dir = TempDir::new().unwrap();
     let backup = TempDir::new().unwrap();
     let realm = found(dir.path()).await;

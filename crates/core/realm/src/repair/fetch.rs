@@ -35,7 +35,7 @@ pub(super) struct Source<'a> {
 }
 
 impl<'a> Source<'a> {
-    /// The first member that offers a usable state.
+    /// Finds the first member that offers a usable snapshot.
     pub(super) async fn find(
         peers: &'a Peers,
         own: &'a Own,
@@ -101,10 +101,10 @@ impl<'a> Source<'a> {
         self.members.iter().filter(others)
     }
 
-    /// Asks the other voters whether they have the chains that the state comes with.
+    /// Verifies the snapshot's chain hashes with the other voters.
     ///
     /// # Errors
-    /// `conflict` unless most nodes that know the chains agree with the source.
+    /// `conflict` unless most nodes that have the hashes agree with the source.
     pub(super) async fn confirm(&self) -> Result<()> {
         let asked = self.witnesses().map(|voter| async move {
             let answer = self.chains_of(voter).await;
@@ -121,7 +121,7 @@ impl<'a> Source<'a> {
         self.peers.call(&peer, &self.own.realm, kind::FINGERPRINT, question, ANSWER_WAIT).await
     }
 
-    /// Fetches the file, from where an earlier try ended.
+    /// Downloads the snapshot, resuming any partial transfer.
     pub(super) async fn fetch(&self, progress: impl Fn(u64, u64) + Send) -> Result<SnapshotFile> {
         let genesis = self.genesis.clone();
         let offer = self.offer.clone();

@@ -7,25 +7,24 @@
 //! | `state.redb` | replaced; the old one moves to `REALM.before-repair-N` beside the directory |
 //! | `divergence.json` | copied there, and removed last, because it keeps the node from starting |
 //! | `log/` | stays; [`althing_log::fit`] drops the entries that contradict the new state |
-//! | `id`, `blobs/`, `cache/`, `snapshots/` | stay: named or checked by hashes |
+//! | `id`, `blobs/`, `cache/`, `snapshots/` | kept: content-addressed or checksummed |
 //!
 //! # Why nothing is lost
-//! The log holds a member's promises: its vote, and the entries that it acknowledged. A repair keeps both promises. The
-//! state is only a cache of decided entries, and another member's state covers a longer or shorter prefix of the same
-//! entries. The new state's last entry falls into one of four cases:
+//! A repair preserves the log, which holds the member's Raft obligations: its vote and its acknowledged entries. The
+//! state is only a cache of committed entries, and another member's state covers a longer or shorter prefix of the same
+//! entries. There are four cases for the new state's last entry:
 //!
-//! - The log holds that entry. The later entries run again.
-//! - The entry lies beyond the log's end. The log begins anew there, and the state covers its decided entries.
-//! - The log has another entry at that index. That entry and all later ones were never decided, so they are dropped,
-//!   as a leader's append would drop them. The state covers the earlier entries.
-//! - A gap lies between the entry and the log's beginning. The state is refused, and the next member is asked.
+//! - The entry is in the log. Later entries are reapplied.
+//! - The entry is past the end of the log. The log restarts there, and the state covers its committed entries.
+//! - The log has a different entry at that index. It and all later ones were never committed, so they are truncated, as
+//!   a leader's append would do. The state covers the earlier entries.
+//! - There is a gap between the entry and the start of the log. The state is rejected, and the next member is tried.
 //!
 //! A crash leaves either the old state, with which the node does not open, or the complete new state. If the new state
 //! differs from the others', the next checkpoint detects that as usual.
 //!
-//! A node whose *log* is lost or damaged has forgotten its promises. Under its old id it could vote twice in a term, or
-//! join a quorum that lacks entries which it had acknowledged. So its membership must end, and the machine joins anew
-//! with another id and key.
+//! A node whose *log* is lost or corrupt cannot be repaired. Under its old id it could vote twice in a term, or join a
+//! quorum that lacks entries it had acknowledged. It must be removed and rejoin with a new id and key.
 
 mod fetch;
 mod own;
@@ -57,17 +56,17 @@ pub struct Repaired {
     pub member: u64,
     /// What was wrong with the old state.
     pub why: String,
-    /// The member that the state comes from.
+    /// The member that provided the new state.
     pub from: u64,
     /// The last entry of the new state.
     pub index: u64,
     /// Hash of the state.
     pub state_hash: String,
-    /// The snapshot, in bytes.
+    /// Snapshot size in bytes.
     pub bytes: u64,
     /// The last entry of the node's own log.
     pub log_last: u64,
-    /// Where the old state is now; none for a dry run.
+    /// Where the old state was moved to, or `None` for a dry run.
     pub previous: Option<PathBuf>,
 }
 
@@ -77,8 +76,8 @@ impl Realm {
     /// nothing. `progress` gets the received and the total bytes.
     ///
     /// # Errors
-    /// `conflict` when the log is damaged or lost: then the machine must join anew; `unavailable` when no other member
-    /// gives its state; disk errors.
+    /// `conflict` if the log is corrupt or lost, in which case the machine must rejoin; `unavailable` if no member
+    /// provides a snapshot; disk errors.
     pub async fn repair(
         options: &Options,
         contacts: &[Contact],
@@ -149,7 +148,7 @@ impl Own {
         let options = althing_state::Options::default();
         let store = snapshot::restore(path, input, Some(genesis), &options);
         let store = store.map_err(|e| Error::unavailable(format!("{}: {e}", path.display())))?;
-        // From here on the chains are recomputed: `log verify` starts at this index.
+        // Store the chain hashes so that `log verify` can start at this index.
         let values = offer.applied.checkpoint(offer.state_hash);
         store.checkpoint_put(&values).map_err(internal)?;
         store.meta_put(COPIED, &values.index.to_le_bytes()).map_err(internal)?;
@@ -157,9 +156,9 @@ impl Own {
         Ok(store)
     }
 
-    /// Moves the new state into place atomically, and keeps the old state with its divergence report. The old file is
-    /// hard-linked before the rename. So the path always names a whole state, and the old state is never lost, also on
-    /// file systems that cannot exchange two names.
+    /// Atomically installs the new state, preserving the old one and its divergence report. The old file is hard-linked
+    /// before the rename, so the path always has a complete state and the old one is never lost, even without atomic
+    /// exchange support.
     fn put_aside(&self, building: &Path) -> Result<PathBuf> {
         let at = |e: std::io::Error| Error::unavailable(format!("{}: {e}", self.dir.display()));
         let previous = self.free_name()?;

@@ -11,7 +11,7 @@ use std::{
     sync::Arc,
 };
 
-/// A node whose log is intact.
+/// The node being repaired. Its log is intact.
 pub(super) struct Own {
     pub(super) dir: PathBuf,
     pub(super) realm: RealmId,
@@ -19,14 +19,14 @@ pub(super) struct Own {
     pub(super) log: LogExtent,
     /// What is wrong with the node's state.
     pub(super) why: String,
-    /// The members as its state knows them; none when that cannot be read.
+    /// The members in the node's state. Empty if it is unreadable.
     pub(super) members: Vec<v1::Member>,
     /// Keys of the voters that signed the checkpoint from which this node diverged, if it did.
     pub(super) signers: Vec<String>,
 }
 
 impl Own {
-    /// Looks into the realm directory `dir` of the node with `key`.
+    /// Inspects the realm directory `dir` of the node identified by `key`.
     pub(super) fn inspect(dir: &Path, key: &PublicKey) -> Result<Self> {
         let realm = identity::read(dir)?;
         if let Some(shared) = cluster::History::open(dir)?.forked_after() {
@@ -60,7 +60,7 @@ impl Own {
     }
 }
 
-/// The facts read from the state file.
+/// Information read from the state file.
 #[derive(Default)]
 struct State {
     member: Option<u64>,
@@ -85,7 +85,7 @@ impl State {
         let Ok(member) = cluster::member_of(&store) else {
             return damaged("the state does not say which member it is".into());
         };
-        // A membership that has ended is not brought back.
+        // A repair must not resurrect a removed member.
         cluster::check_is_member(&store, member)?;
         let members = match machine(*realm).members(&store.view()) {
             Ok(members) => members,
@@ -96,7 +96,7 @@ impl State {
     }
 }
 
-/// A machine that reads the state and runs no image.
+/// Creates a machine that can read the state but cannot run images.
 pub(crate) fn machine(realm: RealmId) -> Machine {
     struct None;
     impl Images for None {

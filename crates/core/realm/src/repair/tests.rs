@@ -32,7 +32,7 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
         let count = index.saturating_sub(from).min(4_096);
         tick(leads, count).await;
         let mut applied = leads.core.progress.watch();
-        // A node that lost the leadership has taken none of the ticks.
+        // The ticks are dropped if the node has lost leadership.
         let there = applied.wait_for(|now| *now >= from + count);
         let there = tokio::time::timeout(Duration::from_secs(2), there).await.is_ok();
         there && from + count >= index
@@ -40,7 +40,7 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
     .await;
 }
 
-/// Both nodes come to the same state, by the same entries.
+/// Asserts that both nodes converge on the same state and log.
 async fn same(realm: &Realm, other: &Realm) {
     until("the same entry", async || applied(realm) == applied(other)).await;
     let view = realm.core.store.view();
@@ -80,7 +80,7 @@ async fn repair(options: &Options, contacts: &[Contact], is_dry_run: bool) -> Re
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_diverged_node_reports_where_and_matches_again_after_a_repair() {
+async fn diverged_node_reports_the_entry_and_converges_after_repair() {
     let mut three = Three::new().await;
     let options = three.options();
     run(&three.first, sys::put("/kept", "right")).await;
@@ -99,7 +99,7 @@ async fn a_diverged_node_reports_where_and_matches_again_after_a_repair() {
     let first = format!("first at entry {parts_at}");
     until("its beginning", async || third.stopped().unwrap().contains(&first)).await;
 
-    // The other two signed the checkpoint, and go on.
+    // The other two nodes signed the checkpoint and keep running.
     let found = third.divergence().unwrap().unwrap();
     assert_eq!(found.checkpoint, CHECKPOINT_INTERVAL);
     let signers: Vec<_> = [101, 102].map(|n| key(n).public().to_string()).into();
@@ -147,16 +147,16 @@ async fn a_diverged_node_reports_where_and_matches_again_after_a_repair() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
+async fn repair_drops_uncommitted_entries_that_conflict_with_the_new_state() {
     let three = Three::new().await;
     until("the third leads", async || {
-        // Refused while the members are being changed.
+        // The transfer is rejected while a membership change is in progress.
         let _ = three.first.transfer_leader(Some(3)).await;
         three.third.standing().unwrap().leads
     })
     .await;
     put(&three.first, "before", 3).await;
-    // From here on, the third node's entries reach no other node.
+    // Isolate the third node so that its entries are not replicated.
     let decided = applied(&three.third);
     three.third.core.cluster.links.close().await;
     tick(&three.third, 200).await;
@@ -190,7 +190,7 @@ async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_without_its_log_joins_anew() {
+async fn node_that_lost_its_log_must_rejoin() {
     let three = Three::new().await;
     put(&three.first, "before", 3).await;
     let options = three.options();
@@ -224,7 +224,7 @@ async fn repair_refuses_a_running_node_and_a_non_member() {
     let refused = repair(&stranger, &[], true).await.unwrap_err();
     assert!(refused.message.contains("belongs to no member"), "{refused}");
     run(&first, sys::member_remove(3)).await;
-    // Until the Raft membership has changed too, a member admits the key, and then closes that connection.
+    // Wait for the Raft membership change. Until then, members accept the key and later drop the connection.
     for node in [&first, &second] {
         let is_gone = async || node.core.cluster.links.directory().peer(3).is_err();
         until("the end of the membership", is_gone).await;

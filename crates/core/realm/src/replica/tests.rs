@@ -30,7 +30,7 @@ async fn parted(dir: &TempDir) -> (Arc<Realm>, std::path::PathBuf) {
     (realm, second)
 }
 
-/// Carries the state of `from` into the directory of another node.
+/// Transfers a snapshot of `from` into another node's directory.
 async fn carry(from: &Realm, to: &Path) -> SnapshotFile {
     let sent = crate::transfer::offer_state(&from.core).await.unwrap();
     let genesis = from.core.store.genesis();
@@ -50,7 +50,7 @@ fn same_state(core: &Core, other: &Core) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
+async fn snapshot_replaces_the_state_and_later_entries_apply() {
     let dir = TempDir::new().unwrap();
     let (first, second) = parted(&dir).await;
     let follower = Follower::open(&second);
@@ -113,7 +113,7 @@ async fn the_log_starts_after_an_installed_snapshot() {
     let file = carry(&first, &second).await;
     let at = file.position.index;
     follower.replica.install(file).await.unwrap();
-    // As the only voter it has no leader to tell its log where to begin.
+    // Mark the state as restored, since a sole voter has no leader to set its log's start.
     follower.core.store.meta_put(snapshot::RESTORED, b"yes").unwrap();
     follower.close();
     fs::remove_dir_all(second.join("log")).unwrap();
@@ -199,7 +199,7 @@ async fn an_older_snapshot_is_refused() {
     first.shutdown().await.unwrap();
 }
 
-/// An entry with a checkpoint after the last one that is applied.
+/// Builds a checkpoint entry at the next index.
 fn checkpoint(follower: &Follower, values: &CheckpointValues) -> Committed {
     let kind = v1::entry::Kind::Checkpoint(values.with(Vec::new()));
     let entry = v1::Entry { timestamp_us: 1, seed: vec![0; 16], kind: Some(kind) };
@@ -214,7 +214,7 @@ fn checkpoint(follower: &Follower, values: &CheckpointValues) -> Committed {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_differs_stops_keeps_evidence_and_stops_again() {
+async fn diverged_node_halts_saves_a_report_and_halts_again_on_restart() {
     let dir = TempDir::new().unwrap();
     let (first, second) = parted(&dir).await;
     first.shutdown().await.unwrap();

@@ -1,4 +1,5 @@
-//! How a thread waits for bytes of other nodes. Apply tries until the node stops. All other threads try once.
+//! Retry policy for fetching data from other nodes. The apply thread retries until shutdown, and other threads try
+//! once.
 
 use crate::halt::{internal, stopped};
 use althing_protocol::{Backoff, Error, Kind, Result};
@@ -14,9 +15,9 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// If a try of apply takes longer, the node says that it waits, and hands over the leadership.
+/// If a fetch blocks the apply thread for longer than this, the node reports it and gives up leadership.
 const SLOW: Duration = Duration::from_secs(2);
-/// The initial delay between apply's attempts. It doubles each time.
+/// Initial delay for the apply thread's exponential backoff, which doubles on each retry.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
@@ -25,9 +26,9 @@ pub(crate) struct Waits {
     runtime: Option<Handle>,
     wait_max: Duration,
     is_closed: watch::Sender<bool>,
-    /// The reason why apply waits.
+    /// Why the apply thread is blocked.
     awaited: Mutex<Option<String>>,
-    /// The refusal that ended a wait of apply.
+    /// The rejection that made the apply thread stop retrying.
     refusal: OnceLock<Error>,
 }
 
@@ -36,7 +37,7 @@ impl Waits {
         Self { runtime: Handle::try_current().ok(), wait_max, ..Self::default() }
     }
 
-    /// Ends all waits, also later ones.
+    /// Cancels all current and future waits.
     pub(crate) fn close(&self) {
         self.is_closed.send_replace(true);
     }
@@ -111,7 +112,7 @@ impl Patience {
     /// Blocks until an `attempt` to get `thing` succeeds.
     ///
     /// # Errors
-    /// For apply only `denied`, or that the node stops. For other threads, any failure of the first attempt.
+    /// On the apply thread, fails only on `denied` or shutdown. Other threads return the first attempt's error.
     pub fn wait<T, F: Future<Output = Result<T>>>(
         &self,
         thing: &str,
@@ -130,7 +131,7 @@ impl Patience {
             tokio::select! {
                 biased;
                 outcome = tries => outcome,
-                // A node that stops still applies the entries whose bytes it has.
+                // Allow a grace period on shutdown, so that entries whose data is local are still applied.
                 () = async { drop(is_closed.wait_for(|is_closed| *is_closed).await); sleep(SLOW).await } => {
                     Err(stopped("it is shutting down"))
                 }
@@ -149,7 +150,7 @@ mod tests {
     use std::future::{pending, ready};
 
     #[test]
-    fn apply_tries_until_the_node_stops_and_a_query_tries_once() {
+    fn apply_retries_until_shutdown_but_queries_do_not_retry() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let waits = runtime.block_on(async { Arc::new(Waits::new(Duration::from_millis(10))) });
         let [apply, query] = [true, false].map(|it| Patience::new(Arc::clone(&waits), it));

@@ -1,4 +1,4 @@
-//! Nodes of one realm in one process, over real connections.
+//! An in-process three-node test cluster with real connections.
 
 use super::{invite, key};
 use crate::{Identity, Options, Realm};
@@ -68,7 +68,7 @@ pub(crate) async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {
     Realm::open(options).await.unwrap()
 }
 
-/// Shuts a node down, and lets go of its files.
+/// Shuts a node down and waits for its files to be released.
 pub(crate) async fn end(realm: Arc<Realm>) {
     realm.shutdown().await.unwrap();
     let core = Arc::downgrade(&realm.core);

@@ -6,10 +6,9 @@
 //!                                                                  finish ──> SnapshotFile
 //! ```
 //!
-//! The file has the format of `althing snapshot save`, and is named by the hash of its bytes. So a receiver can resume
-//! a partial file from any sender, also after a restart. Before the state is replaced, the whole file is checked: its
-//! hash, realm and position, and the state hash, recomputed from the pairs. The next checkpoint shows whether these
-//! values are the realm's: a node with another state stops there.
+//! The file uses the `althing snapshot save` format and is content-addressed, so a partial download can resume from any
+//! sender, even after a restart. Its hash, realm, position and recomputed state hash are verified before installation.
+//! If the state still differs from the realm's, the node halts at the next checkpoint.
 
 mod outbox;
 mod receiver;
@@ -36,7 +35,7 @@ pub const CHUNK_BYTES_MAX: usize = limits::CHUNK_BYTES_MAX;
 pub struct Offer {
     /// Position and chains of the state in the file.
     pub applied: Applied,
-    /// Hash of that state.
+    /// Hash of the snapshot's state.
     pub state_hash: Hash,
     /// BLAKE3 of the file.
     pub file_hash: Hash,

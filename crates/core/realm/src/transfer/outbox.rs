@@ -1,4 +1,4 @@
-//! The files of a node that sends its state.
+//! Manages the snapshot files that this node serves to others.
 
 use super::{CHUNK_BYTES_MAX, Offer, at, outgoing_dir, receiver::discard_old};
 use crate::{blocking_with, realm::Core};
@@ -16,11 +16,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The most files at a time: one in a long transfer, and a newer one.
+/// Maximum number of snapshot files: one in a slow transfer, plus a newer one.
 const FILES_MAX: usize = 2;
 /// A file is withdrawn after this long without a read.
 const LINGER: Duration = Duration::from_secs(600);
-/// A file that is older is not offered again: the log is kept from its position on.
+/// Maximum age of an offered snapshot, because it prevents log truncation past its position.
 const OFFERED_MAX: Duration = Duration::from_secs(6 * 3_600);
 /// The retry delay for callers when all files are in use, in milliseconds.
 const BUSY_RETRY_MS: u64 = 5_000;
@@ -43,7 +43,7 @@ pub struct Outgoing {
     file: File,
     offer: Offer,
     made: Instant,
-    /// The end of the offer. Each read extends it, up to `OFFERED_MAX`.
+    /// When the offer expires. Each read extends it, up to `OFFERED_MAX`.
     until: Mutex<Instant>,
 }
 
@@ -59,7 +59,7 @@ impl Outbox {
         Ok(Self { dir, ..Self::default() })
     }
 
-    /// The file that the log wants to be sent.
+    /// Looks up the outgoing file for a snapshot that Raft requested.
     pub fn of(&self, file: &SnapshotFile) -> Option<Arc<Outgoing>> {
         let files = self.files.lock();
         files.iter().find(|outgoing| Some(&outgoing.path) == file.path.as_ref()).cloned()
@@ -69,7 +69,7 @@ impl Outbox {
         self.files.lock().iter().find(|outgoing| outgoing.offer.file_hash == *file_hash).cloned()
     }
 
-    /// The position from which the log is needed; none while no file is offered.
+    /// Returns the oldest offered snapshot's position, from which the log must be retained.
     pub(crate) fn needed_from(&self) -> Option<Position> {
         self.sweep();
         let files = self.files.lock();
@@ -84,8 +84,8 @@ impl Outbox {
         offered.max_by_key(|file| file.offer.applied.index).cloned()
     }
 
-    /// A cut of the log may overtake a file while the file is made. The receiver of such a file would lack the
-    /// next entry, and would get the same file again and again.
+    /// Withdraws snapshots that the log was truncated past while they were being written. A receiver could not get the
+    /// next entry, and would download the same file repeatedly.
     fn withdraw_before(&self, first_kept: u64) {
         let is_overtaken = |file: &&Arc<Outgoing>| file.offer.applied.index + 1 < first_kept;
         self.files.lock().iter().filter(is_overtaken).for_each(|file| file.age());
@@ -163,8 +163,7 @@ impl Outgoing {
         &self.offer
     }
 
-    /// The bytes from `offset` on: `bytes_max` of them, or up to the end, and never more than [`CHUNK_BYTES_MAX`].
-    /// Empty at the end.
+    /// Reads up to `bytes_max` bytes at `offset`, capped at [`CHUNK_BYTES_MAX`]. Returns an empty chunk at end of file.
     ///
     /// # Errors
     /// `invalid` when `offset` is past the end; disk errors.
@@ -194,7 +193,7 @@ impl Outgoing {
         Instant::now() < *self.until.lock()
     }
 
-    /// Ends the offer, as if nobody had read from the file for long.
+    /// Expires the offer immediately.
     pub(super) fn age(&self) {
         *self.until.lock() = Instant::now();
     }

@@ -62,13 +62,13 @@ impl Receiver {
         self.have
     }
 
-    /// Whether every byte is here.
+    /// Returns whether the whole file has been received.
     pub fn is_complete(&self) -> bool {
         self.have == self.offer.bytes
     }
 
-    /// Writes a chunk, and returns the number of bytes received so far. Known bytes are skipped, so a chunk may come
-    /// twice.
+    /// Writes a chunk and returns the total bytes received. Already received bytes are skipped, so duplicates are
+    /// harmless.
     ///
     /// # Errors
     /// `invalid` for a chunk that leaves a gap, goes beyond the end or is too large; disk errors.
@@ -152,7 +152,7 @@ impl Receiver {
     }
 }
 
-/// Removes a file that is of no more use.
+/// Deletes a received snapshot that is no longer needed.
 pub(crate) fn discard(path: &Path) {
     if let Err(error) = fs::remove_file(path) {
         tracing::warn!(path = %path.display(), %error, "removing a received snapshot failed");
@@ -165,7 +165,7 @@ pub(crate) fn discard_old(dir: &Path) -> Result<()> {
     for file in if_exists(fs::read_dir(&dir)).map_err(at(&dir))?.into_iter().flatten() {
         let file = file.map_err(at(&dir))?;
         let written = file.metadata().and_then(|found| found.modified()).map_err(at(&dir))?;
-        // A clock that went back makes a file no older.
+        // Keep the file if the clock has moved backwards.
         if written.elapsed().is_ok_and(|age| age > PART_AGE_MAX) {
             discard(&file.path());
         }

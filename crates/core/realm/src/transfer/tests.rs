@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 const GENESIS: &[u8] = b"genesis of the test realm";
 
-/// The state after entry 7.
+/// Creates an in-memory store at applied index 7.
 fn store(genesis: &[u8], value: u8) -> Store {
     let backend = althing_state::InMemoryBackend::new();
     let store = Store::create_with_backend(backend, genesis, Writes::new(), &Default::default());
@@ -64,7 +64,7 @@ impl Transfer {
         bytes
     }
 
-    /// Sends all in chunks of this length.
+    /// Sends the whole file in chunks of `bytes_max`.
     fn send(&self, receiver: &mut Receiver, bytes_max: usize) {
         while !receiver.is_complete() {
             let chunk = self.sent.chunk(receiver.have(), bytes_max).unwrap();
@@ -83,7 +83,7 @@ fn a_transfer_interrupted_at_every_chunk_resumes() {
     let bytes = transfer.sent.offer().bytes;
     let mut attempts = 0;
     loop {
-        // Each attempt gets one chunk further, and is then forgotten.
+        // Each receiver accepts one more chunk and is then dropped.
         let mut receiver = transfer.receiver();
         assert_eq!(receiver.have(), (attempts * 100).min(bytes));
         if receiver.is_complete() {
@@ -126,7 +126,7 @@ fn repeated_or_overlapping_chunks_produce_the_same_file() {
 }
 
 #[test]
-fn chunks_that_do_not_fit_are_refused() {
+fn out_of_range_chunks_are_rejected() {
     let transfer = Transfer::new();
     let length = transfer.sent.offer().bytes;
     let mut receiver = transfer.receiver();
@@ -162,7 +162,7 @@ fn any_altered_byte_is_refused_and_the_file_is_removed() {
     }
 }
 
-/// The offer of another file than the one that is sent, or of another state.
+/// Covers offers that describe a different file or a different state.
 #[test]
 fn a_file_that_differs_from_the_offer_is_refused() {
     let hash = Hash([7; 32]);
@@ -240,7 +240,7 @@ fn lack_of_disk_space_is_reported_before_the_transfer() {
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
     let mut receiver = open(offer.bytes).unwrap();
     receiver.put(0, &transfer.bytes()[..100]).unwrap();
-    // The received bytes need no more room.
+    // Bytes already received do not count towards the required free space.
     assert_eq!(open(offer.bytes - 100).unwrap().have(), 100);
     assert_eq!(open(offer.bytes - 101).unwrap_err().kind, Kind::Exhausted);
 }
@@ -281,13 +281,13 @@ async fn files_are_shared_and_removed_with_their_last_reader() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
+async fn snapshot_is_withdrawn_if_the_log_was_truncated_past_it() {
     let dir = TempDir::new().unwrap();
     let realm = realm(&dir.path().join("realm")).await;
     let core = &realm.core;
     put(&realm, "a", 3).await;
     let overtaken = offer_state(core).await.unwrap();
-    // The cut knows nothing of a file that is still being made.
+    // Simulate a snapshot that is still being written, which does not prevent truncation.
     overtaken.age();
     put(&realm, "b", 3).await;
     put(&realm, "c", 3).await;
@@ -307,7 +307,7 @@ fn hash() -> impl Strategy<Value = Hash> {
 
 proptest! {
     #[test]
-    fn an_offer_survives_its_encoding(
+    fn offer_encoding_round_trips(
         numbers in any::<[u64; 5]>(),
         hashes in [hash(), hash(), hash(), hash()],
         membership in prop::collection::vec(any::<u8>(), 0..64),

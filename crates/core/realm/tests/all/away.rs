@@ -1,4 +1,4 @@
-//! Members that know less than the others: they were away, or nobody can dial them.
+//! Tests members that fall behind because they were offline or cannot be dialled.
 
 use crate::nodes::{found, join, join_as, options, run, until, value};
 use althing_protocol::{sys, v1};
@@ -13,7 +13,7 @@ async fn lead(realm: &Realm, to: u64) {
     .await;
 }
 
-/// The third member follows the first and goes away. It returns after a fourth has joined and become leader.
+/// Takes the third member offline, and restarts it after a fourth has joined and become leader.
 async fn comes_back(role: v1::MemberRole) {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
@@ -32,7 +32,7 @@ async fn comes_back(role: v1::MemberRole) {
     lead(&first, 4).await;
     run(&fourth, sys::put(b"/late", b"1")).await;
 
-    // The third node knows only the first two, and not the leader.
+    // The third node's member list does not include the new leader.
     let third = Realm::open(options(dir.path(), 3)).await.unwrap();
     until("what the leader sends", async || {
         value(&third, "/late", Freshness::Local).await.is_some()
@@ -55,13 +55,13 @@ fn votes(role: v1::MemberRole) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_voter_that_was_away_follows_a_leader_that_it_does_not_know() {
+async fn voter_follows_a_leader_that_joined_while_it_was_offline() {
     comes_back(v1::MemberRole::Voter).await;
 }
 
-/// A learner never stands for election, so its log still names the old leader.
+/// A learner never campaigns, so it still considers the old leader current.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_learner_that_was_away_follows_a_leader_that_it_does_not_know() {
+async fn learner_follows_a_leader_that_joined_while_it_was_offline() {
     comes_back(v1::MemberRole::Learner).await;
 }
 
@@ -71,17 +71,17 @@ fn without_port(options: Options) -> Options {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_machine_joins_while_the_leader_only_dials() {
+async fn machine_can_join_while_the_leader_is_not_listening() {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join_as(&first, without_port(options(dir.path(), 2)), v1::MemberRole::Voter).await;
     until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;
-    // With the highest priority, it hands over to nobody.
+    // Give member 2 the highest priority so that it keeps the leadership.
     let highest = v1::MemberSet { id: 2, priority: Some(200), ..v1::MemberSet::default() };
     run(&first, sys::member_set(&highest)).await;
     lead(&first, 2).await;
 
-    // Its address is not in the state until it has reported to a leader.
+    // The new node's address is not in the state until it reports to a leader.
     let third = join(&first, dir.path(), 3).await;
     until("three voters", async || third.standing().unwrap().members.voters.len() == 3).await;
     for node in [third, second, first] {
@@ -90,7 +90,7 @@ async fn a_machine_joins_while_the_leader_only_dials() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_learner_that_only_dials_is_made_a_voter_and_leads() {
+async fn non_listening_learner_can_be_promoted_and_lead() {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;

@@ -1,11 +1,11 @@
-//! Three nodes in one process, over real connections.
+//! Tests an in-process three-node cluster with real connections.
 
 use crate::nodes::{found, join, options, run, three, until, value};
 use althing_protocol::{sys, v1};
 use althing_realm::{Freshness, Realm};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn any_node_takes_any_request() {
+async fn any_node_accepts_any_request() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = three(dir.path()).await;
     for (n, node) in nodes.iter().enumerate() {
@@ -40,7 +40,7 @@ async fn the_realm_survives_one_dead_node_which_later_rejoins() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_image_is_on_every_node_before_it_is_called() {
+async fn images_are_replicated_to_every_node_before_use() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     let component = althing_testing::component("guests/counter");
@@ -71,7 +71,7 @@ async fn an_image_is_on_every_node_before_it_is_called() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_voters_become_one() {
+async fn one_of_two_voters_can_be_removed() {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
@@ -86,13 +86,13 @@ async fn two_voters_become_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_read_that_waits_for_the_last_other_voter_survives_its_removal() {
+async fn pending_reads_survive_removal_of_the_last_other_voter() {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
     let voters = || first.standing().unwrap().members.voters.len();
     until("two voters", async || voters() == 2).await;
-    // Some reads are always on their way, so the change of members overtakes one of them.
+    // Keep reads in flight so that one races with the membership change.
     let readers = (0..16).map(|_| async {
         while voters() > 1 {
             first.view(Freshness::Linearizable).await.unwrap();

@@ -1,4 +1,4 @@
-//! The log is cut after a checkpoint, and can still be verified from there.
+//! Tests that the log is truncated at a checkpoint and remains verifiable.
 
 use crate::common::{World, options, output};
 use althing_protocol::{limits::CHECKPOINT_INTERVAL, sys};
@@ -6,7 +6,7 @@ use althing_realm::{Options, Realm, VerifyRange};
 use futures::{StreamExt, stream};
 use std::time::{Duration, Instant};
 
-/// As many as a session's window lets be in flight.
+/// Number of concurrent writes, limited by the session window.
 const IN_FLIGHT: usize = 512;
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -54,7 +54,7 @@ async fn the_remaining_log_is_verified_from_the_oldest_checkpoint() {
     world.realm.shutdown().await.unwrap();
 }
 
-/// Far fewer entries than lie between two checkpoints.
+/// Writes far fewer entries than the checkpoint interval.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_log_of_few_large_entries_stays_within_the_byte_limit() {
     const MIB: u64 = 1 << 20;

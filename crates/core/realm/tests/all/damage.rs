@@ -9,7 +9,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A realm with twenty entries, closed.
+/// Creates a realm, writes twenty entries and shuts it down.
 async fn written() -> TempDir {
     let world = World::new().await;
     for n in 0..20_u8 {
@@ -32,7 +32,7 @@ async fn refused(dir: &TempDir, words: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_flipped_byte_in_the_log() {
+async fn corrupt_log_is_detected() {
     let dir = written().await;
     let segments = fs::read_dir(realm_dir(&dir).join("log/wal")).unwrap();
     let damaged = segments.map(|file| file.unwrap().path()).any(|path| {
@@ -47,14 +47,14 @@ async fn a_flipped_byte_in_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_log_that_is_gone() {
+async fn missing_log_is_detected() {
     let dir = written().await;
     fs::remove_dir_all(realm_dir(&dir).join("log")).unwrap();
     refused(&dir, &["log"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_that_is_older_than_the_log_is_replayed_and_newer_is_refused() {
+async fn stale_state_is_replayed_but_stale_log_is_rejected() {
     let dir = written().await;
     let log = realm_dir(&dir).join("log");
     let state = realm_dir(&dir).join("state.redb");
@@ -81,7 +81,7 @@ async fn a_state_that_is_older_than_the_log_is_replayed_and_newer_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_of_another_realm() {
+async fn state_from_another_realm_is_rejected() {
     let dir = written().await;
     let other = written().await;
     fs::copy(realm_dir(&other).join("state.redb"), realm_dir(&dir).join("state.redb")).unwrap();
@@ -89,7 +89,7 @@ async fn a_state_of_another_realm() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_newer_version() {
+async fn newer_format_version_is_rejected() {
     let dir = written().await;
     let id = realm_dir(&dir).join("id");
     let text = fs::read_to_string(&id).unwrap();
@@ -98,7 +98,7 @@ async fn a_newer_version() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_flipped_byte_in_the_state() {
+async fn corrupt_state_is_detected() {
     let dir = written().await;
     let path = realm_dir(&dir).join("state.redb");
     let mut bytes = fs::read(&path).unwrap();

@@ -1,4 +1,4 @@
-//! The intake's refusals, and their cost.
+//! Tests what the intake rejects, and that rejections are cheap.
 
 use crate::common::{World, key, options, output};
 use althing_protocol::{Kind, RealmId, limits, sys, v1};
@@ -74,7 +74,7 @@ async fn an_unauthorised_stage_triggers_no_fetch_or_compilation() {
         assert_eq!(error.kind, kind, "{error}");
         assert!(error.message.contains(words), "{error}");
     }
-    // A key with a session, and without this grant.
+    // Use a key that has a session but may not stage images.
     let grant = v1::Grant {
         subject: format!("key:{}", key(8).public()),
         program: "sys".into(),
@@ -89,7 +89,7 @@ async fn an_unauthorised_stage_triggers_no_fetch_or_compilation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_queue_says_when_to_retry() {
+async fn full_queue_error_includes_a_retry_delay() {
     let World { dir, founder, realm } = World::new().await;
     realm.shutdown().await.unwrap();
     drop(realm);
@@ -111,7 +111,7 @@ async fn a_full_queue_says_when_to_retry() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_disk_below_its_low_water_mark_takes_no_writes() {
+async fn writes_are_rejected_below_the_disk_low_water_mark() {
     let World { dir, founder, realm } = World::new().await;
     realm.shutdown().await.unwrap();
     drop(realm);
@@ -137,21 +137,21 @@ async fn a_disk_below_its_low_water_mark_takes_no_writes() {
 async fn a_caller_can_continue_after_refused_instructions() {
     let world = World::new().await;
     output(&world.run(sys::put("/a", "0")).await);
-    // An abandoned call is refused too, and its sequence number becomes free again.
+    // A cancelled call is rejected too, and its sequence number is released.
     let unknown = v1::Instruction::new("nobody", "x", Vec::new());
     let mut left = Box::pin(world.realm.submit_as(&world.founder, vec![unknown]));
     assert!(futures::poll!(left.as_mut()).is_pending(), "it is on its way");
-    // The only thread runs the queue's task first, which takes a number.
+    // Yield so that the queue's task reserves a sequence number. The runtime is single-threaded.
     tokio::spawn(async {}).await.unwrap();
     drop(left);
-    // More refusals than the window has numbers: none of them may be used up.
+    // Cause more rejections than the session window holds, to show that they do not consume sequence numbers.
     for _ in 0..(limits::SESSION_WINDOW + 10) {
         let unknown = v1::Instruction::new("nobody", "x", Vec::new());
         let error = world.realm.submit_as(&world.founder, vec![unknown]).await.unwrap_err();
         assert_eq!(error.kind, Kind::NotFound, "{error}");
     }
     output(&world.run(sys::put("/a", "1")).await);
-    // A session that went away is replaced.
+    // An evicted session is reopened.
     for n in 2..=(limits::SESSIONS_PER_AUTHOR_MAX as u64 + 1) {
         world.session(&world.founder, n).await;
     }
@@ -168,7 +168,7 @@ async fn a_low_disk_accepts_instructions_that_free_space() {
     let World { dir, founder, realm } = world;
     realm.shutdown().await.unwrap();
     drop(realm);
-    // Half as much again as is free: low, and not full.
+    // Set the mark to 1.5 times the free space, so that the disk is low but not full.
     let low = Options { disk_low_water_bytes: free / 2 * 3, ..options(&dir) };
     let world = World { realm: Realm::open(low).await.unwrap(), dir, founder };
     while !world.realm.status().unwrap().is_disk_low {
@@ -181,7 +181,7 @@ async fn a_low_disk_accepts_instructions_that_free_space() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_has_a_short_label() {
+async fn session_label_length_is_limited() {
     let world = World::new().await;
     let open = |label: String| {
         let open = vec![sys::session_open(label)];

@@ -24,13 +24,13 @@ fn identity(node: u8) -> Identity {
     }
 }
 
-/// A realm that others reach.
+/// Creates a realm that listens for peers.
 async fn world() -> World {
     let open = |options: Options| Options { identity: Some(identity(200)), ..options };
     World::with(open).await
 }
 
-/// The contact of the only member.
+/// Returns the sole member's address and key.
 fn contact(world: &World) -> Contact {
     Contact { address: world.realm.peer_address(), key: key(200).public() }
 }
@@ -70,11 +70,11 @@ async fn an_uninvited_join_leaves_no_entry() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refusal_is_not_certain_once_a_member_was_lost() {
+async fn join_rejection_is_not_final_if_another_contact_was_unreachable() {
     let world = world().await;
     let dir = tempfile::tempdir().unwrap();
     let nobody = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    // The lost contact may have admitted the machine, and the other contact may not know yet.
+    // The unreachable contact may have admitted the machine without the other having seen it yet.
     let lost = Contact { address: nobody.to_string(), key: key(201).public() };
     let contacts = vec![lost, contact(&world)];
     let joined = join_at(&world, dir.path(), 2, key(60), contacts.clone()).await;

@@ -1,7 +1,6 @@
-//! A realm on one node and on several, as the crate above it uses it.
+//! Integration tests for single-node and multi-node realms.
 //!
-//! All files are modules of one program: each program of its own would compile the consensus engine
-//! anew.
+//! All tests share one binary, because each additional binary would recompile the consensus engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod away;

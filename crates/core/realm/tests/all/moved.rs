@@ -1,4 +1,4 @@
-//! Machines that have moved, and machines that are away.
+//! Tests members that change address or go offline.
 
 use crate::nodes::{key, options, run, three, until, value};
 use althing_protocol::{Kind, sys};
@@ -7,14 +7,14 @@ use althing_testing::promise;
 use std::time::{Duration, Instant};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn machines_that_all_moved_reconnect_through_one_that_is_given_addresses() {
+async fn moved_nodes_reconnect_once_one_is_given_the_new_addresses() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = three(dir.path()).await;
     run(&nodes[0], sys::put(b"/before", b"1")).await;
     for node in nodes {
         node.shutdown().await.unwrap();
     }
-    // Each gets another port. None of the last two knows any address that is right.
+    // Each node restarts on a new port, so nodes 2 and 3 have only stale addresses.
     let second = Realm::open(options(dir.path(), 2)).await.unwrap();
     let third = Realm::open(options(dir.path(), 3)).await.unwrap();
     let meet = vec![
@@ -29,7 +29,7 @@ async fn machines_that_all_moved_reconnect_through_one_that_is_given_addresses()
     for node in [&first, &second, &third] {
         assert!(value(node, "/after", Freshness::Linearizable).await.is_some());
     }
-    // The state has the new addresses, so the next start needs no help.
+    // Once the state has the new addresses, restarts no longer need overrides.
     until("what each says of itself", async || {
         let members = first.members().unwrap();
         let says = |node: &Realm, at: usize| members[at].address == node.peer_address();
@@ -42,7 +42,7 @@ async fn machines_that_all_moved_reconnect_through_one_that_is_given_addresses()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn callers_learn_quickly_which_voters_are_offline() {
+async fn requests_fail_fast_and_list_the_offline_voters() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     run(&first, sys::put(b"/before", b"1")).await;

@@ -1,11 +1,11 @@
-//! Fair shares, judged by the order of the log and not by any clock.
+//! Tests fair scheduling by checking log order rather than timing.
 
 use crate::common::{DONE, World, contract, key, output};
 use althing_protocol::{SecretKey, sys, v1};
 use futures::{StreamExt, stream::FuturesUnordered};
 
 const BUSY_CALLS: usize = 64;
-/// Takes some milliseconds, which is longer than the whole line.
+/// A loop that takes several milliseconds, longer than the scheduler's whole window.
 const SLOW: &str = "(local.set 0 (i32.const 20000000))
     (loop $again (br_if $again (local.tee 0 (i32.sub (local.get 0) (i32.const 1)))))
     (global.get $done)";
@@ -37,11 +37,11 @@ async fn house() -> (World, SecretKey) {
     (world, neighbour)
 }
 
-/// How many of the founder's slow calls come after `instruction` in the log, although all were sent before it.
+/// Returns how many previously submitted slow calls `instruction` overtakes in the log.
 async fn calls_passed_by(instruction: v1::Instruction) -> usize {
     let (world, neighbour) = house().await;
     let mut busy = FuturesUnordered::from_iter((0..BUSY_CALLS).map(|_| world.run(call("slow"))));
-    // With the first answer, all calls are on their way.
+    // By the first response, all calls have been submitted.
     busy.next().await.unwrap();
     let (own, rest) =
         tokio::join!(world.run_as(&neighbour, instruction), busy.collect::<Vec<v1::Outcome>>());
@@ -51,7 +51,7 @@ async fn calls_passed_by(instruction: v1::Instruction) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_write_or_a_call_of_another_author_passes_a_backlog() {
+async fn other_authors_overtake_a_backlog_of_slow_calls() {
     for instruction in [sys::put("/door", "open"), call("quick"), call("slow")] {
         let program = instruction.program_id.clone();
         let passed = calls_passed_by(instruction).await;
@@ -73,7 +73,7 @@ async fn the_envelopes_of_one_author_keep_their_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shutdown_answers_the_calls_that_wait_for_their_turn() {
+async fn shutdown_completes_all_queued_calls() {
     let (world, _) = house().await;
     let submit = |_| world.realm.submit_as(&world.founder, vec![call("slow")]);
     let mut busy = FuturesUnordered::from_iter((0..BUSY_CALLS).map(submit));

@@ -1,4 +1,4 @@
-//! Snapshots: saved from a running realm, restored into an empty directory.
+//! Tests saving a snapshot from a running realm and restoring it into an empty directory.
 
 use crate::common::{World, output};
 use althing_protocol::{Kind, sys};
@@ -45,7 +45,7 @@ async fn a_restored_realm_is_identical_and_keeps_working() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_broken_snapshot_makes_no_realm() {
+async fn restoring_a_corrupt_snapshot_does_not_create_a_realm() {
     let (world, file) = saved().await;
     world.realm.shutdown().await.unwrap();
     let bytes = fs::read(&file).unwrap();

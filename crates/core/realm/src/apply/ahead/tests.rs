@@ -9,7 +9,7 @@ use althing_state::Applied;
 use prost::Message;
 use tempfile::TempDir;
 
-/// A node that lacks only the last entry of a realm, a call of the counter.
+/// A node that has applied all but the last entry, which calls the counter contract.
 struct Behind {
     node: Follower,
     call: Committed,
@@ -44,18 +44,18 @@ impl Behind {
         Self { node, call, expected, _dir: dir }
     }
 
-    /// The call, with a change to its entry.
+    /// Returns a copy of the call's entry, modified by `alter`.
     fn altered(&self, alter: impl FnOnce(&mut v1::Entry)) -> Committed {
         let mut entry = v1::Entry::decode(self.call.bytes.clone().unwrap()).unwrap();
         alter(&mut entry);
         Committed { bytes: Some(entry.encode_to_vec().into()), ..self.call.clone() }
     }
 
-    /// Says whether the run was kept.
+    /// Executes `entry` speculatively and returns whether the result was kept.
     async fn run_ahead(&self, entry: &Committed) -> bool {
         let work = self.node.replica.work.load_full().unwrap();
         work.send(Work::Ahead(entry.index, entry.bytes.clone().unwrap())).unwrap();
-        // The thread takes its work in order.
+        // The apply thread works in order, so an empty batch acts as a barrier.
         self.node.apply(Vec::new()).await;
         assert_eq!(self.node.core.store.view().applied().index, self.call.index - 1);
         self.node.replica.applier.0.lock().unwrap().as_ref().unwrap().ahead.is_some()
@@ -68,7 +68,7 @@ impl Behind {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_call_that_ran_ahead_is_only_merged_and_has_the_same_result() {
+async fn speculative_result_is_reused_and_matches_normal_execution() {
     let behind = Behind::new().await;
     assert!(behind.run_ahead(&behind.call).await);
     let applier = &behind.node.replica.applier;
@@ -77,7 +77,7 @@ async fn a_call_that_ran_ahead_is_only_merged_and_has_the_same_result() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replaced_entry_leaves_no_trace() {
+async fn speculative_result_is_discarded_if_the_entry_is_replaced() {
     let behind = Behind::new().await;
     assert!(behind.run_ahead(&behind.altered(|entry| entry.timestamp_us += 1_000)).await);
     behind.node.apply(vec![behind.call.clone()]).await;
@@ -85,7 +85,7 @@ async fn a_replaced_entry_leaves_no_trace() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_the_next_entry_runs_ahead_and_only_with_an_image_that_is_ready() {
+async fn speculation_requires_the_next_index_and_a_compiled_image() {
     let behind = Behind::new().await;
     assert!(
         !behind.run_ahead(&Committed { index: behind.call.index + 1, ..behind.call.clone() }).await
@@ -97,7 +97,7 @@ async fn only_the_next_entry_runs_ahead_and_only_with_an_image_that_is_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bad_signature_is_rejected_even_if_the_call_ran_ahead() {
+async fn bad_signature_is_rejected_after_speculative_execution() {
     let behind = Behind::new().await;
     let forged = behind.altered(|entry| {
         let Some(v1::entry::Kind::Signed(signed)) = &mut entry.kind else { panic!("{entry:?}") };

@@ -1,5 +1,5 @@
-//! What identifies a history at an entry: the entry's id, and the hash chains. An id is not enough, because a term may
-//! have been used twice. The chains are not enough, because they skip the log's own entries.
+//! Identifies a history by an entry id plus the hash chains. The id alone is insufficient because a term may have been
+//! reused, and the chains alone because they skip Raft's internal entries.
 
 use super::Comparison;
 use crate::{halt::internal, realm::Core, replica::RealmLog};
@@ -11,12 +11,12 @@ use std::ops::Range;
 
 pub(super) const PAGE_BYTES: usize = 1 << 20;
 
-/// One node's history up to an entry.
+/// Fingerprint of a node's history up to an entry.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Point {
     #[prost(message, required, tag = "1")]
     pub(super) id: Id,
-    /// The chains after this entry. If it was cut off the log, after an earlier one of the same leader.
+    /// Chain hashes after this entry or, if it was truncated, after an earlier entry from the same leader.
     #[prost(message, optional, tag = "2")]
     pub(super) chains: Option<ChainsAt>,
 }
@@ -27,7 +27,7 @@ pub(super) struct ChainsAt {
     pub(super) index: u64,
     #[prost(bytes = "vec", tag = "2")]
     entries: Vec<u8>,
-    /// An entry that has not run has no result.
+    /// Result chain hash, or `None` if the entry is not yet applied.
     #[prost(bytes = "vec", optional, tag = "3")]
     results: Option<Vec<u8>>,
 }
@@ -39,7 +39,7 @@ impl ChainsAt {
     }
 }
 
-/// A log, running or stopped. All functions block.
+/// Read access to a running or stopped log. All methods block.
 pub(super) trait Records {
     fn page(&self, range: Range<u64>) -> Result<Vec<Record>>;
 
@@ -72,7 +72,7 @@ impl<'a> Chain<'a> {
         Self { core, log, view: core.store.view() }
     }
 
-    /// None if this node does not have the entry, and remembers nothing of it.
+    /// Returns the history fingerprint at `index`, or `None` if neither the entry nor a summary of it is stored.
     pub(super) fn point(&self, index: u64) -> Result<Option<Point>> {
         let applied = self.view.applied();
         let Some(id) = id_of(applied) else { return Ok(None) };
@@ -108,12 +108,12 @@ impl<'a> Chain<'a> {
         })
     }
 
-    /// The last write in the log up to the entry `last`, if it has not been applied.
+    /// Returns the index of the latest unapplied write at or before `last`.
     pub(super) fn last_unapplied_write(&self, last: u64) -> Result<Option<u64>> {
         first_write(self.log, (self.view.applied().index + 1..=last).rev())
     }
 
-    /// Extends the state's chain of entries through the log.
+    /// Computes the entry chain at `index` by hashing the unapplied log entries.
     fn unapplied(&self, index: u64) -> Result<Option<Point>> {
         let applied = self.view.applied();
         let mut chain = applied.entry_chain;
@@ -137,7 +137,7 @@ impl<'a> Chain<'a> {
     }
 }
 
-/// The first of `indices` that is not one of the log's own entries. Blocks.
+/// Returns the first of `indices` that is not a Raft-internal entry. Blocks.
 pub(super) fn first_write(
     log: &dyn Records,
     indices: impl Iterator<Item = u64>,
@@ -150,7 +150,7 @@ pub(super) fn first_write(
     Ok(None)
 }
 
-/// None before the first entry.
+/// Returns the last applied entry's id, or `None` if nothing has been applied.
 pub(super) fn id_of(applied: &Applied) -> Option<Id> {
     let Applied { term, node, index, .. } = *applied;
     (!applied.membership.is_empty()).then_some(Id { term, node, index })

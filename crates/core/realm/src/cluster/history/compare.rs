@@ -44,47 +44,47 @@ pub(super) struct Question {
 pub(super) struct Answer {
     #[prost(message, required, tag = "1")]
     pub(super) account: Account,
-    /// The history at the entry in question, or at its own end if that comes first.
+    /// History fingerprint at the requested index, or at the responder's last entry if that is earlier.
     #[prost(message, optional, tag = "2")]
     pub(super) point: Option<Point>,
     /// The responder's record of the requester's progress.
     #[prost(message, optional, tag = "3")]
     pub(super) seen: Option<Mark>,
-    /// The record in the request shows that the responder was rolled back.
+    /// Whether the request's progress record proves that the responder was rolled back.
     #[prost(bool, tag = "4")]
     confirms_setback: bool,
-    /// A fork between the two that the answering member has found.
+    /// A fork that the responder has detected between itself and the requester.
     #[prost(message, optional, tag = "5")]
     pub(super) fork: Option<Fork>,
-    /// Authenticates the requester to an older copy of the responder.
+    /// Token that authenticates the requester if the responder is later rolled back.
     #[prost(bytes = "vec", tag = "6")]
     pass: Vec<u8>,
-    /// The responder's record of itself, if the record in the request is from another run.
+    /// The responder's restart history, if the request's progress record is from a different run.
     #[prost(message, optional, tag = "7")]
     past: Option<Past>,
-    /// Its records of the other members, on request.
+    /// The other members' restart histories, if requested.
     #[prost(btree_map = "uint64, message", tag = "8")]
     pasts: BTreeMap<u64, Past>,
 }
 
-/// A member's description of itself.
+/// A member's self-reported log status.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Account {
     #[prost(message, required, tag = "1")]
     pub(super) mark: Mark,
     #[prost(bool, tag = "2")]
     pub(super) has_gone_back: bool,
-    /// The last entry of its log.
+    /// Id of the member's last log entry.
     #[prost(message, optional, tag = "3")]
     pub(super) last: Option<Id>,
     #[prost(message, optional, tag = "4")]
     pub(super) applied: Option<Id>,
     #[prost(message, required, tag = "5")]
     pub(super) side: ForkSide,
-    /// The voters in its log.
+    /// The voters according to the member's log.
     #[prost(uint64, repeated, tag = "6")]
     pub(super) voters: Vec<u64>,
-    /// If it leads, the members that have just accepted it as their leader.
+    /// Members that recently acknowledged this member as leader, if it is one.
     #[prost(uint64, repeated, tag = "7")]
     pub(super) followers: Vec<u64>,
     #[prost(bool, tag = "8")]
@@ -96,7 +96,8 @@ impl Account {
         let view = core.store.view();
         let applied = id_of(view.applied());
         let last = log.state()?.last;
-        // An entry may be applied before it is flushed, and a flushed entry of another leader may yet be replaced.
+        // An entry may be applied before it is flushed, and a flushed entry from a different leader may still be
+        // overwritten.
         let held = applied.zip(log.flushed()).filter(|(one, other)| have_one_leader(*one, *other));
         let held = held.map_or(0, |(applied, flushed)| applied.index.min(flushed.index));
         let mut followers = log.progress();
@@ -106,8 +107,7 @@ impl Account {
         let voters = log.membership().voters.into_iter().collect();
 
         let memory = core.cluster.history.memory.get();
-        // A side of a fork may end with writes that were acknowledged, but are not applied. So may any log just
-        // after a start.
+        // After a fork or a restart, the log may end with acknowledged but unapplied writes.
         let committed = core.cluster.history.committed_at_start.load(Ordering::Relaxed);
         let kept = memory.forks.values().map(|known| known.fork.ours.last).chain([committed]).max();
         let kept = kept.min(last.map(|last| last.index)).unwrap_or(0);
@@ -128,7 +128,7 @@ impl Account {
     }
 }
 
-/// Answers member `from`, also after the realm has stopped.
+/// Handles a comparison request from member `from`, even after the realm has stopped.
 pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<Bytes> {
     let Question { index, seen: our_mark, wants_pasts } =
         message::read("question about the history", body)?;
@@ -155,9 +155,9 @@ pub(crate) async fn answer(core: &Arc<Core>, from: u64, body: &[u8]) -> Result<B
 /// Compares histories with `member`, and records the result.
 ///
 /// # Errors
-/// When the member does not answer. A fork is no error.
+/// Fails if the member does not respond. A fork is not an error.
 pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>> {
-    // Boxed: this must not enlarge the future of each Raft message.
+    // Boxed to keep the future for each Raft message small.
     async move {
         let log = core.cluster.log()?;
         let history = &core.cluster.history;
@@ -174,8 +174,8 @@ pub(crate) fn compare(core: &Arc<Core>, member: u64) -> BoxFuture<'_, Result<()>
             }
             examined => examined?,
         };
-        // A member that lost committed entries has just learnt so, and holds back its vote. One of an older release
-        // cannot, but leaving it behind would only make it more dangerous.
+        // A member that lost committed entries has now been notified, and withholds its vote. Older releases cannot do
+        // that, but not replicating to them would be more dangerous.
         let last = compared.account.as_ref().and_then(|account| account.last);
         if last.map(|last| last.index) < matched {
             log.allow_reversion(member).await?;
@@ -223,7 +223,7 @@ async fn examine(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Compar
     Ok(Compared { answered, upto: ours.last, comparison, account: Some(answer.account) })
 }
 
-/// Whether the answering member has met another copy of some third member than this node has.
+/// Returns whether the responder's records and the local ones together prove that a third member was rolled back.
 fn shows_setback_of_third(core: &Core, answer: &Answer) -> bool {
     let memory = core.cluster.history.memory.get();
     answer.pasts.iter().any(|(id, past)| {
@@ -232,14 +232,15 @@ fn shows_setback_of_third(core: &Core, answer: &Answer) -> bool {
     })
 }
 
-/// Whether a comparison up to the end of `ours` disproves a fork, as when the right disk was put back.
+/// Returns whether a comparison up to the end of `ours` disproves a known fork, e.g. after the correct disk was
+/// reinstalled.
 fn is_over(known: &KnownFork, comparison: Comparison, ours: ForkSide) -> bool {
-    // A slow comparison may have begun before the fork was found, and so have ended before it.
+    // A slow comparison may predate the fork's detection, and so not cover the fork point.
     known.is_hearsay || (comparison == Comparison::Same && ours.last > known.fork.shared)
 }
 
-/// After a power cut, a node does not know that its last writes were committed. Raft would replace them, which is
-/// correct unless a voter was rolled back. Returns the last of them, if the history of `member` contradicts it.
+/// Returns the last unapplied write if it conflicts with `member`'s history. After a power cut, such writes may be
+/// committed without being marked so. Raft would overwrite them, which is only correct if no voter was rolled back.
 async fn contradicted_write(core: &Arc<Core>, log: &RealmLog, member: u64) -> Result<Option<u64>> {
     if core.cluster.leader_in_reach(&log.standing()).is_some() {
         return Ok(None);
@@ -250,7 +251,8 @@ async fn contradicted_write(core: &Arc<Core>, log: &RealmLog, member: u64) -> Re
     Ok((compare_at(core, member, write).await? == Comparison::Forked).then_some(write))
 }
 
-/// Bisects the entries before `differs`. Old ones may be unknown, so the true answer may be a later entry.
+/// Binary-searches for the last shared entry before `differs`. The result is a lower bound, since old entries may be
+/// unavailable.
 async fn last_shared(core: &Arc<Core>, member: u64, mut differs: u64) -> Result<u64> {
     let mut shared = 0;
     let mut next = 0_u64;
@@ -282,7 +284,7 @@ async fn remember(
         }
         memory.passes.insert(member, answer.pass.clone());
         let seen = memory.marks.entry(member).or_default();
-        // The old mark is the evidence until the member has caught up.
+        // Keep the old progress record as evidence of the rollback until the member catches up.
         if answer.account.has_gone_back || told.returns < seen.returns {
             return false;
         }
@@ -304,7 +306,7 @@ async fn remember(
     }
 }
 
-/// Processes `seen`, the record that `member` has of this node. See [`Past::hear`](super::past::Past::hear).
+/// Checks `member`'s record of this node's progress for a rollback. See [`Past::hear`](super::past::Past::hear).
 pub(super) async fn hear(core: &Arc<Core>, member: u64, seen: Option<Mark>, reached: u64) -> bool {
     let (Some(seen), history) = (seen, &core.cluster.history) else { return false };
     let (shows_setback, is_news) = history.memory.update(|memory| {
@@ -322,7 +324,7 @@ pub(super) async fn hear(core: &Arc<Core>, member: u64, seen: Option<Mark>, reac
     shows_setback
 }
 
-/// The last known progress of `member`. A leader also knows what the member has acknowledged since the last poll.
+/// Returns `member`'s last known progress. On the leader, this includes entries acknowledged since the last poll.
 fn remembered(core: &Core, log: &RealmLog, member: u64) -> Option<Mark> {
     let matched = log.progress().get(&member).and_then(|progress| progress.matched);
     let committed = matched.unwrap_or(0).min(core.progress.applied());
@@ -330,7 +332,8 @@ fn remembered(core: &Core, log: &RealmLog, member: u64) -> Option<Mark> {
     Some(Mark { held: mark.held.max(committed), ..mark })
 }
 
-/// A snapshot reaches the state before it reaches the log.
+/// Returns the highest index in the log or the state. The state can be ahead, because snapshots are installed there
+/// first.
 fn reached(core: &Core, log: &RealmLog) -> Result<u64> {
     Ok(log.last()?.unwrap_or(0).max(core.progress.applied()))
 }

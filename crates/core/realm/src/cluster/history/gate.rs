@@ -1,4 +1,4 @@
-//! Raft's messages pass between two members only after each has compared histories on the current connection.
+//! Blocks Raft traffic between two members until both have compared histories on the current connection.
 
 use super::{Compared, compare, memory::KnownFork};
 use crate::{
@@ -11,18 +11,19 @@ use bytes::Bytes;
 use futures::{StreamExt, stream::BoxStream};
 use std::{io, sync::Arc, time::Duration};
 
-/// The log's transport, and the check of the messages that arrive for it.
+/// Raft transport that checks histories before sending or accepting messages.
 #[derive(Clone)]
 pub(crate) struct Gate(pub(crate) Arc<Core>);
 
 impl Gate {
-    /// Waits until a message of `member` may go to the log.
+    /// Compares histories if needed, then checks that Raft messages from `member` are allowed.
     pub(crate) async fn let_in(&self, member: u64) -> Result<()> {
         self.compare_once(member).await?;
         self.check_in(member)
     }
 
-    /// For each later message of a stream, because a poll may close the gate.
+    /// Checks that messages from `member` are still allowed. Called for each streamed message, because a poll may close
+    /// the gate.
     pub(crate) fn check_in(&self, member: u64) -> Result<()> {
         let history = &self.0.cluster.history;
         history.check_same_side(member)?;
@@ -31,7 +32,8 @@ impl Gate {
             .or_else(|error| history.may_follow(member).then_some(()).ok_or(error))
     }
 
-    /// Only candidates and leaders send requests, and a rolled-back node may be neither.
+    /// Checks that requests to `member` are allowed. Only candidates and leaders send them, and a rolled-back node must
+    /// be neither.
     fn check_out(&self, member: u64) -> Result<()> {
         self.0.cluster.history.check_same_side(member)?;
         self.0.cluster.history.check_current()
@@ -42,7 +44,7 @@ impl Gate {
             self.compare_once(to).await?;
             self.check_out(to)?;
             let answer = request.await?;
-            // The request may have dialled again, and reached a node that has restarted.
+            // The request may have reconnected to a node that has since restarted.
             let redialled = || Error::unavailable("the connection is new; trying again");
             self.0.cluster.is_compared(to).then_some(answer).ok_or_else(redialled)
         };
@@ -61,7 +63,7 @@ impl Cluster {
     /// Whether histories were compared on the current connection with `member`.
     pub(crate) fn is_compared(&self, member: u64) -> bool {
         let Some(since) = self.links.connected_since(member) else { return false };
-        // A comparison from before a fork was found may have left out the very writes that must be kept.
+        // A comparison that predates a fork's detection may not cover the writes that must be preserved.
         let found = |known: &KnownFork| (!known.is_hearsay).then_some(known.fork.shared);
         let shared = self.history.memory.get().forks.values().filter_map(found).min();
         let is_current = |it: &Compared| it.answered >= since && Some(it.upto) > shared;

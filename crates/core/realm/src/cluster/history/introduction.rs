@@ -1,7 +1,8 @@
-//! A copy from before the other members joined takes them for strangers, and would go on as a realm of its own.
+//! Reintroduces members to a node that was rolled back to before they joined, and would otherwise continue as a
+//! separate realm.
 //!
-//! So each node gives each member a pass that only its own key can make. With it, a member that has become a stranger
-//! may tell the node who the members are.
+//! Each node issues every member a token (a pass) derived from the node's secret key. A member that the node no longer
+//! recognises presents the pass to send it the member list.
 
 use crate::{
     cluster::{MEET_ENTRIES, kind, members, message, roster::hear_of_members},
@@ -23,7 +24,7 @@ struct Introduction {
     members: message::Members,
 }
 
-/// This node's pass for the member with `key`.
+/// Derives the authentication token that this node issues to the member with `key`.
 pub(super) fn pass(core: &Core, key: &PublicKey) -> Result<blake3::Hash> {
     let identity =
         core.cluster.identity.as_ref().ok_or_else(|| internal("this node has no key"))?;
@@ -31,7 +32,7 @@ pub(super) fn pass(core: &Core, key: &PublicKey) -> Result<blake3::Hash> {
     Ok(hasher.update(&*identity.key.seed()).update(&core.id.0).update(&key.0).finalize())
 }
 
-/// Does nothing unless `member` has known this node before.
+/// Sends the member list to `member`, if it previously issued this node a pass.
 pub(super) async fn introduce(core: &Core, member: u64) -> Result<()> {
     let pass = core.cluster.history.memory.get().passes.get(&member).cloned();
     let Some(pass) = pass else { return Ok(()) };
@@ -49,7 +50,7 @@ pub(crate) async fn accept_introduction(
     if pass(core, from)? != shown[..] {
         return Err(Error::denied(format!("key {from}: was never a member that this node knew")));
     }
-    // This node may have written more entries alone than the others have, and given their numbers to new members.
+    // While isolated, this node may have written a longer log than its peers and reused their member ids.
     let own = members(&core.store, &core.machine)?;
     told.members.retain(|it| own.members.iter().all(|known| known.id != it.id));
     told.as_of = told.as_of.max(own.as_of + MEET_ENTRIES);
@@ -66,7 +67,7 @@ mod tests {
     use althing_protocol::Kind;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_pass_works_only_for_the_key_that_got_it() {
+    async fn pass_is_only_valid_for_the_key_it_was_issued_to() {
         let dir = tempfile::tempdir().unwrap();
         let realm = found(dir.path()).await;
         let [member, stranger] = [2, 3].map(|seed| key(seed).public());

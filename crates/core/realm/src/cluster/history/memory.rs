@@ -1,4 +1,5 @@
-//! The file `log/history`. It lives with the log, so it outlasts a repair, and a recovery or a restore begins a new one.
+//! Persists history tracking in `log/history`. Like the log, the file survives a repair and is reset by a recovery or
+//! restore.
 //!
 //! ```text
 //! "althing history 1\n" ‖ Memory, as protobuf ‖ BLAKE3 of both (32)
@@ -22,25 +23,25 @@ use std::{
 };
 
 const HEADER: &[u8] = b"althing history 1\n";
-/// The members' progress changes with each write. Saving it no more often than this spares SD cards.
+/// Minimum interval between saves, to limit SD card wear. Member progress changes with every write.
 const SAVE_EVERY: Duration = Duration::from_secs(30);
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Memory {
     #[prost(message, required, tag = "1")]
     pub(super) past: Past,
-    /// By member.
+    /// Last known progress, keyed by member id.
     #[prost(btree_map = "uint64, message", tag = "2")]
     pub(super) marks: BTreeMap<u64, Mark>,
-    /// By the member on the other side.
+    /// Known forks, keyed by the diverging member's id.
     #[prost(btree_map = "uint64, message", tag = "3")]
     pub(super) forks: BTreeMap<u64, KnownFork>,
     #[prost(message, repeated, tag = "4")]
     pub(super) spans: Vec<Span>,
-    /// By the member that gave it. See [`introduction`](super::introduction).
+    /// Authentication tokens, keyed by issuing member. See [`introduction`](super::introduction).
     #[prost(btree_map = "uint64, bytes", tag = "5")]
     pub(super) passes: BTreeMap<u64, Vec<u8>>,
-    /// The runs that each member last reported. They let two members detect that an absent third was rolled back.
+    /// Each member's last reported restart history. Lets two members detect that an offline third was rolled back.
     #[prost(btree_map = "uint64, message", tag = "6")]
     pub(super) pasts: BTreeMap<u64, Past>,
 }
@@ -49,7 +50,7 @@ pub(super) struct Memory {
 pub(super) struct KnownFork {
     #[prost(message, required, tag = "1")]
     pub(super) fork: Fork,
-    /// Only the other member has the evidence. Echoing it back would keep the fork alive for ever.
+    /// Whether the fork was only reported by the peer. Such forks are not reported back, or they would never clear.
     #[prost(bool, tag = "2")]
     pub(super) is_hearsay: bool,
 }
@@ -64,7 +65,7 @@ pub(super) struct MemoryFile {
 }
 
 impl MemoryFile {
-    /// Without a readable file, the others treat this node as rolled back, which is safe.
+    /// Loads the history file. If it is missing or corrupt, peers treat this node as rolled back, which is safe.
     pub(super) fn open(realm_dir: &Path) -> Result<Self> {
         let path = realm_dir.join("log").join("history");
         let bytes = if_exists(fs::read(&path))
@@ -81,13 +82,13 @@ impl MemoryFile {
         self.current.lock()
     }
 
-    /// Makes a change that takes effect at once, and reaches the disk with the next save.
+    /// Applies a change in memory. It is persisted by the next save.
     pub(super) fn update<T>(&self, change: impl FnOnce(&mut Memory) -> T) -> T {
         change(&mut self.current.lock())
     }
 
-    /// Makes a change that takes effect only once it is on disk, so that no member remembers what a power cut could
-    /// undo. `change` runs twice, and must do the same both times. Blocks.
+    /// Persists a change before making it visible, so that peers never see state that a power cut could undo. `change`
+    /// runs twice and must be deterministic. Blocks.
     pub(super) fn commit(&self, change: impl Fn(&mut Memory)) -> Result<()> {
         let mut saved = self.saved.lock();
         let mut next = self.current.lock().clone();
@@ -101,7 +102,7 @@ impl MemoryFile {
         Ok(())
     }
 
-    /// Blocks.
+    /// Writes pending changes to disk. Blocks.
     pub(super) fn save(&self) -> Result<()> {
         self.commit(|_| {})
     }
@@ -129,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_damage_is_noticed() {
+    fn any_corruption_is_detected() {
         let mut memory = Memory::default();
         memory.past.begin_run(7, 40);
         memory.marks.insert(2, memory.past.mark(39));
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_start_that_cannot_be_saved_is_not_announced() {
+    fn restart_is_not_reported_unless_persisted() {
         let without_log = tempfile::tempdir().unwrap();
         let file = MemoryFile::open(without_log.path()).unwrap();
         assert!(file.commit(|memory| memory.past.begin_run(7, 40)).is_err());

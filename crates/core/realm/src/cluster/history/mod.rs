@@ -1,15 +1,15 @@
-//! Keeps the members on one history, although a machine may start from an old copy of its data.
+//! Prevents the members' histories from diverging when a machine starts from an old copy of its data.
 //!
-//! Raft assumes that a node never forgets. A node that does can help to elect a leader that lacks acknowledged writes,
-//! or reuse a term, after which Raft takes different entries for equal ones. So members check each other first.
+//! Raft assumes that nodes never lose durable state. A node that does can help elect a leader that lacks acknowledged
+//! writes, or reuse a term, making Raft treat different entries as equal. Members therefore compare histories first.
 //!
 //! ```text
-//!   compare  the comparison between two members         chain   what identifies a history at an entry
-//!   gate     no Raft traffic before a comparison        spans   the same for entries that were cut off
-//!   past     whether this node was rolled back          memory  the file that holds all of this
-//!   rejoin   when such a node may take part again       refill  a sole voter fetches what it lost
-//!   introduction  a copy that is older than the other members learns of them
-//!   replaced      the last writes before a power cut, if the others went on without them
+//!   compare  compares two members' histories            chain   fingerprints a history at an entry
+//!   gate     no Raft traffic before a comparison        spans   fingerprints for truncated entries
+//!   past     detects that this node was rolled back     memory  persists this module's state
+//!   rejoin   decides when a rolled-back node rejoins    refill  a sole voter fetches lost entries
+//!   introduction  sends the member list to a node rolled back to before the others joined
+//!   replaced      saves writes from just before a power cut that Raft overwrote
 //! ```
 
 mod chain;
@@ -80,16 +80,16 @@ impl Comparison {
     }
 }
 
-/// Two members have different entries at the same place in the log.
+/// A divergence in which two members have different entries at the same log index.
 #[derive(Clone, Copy, PartialEq, Eq, Message, Serialize, Deserialize, JsonSchema)]
 pub struct Fork {
-    /// The last entry that both are known to share.
+    /// Index of the last entry known to be in both logs.
     #[prost(uint64, tag = "1")]
     pub shared: u64,
-    /// The side of the reporting member.
+    /// The reporting member's side of the fork.
     #[prost(message, required, tag = "2")]
     pub ours: ForkSide,
-    /// The side of the other member.
+    /// The other member's side of the fork.
     #[prost(message, required, tag = "3")]
     pub theirs: ForkSide,
 }
@@ -97,40 +97,40 @@ pub struct Fork {
 /// One member's side of a fork, as of the last comparison.
 #[derive(Clone, Copy, PartialEq, Eq, Message, Serialize, Deserialize, JsonSchema)]
 pub struct ForkSide {
-    /// The member.
+    /// Member id.
     #[prost(uint64, tag = "1")]
     pub member: u64,
-    /// Its last entry.
+    /// Index of the member's last entry.
     #[prost(uint64, tag = "2")]
     pub last: u64,
-    /// The time of the last write that it has applied, in microseconds since the Unix epoch.
+    /// Time of the member's last applied write, in microseconds since the Unix epoch.
     #[prost(uint64, tag = "3")]
     pub last_us: u64,
 }
 
 impl Fork {
-    /// The same fork, as the other member reports it.
+    /// Returns the fork from the other member's perspective.
     fn mirrored(self) -> Self {
         Self { ours: self.theirs, theirs: self.ours, ..self }
     }
 }
 
-/// What this node knows about its own history and those of the other members.
+/// Rollback and fork detection state for this node and its peers.
 #[derive(Default)]
 pub(crate) struct History {
     memory: MemoryFile,
     /// The last comparison with each member.
     compared: Mutex<BTreeMap<u64, Compared>>,
-    /// While this node is rolled back: an entry at least as new as everything that the realm has acknowledged.
+    /// Catch-up target after a rollback: an entry at or after every acknowledged write.
     floor: Mutex<Option<Id>>,
     /// Whether each member has had a chance to report that this node was rolled back.
     has_asked_all: watch::Sender<bool>,
     needs_restart: AtomicBool,
-    /// The last entry that was known to be committed at the start. The state may take a while to get there again.
+    /// Commit index at startup. The state may take a while to replay up to it.
     committed_at_start: AtomicU64,
-    /// The hour of the clock at the last poll.
+    /// Time of the last poll, in hours since the Unix epoch.
     hour: AtomicU64,
-    /// Present from the start until its writes are committed or replaced.
+    /// Writes not known to be committed at startup. Cleared once all are committed or overwritten.
     tail: Mutex<Option<Arc<Tail>>>,
     has_replaced_writes: AtomicBool,
 }
@@ -138,10 +138,10 @@ pub(crate) struct History {
 #[derive(Clone)]
 struct Compared {
     answered: Instant,
-    /// The last entry of this node that was offered for comparison.
+    /// Highest local index included in the comparison.
     upto: u64,
     comparison: Comparison,
-    /// Members on older releases send none.
+    /// The member's log status. Not sent by older releases.
     account: Option<Account>,
 }
 
@@ -198,7 +198,8 @@ impl History {
 }
 
 impl Cluster {
-    /// The result of a recent comparison with a connected member. A fork counts even while the other side is off.
+    /// Returns the result of a recent comparison with a connected member. Forks are reported even if the member is
+    /// offline.
     pub(super) fn comparison(&self, member: u64) -> Comparison {
         if self.history.fork(member).is_some() {
             return Comparison::Forked;
@@ -216,7 +217,7 @@ pub(super) fn not_caught_up() -> Error {
     .retry_after_ms(500)
 }
 
-/// Records a start of this node, before it tells any member about its log.
+/// Records this startup. Must run before the node reports its log to any member.
 pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     if core.cluster.identity.is_none() {
         return Ok(());
@@ -232,21 +233,21 @@ pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let begin = move |core: &Core| {
         core.cluster.history.memory.commit(|memory| memory.past.begin_run(nonce, reached))
     };
-    // A node must start on a full disk too. The others then take this run for a part of the last one.
+    // Startup must succeed on a full disk. Peers then treat this run as a continuation of the previous one.
     if let Err(error) = blocking_with(core, begin).await {
         tracing::warn!(%error, "recording this start failed");
     }
     Ok(())
 }
 
-/// Writes what this node has learnt to disk. After a failure it still holds until the node stops.
+/// Persists the history state. On failure, it remains in memory until the node stops.
 pub(crate) async fn save(core: &Arc<Core>) {
     if let Err(error) = blocking_with(core, |core| core.cluster.history.memory.save()).await {
         tracing::warn!(%error, "recording how far the other members have come failed");
     }
 }
 
-/// Draws the conclusions from a round of comparisons. The first round is with all members, and opens the gate.
+/// Acts on a round of history comparisons. The first round covers all members and unblocks Raft traffic.
 pub(super) async fn after_poll(core: &Arc<Core>) {
     let History { memory, has_asked_all, .. } = &core.cluster.history;
     if let Err(error) = rejoin::rejoin(core).await {
@@ -271,7 +272,7 @@ pub(super) async fn after_poll(core: &Arc<Core>) {
     }
 }
 
-/// All members increment their counter on the hour, so that their disks can idle in between.
+/// Increments the hour counter. All members do so on the hour, so that their disks can idle in between.
 async fn count_hour(core: &Arc<Core>) -> Result<()> {
     let history = &core.cluster.history;
     let hour = now_us() / HOUR_US;
@@ -282,18 +283,18 @@ async fn count_hour(core: &Arc<Core>) -> Result<()> {
 }
 
 impl Realm {
-    /// The forks between this node and others. Its state may be too old to list those as members.
+    /// Returns the known forks with other nodes, which a stale local state may not list as members.
     pub fn forks(&self) -> Vec<Fork> {
         self.core.cluster.history.forks()
     }
 
-    /// The members of which this node is refusing a running copy.
+    /// Returns the members with a running clone that this node is rejecting.
     pub fn cloned_members(&self) -> Vec<u64> {
         let cluster = &self.core.cluster;
         cluster.others().into_iter().filter(|id| cluster.links.has_twin(*id)).collect()
     }
 
-    /// Whether the realm has stopped here only in order to fetch lost entries at its next start.
+    /// Returns whether the realm stopped only so that lost entries can be fetched on restart.
     pub fn needs_restart(&self) -> bool {
         self.core.cluster.history.needs_restart.load(Ordering::Relaxed)
     }

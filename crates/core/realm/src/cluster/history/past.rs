@@ -1,22 +1,22 @@
 //! Detects whether this node was rolled back, by comparing its own records with another member's record of it.
 //!
-//! A copy of a stopped node lacks its later starts. A copy of a running node lacks entries that it had flushed, or
-//! hours that it had counted. A restart, a power cut or a snapshot loses none of these.
+//! An old copy of a stopped node is missing later restarts. An old copy of a running node is missing flushed entries or
+//! has a lower hour counter. Restarts, power cuts and snapshots never cause either.
 
 use prost::Message;
 
-/// How many runs are kept. A record of an earlier run proves nothing.
+/// Maximum number of runs retained. Records of older runs are inconclusive.
 const RUNS_MAX: usize = 64;
 
-/// A member's progress when it was last heard from.
+/// A member's last reported progress.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Mark {
-    /// How often it had caught up after a rollback.
+    /// Number of times the member has recovered from a rollback.
     #[prost(uint64, tag = "1")]
     pub(super) returns: u64,
     #[prost(message, required, tag = "2")]
     pub(super) run: Run,
-    /// A committed entry that was on its disk.
+    /// Index of a committed entry that the member had flushed.
     #[prost(uint64, tag = "3")]
     pub(super) held: u64,
     /// See [`Past::count_hour`].
@@ -25,7 +25,7 @@ pub(super) struct Mark {
 }
 
 impl Mark {
-    /// The later of two marks of one run. Answers may overtake each other.
+    /// Merges two marks from the same run, keeping the higher values. Responses may arrive out of order.
     pub(super) fn or_later(self, other: Self) -> Self {
         Self { held: self.held.max(other.held), hours: self.hours.max(other.hours), ..self }
     }
@@ -35,24 +35,24 @@ impl Mark {
     }
 }
 
-/// The time from one start of a node to the next.
+/// One run of a node, from startup to the next restart.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Run {
-    /// Counts from 1.
+    /// Run number, starting at 1.
     #[prost(uint64, tag = "1")]
     number: u64,
-    /// Random, because a copy uses the same numbers again.
+    /// Random id, needed because a rolled-back node reuses run numbers.
     #[prost(fixed64, tag = "2")]
     nonce: u64,
-    /// The last entry of the log at the start.
+    /// Last log index at startup.
     #[prost(uint64, tag = "3")]
     began_at: u64,
-    /// The hours that were counted before the start.
+    /// Hour counter at startup.
     #[prost(uint64, tag = "4")]
     hours_before: u64,
 }
 
-/// What the other members recorded about a node that was rolled back.
+/// A node's progress before a rollback, as recorded by its peers.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(super) struct Setback {
     #[prost(uint64, tag = "1")]
@@ -61,12 +61,12 @@ pub(super) struct Setback {
     pub(super) held: u64,
 }
 
-/// A node's record of itself.
+/// A node's own restart and rollback history.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Past {
     #[prost(uint64, tag = "1")]
     returns: u64,
-    /// The oldest comes first.
+    /// Recent runs, oldest first.
     #[prost(message, repeated, tag = "2")]
     runs: Vec<Run>,
     /// Set from the detection of a rollback until this node has caught up.
@@ -90,8 +90,8 @@ impl Past {
         self.runs.drain(..self.runs.len().saturating_sub(RUNS_MAX));
     }
 
-    /// In an idle realm, only the hour count shows that a copy is old. Its one missing write may be the last before a
-    /// power cut, which no disk records as committed.
+    /// Increments the hour counter, the only evidence of a rollback in an idle realm. The only lost write may be the
+    /// last before a power cut, which no node has recorded as committed.
     pub(super) fn count_hour(&mut self) {
         self.hours += 1;
     }
@@ -100,11 +100,11 @@ impl Past {
         Mark { returns: self.returns, run: self.run(), held, hours: self.hours }
     }
 
-    /// Processes `seen`, the record that `member` has of this node, whose log ends at `reached`. Returns whether that
-    /// record reveals a rollback, or revealed the last one.
+    /// Checks `member`'s record of this node (`seen`) against the local log, which ends at `reached`. Returns whether
+    /// the record reveals a rollback, or revealed the last one.
     pub(super) fn hear(&mut self, member: u64, seen: Mark, reached: u64) -> bool {
         if seen.returns < self.returns {
-            // This node has caught up since, so a member that was away all the time has nothing to add.
+            // The record predates this node's last recovery from a rollback, so it is obsolete.
             return self.revealed_by.contains(&member);
         }
         if seen.returns == self.returns && self.includes(seen, reached) {
@@ -155,7 +155,7 @@ impl Past {
         if at + 1 == self.runs.len() {
             return seen.held <= reached && seen.hours <= self.hours;
         }
-        // The log may have grown again since, with other entries.
+        // The log may since have regrown with different entries.
         !self.restarted_before(seen)
     }
 }
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_a_stopped_node_is_recognised_even_if_it_lacks_no_entry() {
+    fn rollback_of_a_stopped_node_is_detected_without_missing_entries() {
         let copy = restarted(&Past::default(), 1, 0);
         let seen = restarted(&copy, 2, 10).mark(10);
         let started_once = restarted(&copy, 3, 10);
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_a_running_node_is_recognised_even_after_its_log_has_grown() {
+    fn rollback_of_a_running_node_is_detected_after_the_log_regrows() {
         let mut resumed = restarted(&Past::default(), 1, 0);
         let seen = resumed.mark(20);
         assert!(restarted(&resumed, 2, 19).hear(2, seen, 500));
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_an_idle_node_is_recognised_by_the_hours_that_it_lacks() {
+    fn rollback_of_an_idle_node_is_detected_by_the_hour_counter() {
         let mut copy = restarted(&Past::default(), 1, 0);
         let mut original = copy.clone();
         original.count_hour();

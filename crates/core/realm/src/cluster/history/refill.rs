@@ -1,5 +1,5 @@
-//! A sole voter elects itself as soon as its log opens, and no leader could ever send it entries. So it first asks the
-//! other members, and fetches whatever they have beyond its own log.
+//! Fetches a sole voter's lost entries from other members before its log opens. Afterwards it elects itself, so no
+//! leader could send them.
 
 use super::{
     Comparison,
@@ -27,9 +27,9 @@ use std::{
 };
 use tokio::{runtime::Handle, time::sleep};
 
-/// Within this time, a running member has dialled this node, and has given up its last connection with it.
+/// Upper bound on the time a running member needs to drop its stale connection and redial this node.
 const DIAL_WAIT: Duration = BACKOFF_MAX.saturating_add(Duration::from_secs(1));
-/// For a member that is connected but still starting, as after a power cut.
+/// Timeout for a member that is connected but still starting, e.g. after a power cut.
 const START_WAIT: Duration = Duration::from_secs(30);
 const PAGE_WAIT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(100);
@@ -40,7 +40,7 @@ struct Page {
     records: Vec<v1::LogRecord>,
 }
 
-/// Answers with the entry that `body` names, if it is kept, and some that directly follow it.
+/// Returns a page of consecutive entries starting at the index in `body`, if it is still in the log.
 pub(crate) async fn entries(core: &Core, body: &[u8]) -> Result<Bytes> {
     let log = core.cluster.log()?;
     let first = number("request for entries", body)?;
@@ -52,10 +52,10 @@ pub(crate) async fn entries(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(Page { records: records.into_iter().map(to_wire).collect() }.encode_to_vec().into())
 }
 
-/// Runs before the existing log of `config` opens.
+/// Fetches missing entries if this node is the sole voter. Must run before the existing log is opened.
 ///
 /// # Errors
-/// When this node is a copy of a running one, or cannot get the entries that a member has.
+/// Fails if this node is a clone of a running node, or cannot fetch the missing entries.
 pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Result<()> {
     let core = &replica.core;
     let applied = replica.applied();
@@ -78,7 +78,7 @@ pub(crate) async fn refill(replica: &Arc<LogReplica>, config: &LogConfig) -> Res
     blocking_with(replica, fetch).await
 }
 
-/// None if the member is off, or of an older release.
+/// Queries `member`'s history. Returns `None` if it is offline or runs an older release.
 async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
     let links = &core.cluster.links;
     let begun = Instant::now();
@@ -103,7 +103,7 @@ async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
     }
 }
 
-/// Extends the stopped log from that of `member`. All functions block.
+/// Copies missing entries from `member` into the stopped log. All methods block.
 struct Refill<'a> {
     replica: &'a LogReplica,
     config: LogConfig,
@@ -115,7 +115,7 @@ struct Refill<'a> {
 
 /// Why the log was not extended further.
 enum End {
-    /// It has reached the target, or the two have forked, which they will find out once this node runs.
+    /// The log reached the target, or the histories have forked, which is detected once this node is running.
     Done,
     /// The member no longer has the next entry.
     CutOff(Comparison),
@@ -126,7 +126,7 @@ impl Refill<'_> {
         let history = &self.replica.core.cluster.history;
         loop {
             let applied = self.replica.applied();
-            // The state may have come from the member, perhaps just before a crash.
+            // The state may have been copied from the member, possibly just before a crash.
             if history.has_gone_back() && !applied.is_start() {
                 althing_log::fit(&self.config.dir, &applied)?;
             }

@@ -1,8 +1,9 @@
-//! Decides when a rolled-back node may take part again.
+//! Decides when a rolled-back node may rejoin consensus.
 //!
-//! It does not know which entries it acknowledged. But each committed one is on a majority. So once the node has heard
-//! from another voter of every possible majority, the newest of their logs has them all. The end of that log is the
-//! *floor*. The node listens only to members that have reached the floor, and has caught up when it reaches it too.
+//! The node has lost track of which entries it acknowledged, but every committed entry is stored on a majority. Once
+//! another voter from every possible majority has responded, the newest of their logs contains them all. That log's
+//! last entry is the *floor*. The node only follows members that have reached the floor, and has caught up once it
+//! reaches the floor itself.
 
 use super::{History, compare::Account};
 use crate::{blocking_with, realm::Core};
@@ -13,12 +14,12 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
-/// What this node knows about another member.
+/// Result of the last history comparison with a member.
 enum PeerStatus {
     Silent,
-    /// It answers, but its release cannot describe its log.
+    /// The member responds, but its release is too old to report its log status.
     Older,
-    /// Its history has forked, so this node cannot catch up with it.
+    /// The member's history has forked, so this node cannot catch up from it.
     Forked,
     Told(Box<Account>),
 }
@@ -52,7 +53,7 @@ pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
     let own = Account::own(core, &log)?;
     let found = floor(&own, setback.held, &history.witnesses(cluster.others()));
     let floor = {
-        // The lowest one counts, or a node would never catch up with a busy realm.
+        // Keep the lowest target seen, or the node would never catch up with a busy realm.
         let mut floor = history.floor.lock();
         *floor = floor.take().into_iter().chain(found).min();
         *floor
@@ -78,7 +79,8 @@ pub(super) async fn rejoin(core: &Arc<Core>) -> Result<()> {
     Ok(())
 }
 
-/// None while too few `others` have answered. This node is known to have `held` that entry.
+/// Computes the catch-up target, or `None` if too few `others` have responded. `held` is an index that this node stored
+/// before the rollback.
 fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option<Id> {
     let me = own.side.member;
     let accounts = others.values().filter_map(|witness| match witness {
@@ -86,7 +88,7 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option
         _ => None,
     });
     let accounts: Vec<_> = accounts.chain([own]).collect();
-    // The voters may have changed since the copy was made.
+    // Use the newest log's voter set, since the local one may be stale.
     let voters = &accounts.iter().max_by_key(|account| account.last)?.voters;
 
     let witness = |id| others.get(id).unwrap_or(&PeerStatus::Silent);
@@ -102,7 +104,8 @@ fn floor(own: &Account, held: u64, others: &BTreeMap<u64, PeerStatus>) -> Option
         return None;
     }
 
-    // A learner's log may end with entries that no voter will ever commit. But a sole voter commits each one.
+    // A learner's log may end with entries that will never commit, unless there is a sole voter, which commits every
+    // entry.
     let end = |it: &&Account| match voters.contains(&it.side.member) || *voters == [me] {
         true => it.last,
         false => it.applied,
@@ -125,7 +128,7 @@ mod tests {
         account
     }
 
-    /// The floor of member 1, which was rolled back from entry 15 to entry 10.
+    /// Computes the catch-up target for member 1, which was rolled back from entry 15 to entry 10.
     fn floor_among(members: u64, voters: u64, told: Vec<Account>) -> Option<u64> {
         let mut others = BTreeMap::from_iter((2..=members).map(|id| (id, PeerStatus::Silent)));
         others.extend(told.into_iter().map(|it| (it.side.member, PeerStatus::Told(Box::new(it)))));
@@ -134,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_floor_covers_a_write_that_any_majority_may_have_acknowledged() {
+    fn catch_up_target_covers_writes_acknowledged_by_any_majority() {
         for voters in 2..=5_u64 {
             let has = |set: u32, id: u64| set >> (id - 1) & 1 == 1;
             let sets = || 0..1_u32 << voters;
@@ -153,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_speaks_for_its_followers() {
+    fn leader_response_also_covers_its_followers() {
         let leader = Account { followers: vec![3], ..account(2, 30, 3) };
         assert_eq!(floor_among(3, 3, vec![leader]), Some(30));
     }
@@ -166,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_that_was_replaced_since_the_copy_is_not_awaited() {
+    fn rejoin_does_not_wait_for_a_replaced_voter() {
         let told = [2, 4].map(|id| Account { voters: vec![1, 2, 4], ..account(id, 30, 3) });
         assert_eq!(floor_among(4, 3, told.into()), Some(30));
     }

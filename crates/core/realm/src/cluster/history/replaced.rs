@@ -1,7 +1,8 @@
-//! Keeps the last writes before a power cut, if Raft replaces them although they may have been acknowledged.
+//! Saves possibly acknowledged writes that Raft overwrites after a power cut.
 //!
-//! No disk records that the very last entries were committed. So if another member restarts without them, nothing tells
-//! whether it never had them, or was rolled back to just before them. The realm goes on, and a person decides.
+//! The commit of the very last entries is never on disk. If another member restarts without them, it is impossible to
+//! tell whether it never had them or was rolled back. The realm continues, and the operator decides what to do with the
+//! writes.
 //!
 //! ```text
 //! log/replaced:  "althing replaced writes 1\n" ‖ the signed envelopes, each as protobuf with its length in front
@@ -29,18 +30,18 @@ use std::{
 
 const HEADER: &[u8] = b"althing replaced writes 1\n";
 
-/// The writes that a node has set aside. All functions block.
+/// The file in which a node saves writes that Raft overwrote. All methods block.
 pub struct ReplacedWrites {
     path: PathBuf,
 }
 
 impl ReplacedWrites {
-    /// The replaced writes of the realm in `realm_dir`. Its node may be running.
+    /// Returns a handle for the realm in `realm_dir`. Safe to use while the node is running.
     pub fn of(realm_dir: &Path) -> Self {
         Self { path: realm_dir.join("log").join("replaced") }
     }
 
-    /// Their instructions, the oldest first.
+    /// Returns the saved instructions, oldest first.
     ///
     /// # Errors
     /// When the file is damaged, or cannot be read.
@@ -59,7 +60,7 @@ impl ReplacedWrites {
         Ok(instructions)
     }
 
-    /// Deletes them. Returns whether there were any.
+    /// Deletes the saved writes. Returns whether there were any.
     pub fn discard(&self) -> Result<bool> {
         let removed = if_exists(fs::remove_file(&self.path));
         Ok(removed.map_err(|error| file_error(&self.path, &error))?.is_some())
@@ -81,15 +82,15 @@ impl ReplacedWrites {
     }
 }
 
-/// The clients' writes that were in the log at the start, and were not known to be committed.
+/// Client writes that were in the log at startup but not known to be committed.
 pub(super) struct Tail {
     writes: BTreeMap<Id, v1::Envelope>,
-    /// The other members, as this node remembered them at the start.
+    /// The other members' last known progress at startup.
     marks: BTreeMap<u64, Mark>,
 }
 
 impl Tail {
-    /// None if there is no such write among `entries`. Blocks.
+    /// Reads the client writes in `entries`, or returns `None` if there are none. Blocks.
     pub(super) fn read(
         core: &Core,
         log: &RealmLog,
@@ -122,7 +123,8 @@ impl Tail {
             .all(|id| view.applied().index >= id.index || view.applied().term > id.term)
     }
 
-    /// If all other voters have kept running, none has forgotten anything, and a replaced write was never acknowledged.
+    /// Returns whether another voter may have lost data. If none has restarted, an overwritten write was never
+    /// acknowledged.
     fn may_be_forgotten(&self, core: &Core) -> bool {
         let has_kept_running = |member: u64| {
             let now = core.cluster.history.recent(member).and_then(|compared| compared.account);
@@ -142,7 +144,7 @@ fn envelope_of(body: Body) -> Option<v1::Envelope> {
     }
 }
 
-/// Sets the replaced writes aside, and notices when a person has dealt with them. Runs after each poll.
+/// Saves overwritten writes, and detects when the operator has resolved them. Runs after each poll.
 pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
     let history = &core.cluster.history;
     let tail = history.tail.lock().clone();
@@ -161,7 +163,7 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
 
 async fn set_aside(core: &Arc<Core>, tail: &Tail) -> Result<()> {
     let mut replaced = Vec::new();
-    // Raft replaces only the end of a log.
+    // Raft only overwrites a suffix of the log.
     for (id, envelope) in tail.writes.iter().rev() {
         if !is_replaced(core, *id).await? {
             break;
@@ -192,7 +194,7 @@ async fn is_replaced(core: &Arc<Core>, id: Id) -> Result<bool> {
         return Ok(true);
     }
     let mut point = with_chain(core, move |chain| chain.point(id.index)).await?;
-    // After a snapshot, only the other members know which entry has this index.
+    // After a snapshot install, the entry at this index must be looked up on other members.
     let mut others = core.cluster.others().into_iter();
     while point.is_none()
         && let Some(member) = others.next()
@@ -203,7 +205,7 @@ async fn is_replaced(core: &Arc<Core>, id: Id) -> Result<bool> {
     Ok(point.is_some_and(|point| point.id != id))
 }
 
-/// Whether the client has sent the write again, and got an outcome. Blocks.
+/// Returns whether the client retried the write and it has an outcome. Blocks.
 fn was_retried(core: &Core, envelope: &v1::Envelope) -> Result<bool> {
     let view = core.store.view();
     let decision =
@@ -212,7 +214,7 @@ fn was_retried(core: &Core, envelope: &v1::Envelope) -> Result<bool> {
 }
 
 impl Realm {
-    /// The members that have set writes aside, as of the last comparison with each.
+    /// Returns the members that have saved overwritten writes, as of their last comparison.
     pub fn members_with_replaced_writes(&self) -> Vec<u64> {
         let cluster = &self.core.cluster;
         let mut members = cluster.others();

@@ -1,5 +1,5 @@
-//! A summary of the entries that were cut off the log, so that a member that returns after months can still be
-//! compared. Otherwise a snapshot would silently replace the writes on its side of a fork.
+//! Summarises truncated log entries, so that histories can be compared with a member that was offline for months.
+//! Otherwise a snapshot would silently overwrite its side of a fork.
 //!
 //! A restarted node leads only in a new term, so the sides of a fork differ in a leader, or in that leader's first write.
 
@@ -10,17 +10,17 @@ use althing_protocol::Result;
 use prost::Message;
 use std::{ops::RangeInclusive, sync::Arc};
 
-/// Each election adds a span of about 90 bytes.
+/// Maximum number of spans retained. Each election adds one of about 90 bytes.
 const SPANS_MAX: usize = 512;
 
-/// Consecutive entries of one leader.
+/// A range of consecutive entries from the same leader.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Span {
     #[prost(message, required, tag = "1")]
     first: Id,
     #[prost(uint64, tag = "2")]
     last: u64,
-    /// The chains after its first write.
+    /// Chain hashes after the span's first write.
     #[prost(message, optional, tag = "3")]
     chains: Option<ChainsAt>,
 }
@@ -34,7 +34,7 @@ impl Span {
     }
 }
 
-/// Summarises the applied `entries`, which are about to be cut off the log.
+/// Summarises the applied `entries` before they are truncated.
 pub(crate) async fn note_cut(
     core: &Arc<Core>,
     log: &RealmLog,
@@ -77,7 +77,7 @@ fn read(core: &Core, log: &dyn Records, entries: RangeInclusive<u64>) -> Result<
     Ok(spans)
 }
 
-/// A failed truncation is retried, so `new` may repeat known entries.
+/// Appends `new` to `spans`, skipping duplicates from a retried truncation.
 fn extend(spans: &mut Vec<Span>, new: Vec<Span>) {
     for span in new {
         match spans.last_mut() {

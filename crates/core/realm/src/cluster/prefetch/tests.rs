@@ -54,7 +54,7 @@ async fn deployed() -> (Three, Vec<u8>, Hash) {
 async fn rollback_images_are_fetched_after_a_snapshot() {
     let (three, _, old) = deployed().await;
     lose(&three.third, &old);
-    // As after a snapshot: no entry names the image, and no call needs it.
+    // Simulate a snapshot install: no entry or call references the image.
     three.third.core.cluster.members_changed.send_replace(());
     until("the image", async || has(&three.third, &old)).await;
     for node in [three.first, three.second, three.third] {
@@ -63,7 +63,7 @@ async fn rollback_images_are_fetched_after_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rollback_to_an_image_that_no_node_has_blocks_nothing() {
+async fn rollback_to_an_unavailable_image_does_not_block_the_realm() {
     let (three, bytes, old) = deployed().await;
     let nodes = [&three.first, &three.second, &three.third];
     nodes.into_iter().for_each(|node| lose(node, &old));
@@ -73,7 +73,7 @@ async fn a_rollback_to_an_image_that_no_node_has_blocks_nothing() {
     assert_eq!(refused.kind, Kind::NotFound, "{refused}");
     put(&three.second, "after", 1).await;
 
-    // Once one node has the image, it reaches a quorum before the rollback.
+    // Once one node has the image, it is replicated to a quorum before the rollback.
     three.third.core.blobs.put(&bytes).unwrap();
     run(&three.first, rollback()).await;
     let ready =
@@ -84,7 +84,7 @@ async fn a_rollback_to_an_image_that_no_node_has_blocks_nothing() {
     }
 }
 
-/// Keeps each pipe open until the other node ends it.
+/// A mock bulk store that holds each pipe open until the peer closes it.
 struct Stalled;
 
 impl Bulk for Stalled {
@@ -98,23 +98,23 @@ impl Bulk for Stalled {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
+async fn image_blocking_apply_bypasses_other_transfers() {
     let (three, _, old) = deployed().await;
     let node = &three.third;
     let active = Hash::of(&component(2));
     until("the end of compiling", async || node.core.execution.images.counts().1 == 0).await;
-    // A transfer holds the lock and never ends. Both images queue behind it.
+    // Simulate a stuck transfer holding the lock. Both images queue behind it.
     let turn = node.core.cluster.fetching.lock().await;
     for image in [&old, &active] {
         lose(node, image);
         node.core.execution.images.prepare_from_anywhere(image).unwrap();
     }
-    // Clients have begun as many uploads as they may.
+    // Exhaust the limit on partial uploads.
     for n in 0..PARTIALS_MAX as u8 {
         let chunk = Chunk { offset: 0, bytes: b"a", hash: Hash::of(b"a") };
         node.blobs().receive(&Hash([n; 32]), 2, chunk).unwrap();
     }
-    // Capsules take every stream that they can get to the only node that has the image.
+    // Saturate the connection to the image's only source with capsule streams.
     remove_blob(&three.first, &active);
     let stalled: Arc<dyn Bulk> = Arc::new(Stalled);
     three.second.attach(Arc::downgrade(&stalled));

@@ -28,7 +28,7 @@ async fn an_interrupted_transfer_clears_its_progress() {
     let error = the_rest(receiver(), bytes, &received, chunks).await.unwrap_err();
     assert_eq!((error.message.as_str(), look()), ("the sender has gone", None));
 
-    // A transfer that is dropped half way, as when the connection ends.
+    // Drop the transfer midway to simulate a lost connection.
     let mut left = Box::pin(the_rest(receiver(), bytes, &received, stream::pending()));
     assert!(futures::poll!(&mut left).is_pending());
     drop(left);

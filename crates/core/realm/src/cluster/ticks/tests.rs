@@ -1,4 +1,5 @@
-//! Ticks come exactly when work is due: also after a restart, under load, and after a change of leader.
+//! Tests that ticks are proposed exactly when work is due, including after a restart, under load and after a leader
+//! change.
 
 use crate::{
     Options, Realm,
@@ -49,7 +50,7 @@ fn component(n: u8) -> Vec<u8> {
     component
 }
 
-/// Stages and activates a version of the program of all actors here.
+/// Stages and activates version `n` of the test actor program.
 async fn deploy(realm: &Realm, n: u8) -> Hash {
     let image = realm.core.blobs.put(&component(n)).unwrap();
     run(realm, stage("last", &image)).await;
@@ -57,7 +58,7 @@ async fn deploy(realm: &Realm, n: u8) -> Hash {
     image
 }
 
-/// The actor `a`, without a message.
+/// Deploys the program and spawns actor `a` with an empty inbox.
 async fn spawn(realm: &Realm) {
     deploy(realm, 1).await;
     run(realm, actor::spawn("a", "last")).await;
@@ -115,7 +116,7 @@ async fn a_tick_is_proposed_only_when_work_is_due() {
     let dir = TempDir::new().unwrap();
     let realm = realm(dir.path()).await;
     spawn(&realm).await;
-    // A message that its own entry delivers needs no tick.
+    // A message delivered within the entry that sent it does not need a tick.
     run(&realm, actor::send("a", "1")).await;
     assert_eq!(state(&realm), "1");
     run(&realm, at(u64::MAX, "2")).await;
@@ -148,7 +149,7 @@ async fn timers_continue_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn ticks_get_through_beside_a_steady_load() {
+async fn ticks_are_not_starved_under_load() {
     let dir = TempDir::new().unwrap();
     let realm = realm(dir.path()).await;
     spawn(&realm).await;
@@ -213,7 +214,7 @@ async fn ticks_continue_under_the_next_leader() {
     }
     let before = info(&others[0]).step;
     for node in &others {
-        // Each runs the same ticks; one of the two proposes them.
+        // Both nodes apply the ticks, though only one proposes them.
         until("messages under the next leader", async || info(node).step > before + 1).await;
     }
     for node in others {

@@ -1,4 +1,4 @@
-//! How long apply has taken for each author's calls. Fuel would not do: it leaves out the start of an instance.
+//! Measures the apply time of each author's calls. Fuel is not a substitute, because it excludes instantiation.
 
 use althing_protocol::{Batch, PublicKey, SYS, v1};
 use std::{
@@ -9,12 +9,12 @@ use std::{
 
 /// At this many entries, the table is cleared and costs are measured again.
 const KNOWN_MAX: usize = 16_384;
-/// The guess for a first call. A burst of them enters the log one or two at a time, until one is measured.
+/// Estimated cost of an unmeasured call. Lets a burst in one or two calls at a time until the first is measured.
 const UNKNOWN: Duration = Duration::from_millis(1);
-/// A call that took longer has probably waited for its image.
+/// Cap on measured costs. A slower call was probably waiting for its image.
 const COST_MAX: Duration = Duration::from_secs(1);
 
-/// By author, program and method. So one author's slow calls raise no other author's price.
+/// Measured costs by author, program and method, so that one author's slow calls do not affect another's estimates.
 #[derive(Default)]
 pub(super) struct Costs {
     known: HashMap<u64, Duration>,
@@ -22,7 +22,7 @@ pub(super) struct Costs {
 }
 
 impl Costs {
-    /// Zero for an instruction that runs no guest.
+    /// Estimates an instruction's apply time. Zero if it does not run a guest.
     pub(super) fn of(&self, author: &PublicKey, instruction: &v1::Instruction) -> Duration {
         let guess = if instruction.program_id == SYS { Duration::ZERO } else { UNKNOWN };
         if self.known.is_empty() {
@@ -35,7 +35,7 @@ impl Costs {
         batch.instructions.iter().map(|instruction| self.of(&batch.author, instruction)).sum()
     }
 
-    /// Divides the time that an entry `took` among its instructions, by their fuel.
+    /// Splits an entry's apply time among its instructions in proportion to their fuel.
     pub(super) fn learn(&mut self, batch: &Batch, outcomes: &[v1::Outcome], took: Duration) {
         let fuel = outcomes.iter().map(|outcome| outcome.fuel as f64).sum::<f64>().max(1.0);
         for (instruction, outcome) in batch.instructions.iter().zip(outcomes) {
@@ -64,7 +64,7 @@ mod tests {
     use althing_protocol::{RealmId, sys};
 
     #[test]
-    fn an_entrys_time_goes_to_the_instructions_that_used_fuel() {
+    fn apply_time_is_attributed_by_fuel_used() {
         let call = |method| v1::Instruction::new("shop", method, Vec::new());
         let instructions = vec![call("buy"), call("refused"), call("count"), sys::put("/a", [])];
         let author = PublicKey([1; 32]);

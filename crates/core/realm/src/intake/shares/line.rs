@@ -1,8 +1,8 @@
-//! The guests' work that is proposed and not yet applied.
+//! An adaptive window that limits the guest work proposed but not yet applied.
 //!
-//! A long line delays other writers. With a short one, apply idles while the next entry is flushed and replicated. So
-//! the length follows that idle time: it is a few milliseconds on a fast disk, and more on an SD card or over Wi-Fi.
-//! Each write that comes to wait behind the line shortens it. So a busy writer and busy callers meet halfway.
+//! A large window delays other writers. A small one leaves the apply thread idle while the next entry is flushed and
+//! replicated. The size adapts to that idle time: a few milliseconds on a fast disk, more on an SD card or over Wi-Fi.
+//! Each write queued behind guest work shrinks the window, balancing writers against callers.
 
 use althing_protocol::{Batch, PublicKey};
 use std::{
@@ -12,7 +12,7 @@ use std::{
 
 const LENGTH_MIN: Duration = Duration::from_millis(1);
 const LENGTH_MAX: Duration = Duration::from_millis(200);
-/// A full line settles where apply idles for this part of the time.
+/// Target idle fraction of the apply thread when the window is full.
 const IDLE_SHARE: f64 = 0.1;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -31,11 +31,11 @@ impl EnvelopeId {
 #[derive(Default)]
 pub(super) struct Line {
     flights: HashMap<EnvelopeId, Flight>,
-    /// The sum of their costs.
+    /// Total estimated cost of the in-flight envelopes.
     work: Duration,
-    /// The time that apply has worked since the start.
+    /// Total busy time of the apply thread since startup.
     worked: Duration,
-    /// The length beyond [`LENGTH_MIN`].
+    /// Window size in excess of [`LENGTH_MIN`].
     extension: Duration,
 }
 
@@ -58,19 +58,19 @@ impl Line {
         self.flights.is_empty()
     }
 
-    /// The mean cost of the envelopes in the line, if there are any.
+    /// Returns the mean cost of the in-flight envelopes, if any.
     pub(super) fn mean_cost(&self) -> Option<Duration> {
         self.work.checked_div(u32::try_from(self.flights.len()).ok()?)
     }
 
-    /// A write enters the log behind the line. Its author's next one should find a shorter line.
+    /// Shrinks the window when a write queues behind guest work, so that the next write waits less.
     pub(super) fn make_way(&mut self) {
         if !self.is_empty() {
             self.extension /= 2;
         }
     }
 
-    /// False if the envelope is in the line already. A second copy runs no guest.
+    /// Marks an envelope as in flight. Returns false for a duplicate, which will not run a guest.
     pub(super) fn enter(&mut self, id: EnvelopeId, cost: Duration, now: Instant) -> bool {
         let Entry::Vacant(place) = self.flights.entry(id) else { return false };
         place.insert(Flight { cost, began: now, worked_before: self.worked });
@@ -82,7 +82,7 @@ impl Line {
         self.worked += took;
     }
 
-    /// The envelope is applied.
+    /// Removes an applied envelope and adjusts the window size.
     pub(super) fn finish(&mut self, id: EnvelopeId, now: Instant) {
         if let Some(flight) = self.flights.get(&id) {
             let busy = (self.worked - flight.worked_before).div_duration_f64(now - flight.began);
@@ -91,18 +91,18 @@ impl Line {
         self.leave(id);
     }
 
-    /// Each envelope moves the length by a part of its own cost. Larger steps would make the length swing.
+    /// Adjusts the window by a fraction of the envelope's cost. Larger steps would oscillate.
     fn adapt(&mut self, cost: Duration, idle_share: f64) {
         let step = cost.min(self.length()).mul_f64((idle_share - IDLE_SHARE).abs());
         if idle_share < IDLE_SHARE {
             self.extension = self.extension.saturating_sub(step);
         } else if !self.has_room() {
-            // Otherwise apply has idled for lack of callers.
+            // Only grow a full window. Otherwise the idle time was caused by low load.
             self.extension = (self.extension + step).min(LENGTH_MAX - LENGTH_MIN);
         }
     }
 
-    /// The envelope is applied, or never will be.
+    /// Removes an envelope that was applied or abandoned.
     pub(super) fn leave(&mut self, id: EnvelopeId) {
         self.work -= self.flights.remove(&id).map_or(Duration::ZERO, |flight| flight.cost);
     }
@@ -115,8 +115,8 @@ mod tests {
 
     const CALL: Duration = Duration::from_micros(500);
 
-    /// Keeps the line full of calls, whose entries take `commit` to reach apply. Returns the part of the time in which
-    /// apply works, and the longest wait that a write finds at apply.
+    /// Simulates a saturated window with commit latency `commit`. Returns the apply thread's utilisation and the
+    /// longest queueing delay for a write.
     fn under_load(commit: Duration) -> (f64, Duration) {
         const CALLS: u32 = 20_000;
         let mut line = Line::default();
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_shortens_only_a_line_that_it_waits_behind() {
+    fn write_shrinks_the_window_only_if_calls_are_in_flight() {
         let mut line = Line { extension: Duration::from_millis(16), ..Line::default() };
         line.make_way();
         assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(16));
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn apply_stays_busy_on_any_disk_and_a_write_waits_little() {
+    fn window_keeps_utilisation_high_and_write_latency_low() {
         for commit in [300, 1_000, 5_000, 20_000].map(Duration::from_micros) {
             let (busy, wait) = under_load(commit);
             assert!(busy > 0.8, "{commit:?}: busy for {busy}");

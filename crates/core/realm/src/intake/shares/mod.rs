@@ -1,16 +1,16 @@
-//! Fair shares of the apply thread, so that no busy caller of a program stalls the house.
+//! Fair scheduling of the apply thread, so that one busy caller cannot stall the cluster.
 //!
-//! Apply runs the entries in the order of the log, so a write waits for all work that was proposed before it. The leader
-//! therefore proposes only a few milliseconds of guests' work at a time. The rest waits here, where a later envelope can
-//! still pass it. Envelopes that run no guest, and those of nodes, wait only behind their own author.
+//! Entries are applied in log order, so a write waits for all work proposed before it. The leader therefore proposes
+//! only a few milliseconds of guest work at a time, and queues the rest here, where it can still be reordered.
+//! Envelopes that come from nodes or do not run a guest only queue behind the same author's.
 //!
 //! ```text
 //!   costs   how long each author's calls have taken
-//!   turns   the order of the envelopes that wait
-//!   line    the work between the proposal and the end of its apply
+//!   turns   fair queue of pending envelopes
+//!   line    window of proposed but unapplied work
 //! ```
 //!
-//! None of this decides an outcome: it only chooses the order of the log.
+//! Scheduling only affects the order of entries, not how they execute.
 
 mod costs;
 mod line;
@@ -28,17 +28,17 @@ use std::{
 use tokio::sync::Notify;
 use turns::Turns;
 
-/// One is flushed, one applied, and one answered.
+/// Pipeline depth: one envelope being flushed, one being applied and one being answered.
 const ENVELOPES_IN_LINE: u32 = 3;
-/// Answers go out after about this much work, and do not wait for all that is committed.
+/// Approximate apply time after which responses are sent, without waiting for the remaining committed entries.
 const WORK_PER_ANSWER: Duration = Duration::from_millis(1);
-/// Longer calls gain little by running ahead, and would lose much if they had to run again.
+/// Maximum call duration for speculative execution. Longer calls gain little and are costly to redo.
 const SHORT_CALLS_MAX: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub(crate) struct Shares {
     state: Mutex<State>,
-    /// Wakes the intake when work has left the line, and envelopes wait.
+    /// Wakes the intake when the window has capacity for queued envelopes.
     has_room: Notify,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct Admitted {
     pub(super) place: Option<Place>,
 }
 
-/// Counts an envelope's work as in the line, until it is applied or this is dropped.
+/// Guard that counts an envelope as in flight until it is applied or the guard is dropped.
 pub(crate) struct Place {
     shares: Arc<Shares>,
     id: EnvelopeId,
@@ -71,7 +71,7 @@ impl Drop for Place {
 }
 
 impl Shares {
-    /// Takes envelopes that have passed the checks. Returns those, and any earlier ones, whose turn it is.
+    /// Enqueues validated envelopes, and returns all envelopes that may now be proposed.
     pub(super) fn admit(
         self: &Arc<Self>,
         arrivals: Vec<Arrival>,
@@ -104,19 +104,19 @@ impl Shares {
         Admitted { arrival, place: has_place.then(|| Place { shares: Arc::clone(self), id }) }
     }
 
-    /// Drops the envelopes that wait, and all later ones. Their callers learn that the realm has stopped.
+    /// Drops all queued and future envelopes. Their callers get a shutdown error.
     pub(super) fn close(&self) {
         let mut state = self.state.lock();
         state.is_closed = true;
         state.turns = Turns::default();
     }
 
-    /// The number of envelopes that wait for their turn.
+    /// Returns the number of queued envelopes.
     pub(super) fn waiting(&self) -> usize {
         self.state.lock().turns.len()
     }
 
-    /// Returns when a waiting envelope may have room.
+    /// Waits until the window may have capacity for a queued envelope.
     pub(super) async fn room(&self) {
         self.has_room.notified().await;
     }
@@ -127,8 +127,8 @@ impl Shares {
         }
     }
 
-    /// The part of an envelope that each instruction would fill. Calls of one author share an envelope up to 1, so
-    /// that one envelope is applied while others are flushed and answered.
+    /// Returns each instruction's cost as a fraction of an envelope's budget. Calls are merged up to a total of 1, so
+    /// that one envelope can be applied while others are flushed and answered.
     pub(crate) fn weigh<'a>(
         &self,
         author: &PublicKey,
@@ -140,22 +140,22 @@ impl Shares {
         instructions.map(weight).collect()
     }
 
-    /// How many entries apply should take at once.
+    /// Returns the maximum number of entries per apply batch.
     pub(crate) fn entries_per_answer(&self) -> usize {
         let cost = self.state.lock().line.mean_cost();
         cost.map_or(usize::MAX, |cost| WORK_PER_ANSWER.div_duration_f64(cost) as usize)
     }
 
-    /// Whether this node has proposed calls that are not applied yet, and take little time.
+    /// Returns whether this node has calls in flight and their mean cost is low.
     pub(crate) fn has_short_calls(&self) -> bool {
         self.state.lock().line.mean_cost().is_some_and(|cost| cost <= SHORT_CALLS_MAX)
     }
 
-    /// Notes that apply `took` this long for an entry. Every node does, so a new leader knows the costs.
+    /// Records an entry's apply time. Runs on every node, so that a new leader already has cost estimates.
     pub(crate) fn applied(&self, entry: &v1::Entry, outcomes: &[v1::Outcome], took: Duration) {
         let mut state = self.state.lock();
         state.line.note_work(took);
-        // Most entries run no guest, and are not worth decoding again.
+        // Fast path: most entries do not run a guest, so skip decoding them again.
         if state.line.is_empty() && outcomes.iter().all(|outcome| outcome.fuel == 0) {
             return;
         }

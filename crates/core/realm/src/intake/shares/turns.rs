@@ -1,7 +1,7 @@
-//! A fair queue: each author gets an equal part of the time, however many envelopes it sends and however slow they are.
+//! A fair queue that gives each author an equal share of apply time, regardless of the number or cost of its envelopes.
 //!
-//! An envelope is due at the time when it would end if its author had the apply thread alone from now on. The earliest
-//! goes first. This is self-clocked fair queueing.
+//! Uses self-clocked fair queueing: envelopes are ordered by virtual finish time, i.e. when they would complete if
+//! their author had the apply thread to itself.
 
 use althing_protocol::PublicKey;
 use std::{
@@ -11,9 +11,9 @@ use std::{
 
 pub(super) struct Turns<T> {
     waiting: BTreeMap<Due, Waiting<T>>,
-    /// The last envelope of each author who waits.
+    /// Virtual finish time of each author's last queued envelope.
     last: HashMap<PublicKey, Due>,
-    /// When the latest envelope that has left was due.
+    /// Virtual clock: the finish time of the most recently dequeued envelope.
     now: Duration,
     pushes: u64,
 }
@@ -21,7 +21,7 @@ pub(super) struct Turns<T> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Due {
     at: Duration,
-    /// Keeps an author's envelopes in order, also those that cost nothing.
+    /// Insertion counter that keeps an author's envelopes in order, even those with zero cost.
     push: u64,
 }
 

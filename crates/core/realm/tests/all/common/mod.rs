@@ -1,4 +1,4 @@
-//! A realm in a temporary directory, with a founder to act. The tests of `althing-realm-api` use it too.
+//! Test fixture: a realm in a temporary directory, and its founder key. Also used by the `althing-realm-api` tests.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 use althing_protocol::{Batch, Error, PublicKey, SecretKey, sign, sys, v1};
@@ -18,7 +18,7 @@ pub fn key(n: u8) -> SecretKey {
 }
 
 pub fn options(dir: &TempDir) -> Options {
-    // Tests run on disks of any size.
+    // Disable the free space check so that tests pass on any disk.
     Options { disk_low_water_bytes: 0, ..Options::new(dir.path().join("realm")) }
 }
 
@@ -48,7 +48,7 @@ impl World {
         Self { dir, founder, realm }
     }
 
-    /// Runs as `key`, through a session that the realm keeps.
+    /// Runs `instruction` as `key`, using a node-managed session.
     pub async fn run_as(&self, key: &SecretKey, instruction: v1::Instruction) -> v1::Outcome {
         let mut outcomes = self.realm.submit_as(key, vec![instruction]).await.unwrap();
         outcomes.pop().unwrap()
@@ -58,7 +58,7 @@ impl World {
         self.run_as(&self.founder, instruction).await
     }
 
-    /// Opens a session by hand.
+    /// Opens a session explicitly and returns its id.
     pub async fn session(&self, key: &SecretKey, number: u64) -> u64 {
         let open = self.envelope(key, 0, number, vec![althing_protocol::sys::session_open("test")]);
         let outcomes = self.realm.submit(open).await.unwrap();
@@ -78,7 +78,7 @@ impl World {
 }
 
 impl World {
-    /// A world whose realm was opened with `change`d options.
+    /// Creates the fixture with options modified by `change`.
     pub async fn with(change: impl Fn(Options) -> Options) -> Self {
         let Self { dir, founder, realm } = Self::new().await;
         realm.shutdown().await.unwrap();
@@ -87,7 +87,7 @@ impl World {
         Self { dir, founder, realm }
     }
 
-    /// Uploads, stages and activates `component` as `program`, with all the fuel there is.
+    /// Uploads, stages and activates `component` as `program`, with the maximum fuel limit.
     pub async fn deploy(&self, program: &str, component: &[u8]) {
         let image = self.realm.blobs().put(component).unwrap().0.to_vec();
         let program = program.to_owned();
@@ -100,7 +100,7 @@ impl World {
     }
 }
 
-/// A contract whose `apply` does `apply`, and whose `query` does `query`; they return `$done`.
+/// Builds a contract from WAT bodies for `apply` and `query`, which should return `$done`.
 pub fn contract(apply: &str, query: &str) -> Vec<u8> {
     let text = format!(
         r#"(component
@@ -125,7 +125,7 @@ pub fn contract(apply: &str, query: &str) -> Vec<u8> {
     wat::parse_str(text).unwrap()
 }
 
-/// Bodies for `contract`: one returns at once, the other never.
+/// Function bodies for `contract`: return immediately, or loop for ever.
 pub const DONE: &str = "(global.get $done)";
 pub const FOREVER: &str = "(loop $again (br $again)) (unreachable)";
 

@@ -1,4 +1,4 @@
-//! Nodes of one realm in one process, over real connections.
+//! Helpers for in-process test clusters with real connections.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 pub use crate::common::key;
@@ -81,7 +81,7 @@ pub async fn three(dir: &Path) -> [Arc<Realm>; 3] {
         members.voters.len() == 3 && !members.is_joint && members.is_decided
     })
     .await;
-    // A member may get its vote before its own report of its address.
+    // A member may become a voter before it has reported its address.
     until("three addresses", async || {
         first.members().unwrap().iter().all(|member| !member.address.is_empty())
     })

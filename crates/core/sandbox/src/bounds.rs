@@ -10,9 +10,9 @@ use wasmparser::{CompositeInnerType, Encoding, FunctionBody, Instance, Payload, 
 /// Checks the limits while the sections are parsed.
 #[derive(Default)]
 pub(crate) struct Bounds {
-    /// Core modules so far.
+    /// Number of core modules seen so far.
     modules: u32,
-    /// Functions that they define.
+    /// Number of functions defined so far, across all modules.
     functions: u32,
     /// Index of the next body in the module that is being read.
     function: u32,
@@ -75,7 +75,7 @@ impl Bounds {
         Ok(())
     }
 
-    /// Reads the size of a body and of its locals.
+    /// Checks a function body's size and number of locals.
     fn body(&mut self, body: &FunctionBody<'_>) -> Result<(), Error> {
         let at = self.function;
         self.function += 1;

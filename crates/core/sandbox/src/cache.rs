@@ -6,8 +6,8 @@
 //!
 //! ```text
 //!   the compiled image, first, so that it can be mapped in place
-//!   length of the component, memory it starts with     8 bytes each, little endian
-//!   BLAKE3 of its name, of these, and of the hash of each part of the image        32 bytes
+//!   component size, initial memory size                8 bytes each, little endian
+//!   BLAKE3 of the file name, both sizes, and the hash of each image part           32 bytes
 //!   magic and version                                  16 bytes
 //! ```
 //!
@@ -148,8 +148,8 @@ impl Cache {
         found
     }
 
-    /// Waits until no other compiler is working on the guest `hash`. Without a claim, the worst case is duplicated
-    /// work.
+    /// Locks the guest `hash` against concurrent compilation, waiting if needed. If locking fails, the worst case is
+    /// duplicated work.
     pub(crate) fn claim(&self, hash: &Hash) -> Option<Claim> {
         Claim::take(self.path(&self.name(&hash.0), "claim")).ok()
     }
@@ -179,7 +179,7 @@ impl Cache {
         }
     }
 
-    /// The records of compiled functions, if they are intact.
+    /// Reads the compiled function cache, if it is intact.
     pub(crate) fn functions(&self) -> Option<Vec<u8>> {
         let name = self.name(functions::MAGIC);
         let path = self.path(&name, "functions");
@@ -198,7 +198,7 @@ impl Cache {
         Some(records)
     }
 
-    /// The time at which the records of compiled functions were last replaced.
+    /// Returns the compiled function cache's modification time.
     pub(crate) fn functions_changed(&self) -> Option<SystemTime> {
         fs::metadata(self.path(&self.name(functions::MAGIC), "functions")).ok()?.modified().ok()
     }
@@ -228,12 +228,12 @@ impl Cache {
         self.shrink(CACHE_BYTES_MAX)
     }
 
-    /// Removes the files unused for longest until the rest has at most `bytes_max` bytes.
+    /// Evicts the least recently used files until the cache fits in `bytes_max`.
     fn shrink(&self, bytes_max: u64) -> io::Result<()> {
         let mut entries = Vec::new();
         for entry in fs::read_dir(&self.dir)? {
             let entry = entry?;
-            // Another process may have finished its draft meanwhile.
+            // Another process may have renamed its temporary file in the meantime.
             let Some(metadata) = if_exists(entry.metadata())? else { continue };
             entries.push((metadata.modified()?, metadata.len(), entry.path()));
         }
@@ -255,7 +255,7 @@ impl Cache {
     }
 }
 
-/// Records a use in the file's modification time. After a failure, the file is only evicted earlier.
+/// Updates the file's modification time for LRU eviction. A failure only causes earlier eviction.
 fn touch(path: &Path) {
     if let Ok(file) = File::options().append(true).open(path) {
         file.set_modified(SystemTime::now()).ok();

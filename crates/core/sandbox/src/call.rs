@@ -1,4 +1,4 @@
-//! Calling a contract: a fresh instance, its limits, and the result.
+//! Calls a contract in a fresh instance, enforcing its limits.
 
 use crate::{
     Deadline, Halt, Host, Image,
@@ -26,17 +26,17 @@ pub enum Export {
 /// The function to call, its arguments and its limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
-    /// Which function.
+    /// The export to call.
     pub export: Export,
-    /// Its first argument: the method, or the version to migrate from.
+    /// The method name, or the version to migrate from.
     pub method: &'a str,
-    /// Its second argument, if it has one.
+    /// The method's arguments, if the export takes any.
     pub args: &'a [u8],
     /// The fuel limit. A call that uses all its fuel fails.
     pub fuel: u64,
-    /// The limit of linear memory.
+    /// Linear memory limit, in bytes.
     pub memory_bytes_max: u64,
-    /// The limit of the output.
+    /// Output size limit, in bytes.
     pub output_bytes_max: usize,
     /// The deadline of a query. `None` for a replicated call, which only fuel may stop.
     pub deadline: Option<Deadline>,
@@ -52,14 +52,14 @@ impl Call<'_> {
     }
 }
 
-/// How a call ended.
+/// The outcome of a contract call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finished {
     /// The call's output or error. The same on every node.
     pub output: Result<Vec<u8>, Error>,
     /// Fuel that the call used: the whole limit, if the guest trapped or ran out of fuel. The same on every node.
     pub fuel_used: u64,
-    /// Lines of the log that did not fit.
+    /// Number of log lines dropped for exceeding the limit.
     pub logs_dropped: u32,
 }
 

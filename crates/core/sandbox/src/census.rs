@@ -21,7 +21,7 @@ pub(crate) struct ResourceCounts {
     core_instances: u32,
     memories: u32,
     tables: u32,
-    /// Linear memory at the start.
+    /// Initial linear memory size.
     pub(crate) memory_bytes: u64,
 }
 
@@ -51,7 +51,7 @@ impl ResourceCounts {
     }
 }
 
-/// A component that is being read.
+/// Parser state for one level of component nesting.
 #[derive(Default)]
 struct Frame {
     modules: Vec<ResourceCounts>,
@@ -67,14 +67,14 @@ pub(crate) struct Census {
     module: Option<ResourceCounts>,
     module_memories: u32,
     modules: u32,
-    /// Component functions that core modules may call.
+    /// Number of component functions lowered for use by core modules.
     lowered: u32,
     /// The resources of the outermost component, once it is fully read.
     pub(crate) total: Option<ResourceCounts>,
 }
 
 impl Census {
-    /// Whether the walk is directly in the outermost component.
+    /// Returns whether the parser is at the top level of the outermost component.
     pub(crate) fn is_outermost(&self) -> bool {
         self.frames.len() == 1 && self.module.is_none()
     }

@@ -32,7 +32,7 @@ use std::{
 };
 
 const ARGUMENT: &str = "--compile-guest";
-/// The exit code for a guest that does not compile. Any other failure is the node's.
+/// Exit code for a guest that fails to compile. Any other failure counts as a node fault.
 const REFUSED: i32 = 3;
 const REPORT_EVERY: Duration = Duration::from_millis(100);
 /// An estimate of the compiler's peak memory, measured with the Python and JavaScript runtimes.
@@ -42,10 +42,10 @@ const MEMORY_PER_CODE_BYTE: u64 = 52;
 /// Whether this binary can run as its own compiler child. A program that embeds the library may not, and then compiles
 /// in-process.
 static IS_OFFERED: AtomicBool = AtomicBool::new(false);
-/// All engines of a process take turns, so that their peaks do not add up.
+/// Serialises compilations across all engines in the process, to bound peak memory use.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// The flags that give a child the configuration of an engine.
+/// Returns the command-line flags that reproduce an engine's configuration in the child.
 pub(crate) fn flags(options: &EngineOptions, layout: Layout) -> Vec<&'static str> {
     let portable = (options.backend == Backend::Portable).then_some("portable");
     let copied = (!options.copy_on_write).then_some("copied");
@@ -69,7 +69,7 @@ pub(crate) fn compile(
     command.arg(ARGUMENT).arg(cache_dir).args(flags).stdout(image.try_clone().ok()?);
     let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
     progress.begin(Size::of(guest).functions);
-    // If the child has ended early, its status says why.
+    // Ignore write errors: an early exit is reported through the child's status.
     child.stdin.take()?.write_all(guest).ok();
     let mut reason = Vec::new();
     for line in BufReader::new(child.stderr.take()?).lines().map_while(Result::ok) {
@@ -92,7 +92,7 @@ pub(crate) fn compile(
     })
 }
 
-/// Only the program knows its allocator.
+/// Callback that sets up a file-backed heap. Supplied by the binary, which owns the allocator.
 type Spill = fn(&Path, u64) -> io::Result<()>;
 
 /// The compilation request that this process received as a child.
@@ -121,7 +121,7 @@ impl Compilation {
     /// Writes the image of `guest` to stdout, and exits. If `free_bytes` of memory is not enough, `spill` must give the
     /// process a file-backed heap of the given size in the given folder.
     pub fn run(&self, guest: &[u8], free_bytes: u64, spill: Spill) -> ! {
-        // Without this file, the kernel chooses its victim by size alone.
+        // Make this process the OOM killer's first choice. If that fails, the kernel chooses by size alone.
         fs::write("/proc/self/oom_score_adj", "1000").ok();
         let Err(error) = self.write_image(guest, free_bytes, spill) else { process::exit(0) };
         eprintln!("{error:#}");
@@ -157,7 +157,7 @@ impl Compilation {
             while writeln!(io::stderr(), "{}", reported.functions().0).is_ok() {
                 thread::sleep(REPORT_EVERY);
             }
-            // The node is gone.
+            // The parent process has exited.
             process::exit(1)
         });
         let image = functions.during(guest, cache.as_ref(), &progress, || {

@@ -22,7 +22,8 @@ impl Claim {
 }
 
 impl Drop for Claim {
-    /// The image is stored by now, so a compiler that locks a new file at the same path finds it.
+    /// Removes the lock file. The image is cached by now, so a compiler that locks a new file at this path will find
+    /// it.
     fn drop(&mut self) {
         fs::remove_file(&self.path).ok();
     }
@@ -33,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_claim_locks_its_file_and_leaves_none_behind() {
+    fn claim_locks_its_file_and_removes_it_on_drop() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("a.claim");
         let claim = Claim::take(path.clone()).unwrap();

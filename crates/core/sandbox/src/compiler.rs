@@ -1,8 +1,7 @@
-//! Compiles guests, and keeps their images in the cache.
+//! Compiles guests and caches the results.
 //!
-//! Guests that are not replicated have a compiler of their own, because such a guest is long-lived and must not take
-//! a slot from the apply thread. Its component is neither inspected nor metered, because no other node has to come to
-//! the same outcome.
+//! Non-replicated guests use a separate compiler, because they are long-lived and must not occupy the apply thread's
+//! instance slots. They are neither inspected nor metered, since they need not be deterministic.
 
 use crate::{
     EngineOptions, Halt, LoadError, Reservation,
@@ -18,7 +17,7 @@ use std::{path::Path, sync::Arc};
 use tempfile::NamedTempFile;
 use wasmtime::{Module, component::Component};
 
-/// Compiles guests, or takes them from its cache.
+/// A caching compiler for guests.
 pub struct Compiler {
     engine: wasmtime::Engine,
     pub(crate) layout: Layout,
@@ -31,18 +30,18 @@ pub struct Compiler {
 /// A compiled guest.
 struct Output<T> {
     compiled: T,
-    /// The file of its image, if a child process has written one.
+    /// The image's temporary file, if it was compiled in a child process.
     draft: Option<NamedTempFile>,
 }
 
 impl Compiler {
-    /// A compiler for guests that are not replicated. It keeps its files in `cache_dir`, which nothing else uses.
+    /// Creates a compiler for non-replicated guests. It needs exclusive use of `cache_dir`.
     pub fn new(cache_dir: &Path) -> Result<Self, Halt> {
         Self::reserving(Reservation::Small, cache_dir)
     }
 
-    /// As [`new`](Self::new), for guests that may need more memory than a replicated guest has. On a
-    /// processor of 32 bits, the address space allows no more.
+    /// Like [`new`](Self::new), but allows more memory than replicated guests get. Has no effect on 32-bit targets,
+    /// which lack the address space.
     pub fn for_large_guests(cache_dir: &Path) -> Result<Self, Halt> {
         let is_wide = cfg!(target_pointer_width = "64");
         Self::reserving(if is_wide { Reservation::Full } else { Reservation::Small }, cache_dir)
@@ -54,7 +53,7 @@ impl Compiler {
         Self::with(&EngineOptions { pooling: false, reservation, cache_dir, ..Default::default() })
     }
 
-    /// A compiler whose engine has the first layout that this system has the address space for.
+    /// Creates a compiler using the first memory layout that fits the available address space.
     pub(crate) fn with(options: &EngineOptions) -> Result<Self, Halt> {
         let functions = Arc::default();
         let mut failed = String::new();
@@ -80,7 +79,7 @@ impl Compiler {
         &self.engine
     }
 
-    /// The component of `bytes`, from the cache if it was compiled before.
+    /// Compiles `bytes` as a component, or loads it from the cache.
     ///
     /// # Errors
     /// `invalid` when the engine refuses the component.
@@ -88,7 +87,7 @@ impl Compiler {
         self.local(bytes)
     }
 
-    /// As [`load`](Self::load), for a core module.
+    /// Like [`load`](Self::load), but for a core module.
     ///
     /// # Errors
     /// `invalid` when the engine refuses the module.
@@ -113,7 +112,7 @@ impl Compiler {
         self.cache.as_ref()?.get(&self.engine, hash)
     }
 
-    /// Compiles `bytes`. If `accept` takes the image, the cache keeps it under `hash`.
+    /// Compiles `bytes`, and caches the image under `hash` if `accept` succeeds.
     pub(crate) fn compile<T: Compiled, U>(
         &self,
         hash: &Hash,
@@ -134,7 +133,7 @@ impl Compiler {
         Ok(accepted)
     }
 
-    /// Takes the image of `bytes` from the cache `shared`, or compiles it and stores it there.
+    /// Loads the image from the `shared` cache, or compiles it and stores it there.
     fn take_or_share<T: Compiled>(
         &self,
         shared: &Cache,
@@ -152,7 +151,7 @@ impl Compiler {
         Ok(Output { compiled, draft: None })
     }
 
-    /// Runs the compiler. `cache` has the functions of earlier compilations, and room for a draft.
+    /// Runs the compiler. `cache` provides previously compiled functions and the temporary file's directory.
     fn translate<T: Compiled>(
         &self,
         cache: Option<&Cache>,

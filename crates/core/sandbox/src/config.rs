@@ -12,22 +12,22 @@ use wasmtime::{
 
 /// The target of the Pulley interpreter, for 64-bit hosts.
 const PORTABLE_TARGET: &str = "pulley64";
-/// More than any component within the limits needs.
+/// Instance metadata size limit, set above what any component within the limits needs.
 const INSTANCE_BYTES_MAX: usize = 64 << 20;
 /// A smaller pool would leave too few slots for queries.
 const SMALL_SLOTS_MIN: u32 = 16;
-/// Room for the host's functions above the deepest frame of a guest.
+/// Stack space reserved for host functions called from the deepest guest frame.
 const HOST_STACK_BYTES: usize = 2 << 20;
 
 /// Core instances per call. To pass values between nested components, the engine adds at most one before each guest
 /// instance, and one at the end. The meter adds one per component.
 const CORE_SLOTS: u32 = 2 * limits::CORE_INSTANCES_MAX + 1 + limits::COMPONENT_INSTANCES_MAX;
-/// Tables of a call: the meter adds one to each component.
+/// Tables per call, including one per component for the meter.
 const TABLE_SLOTS: u32 = limits::TABLES_MAX + limits::COMPONENT_INSTANCES_MAX;
 
-/// Each proposal of WebAssembly that the parser knows: whether it is enabled, and why.
+/// Every WebAssembly proposal supported by the parser, whether it is enabled, and why.
 ///
-/// A test fails when the parser learns a new one.
+/// A test fails if a parser upgrade adds a proposal.
 pub(crate) const FEATURES: &[(F, bool, &str)] = &[
     (F::COMPONENT_MODEL, true, "guests are components"),
     (F::MUTABLE_GLOBAL, true, "the stack pointer of every compiler"),
@@ -89,13 +89,13 @@ pub(crate) fn semantics() -> Config {
     config.wasm_features(F::all(), false);
     config.wasm_features(features(), true);
 
-    // One compiler on every processor. Winch, the other one, does not canonicalise NaNs.
+    // Use the same compiler on every architecture. The alternative, Winch, does not canonicalise NaNs.
     config.strategy(Strategy::Cranelift);
-    // The bits of a NaN differ by processor otherwise, and a guest can see them.
+    // NaN bit patterns are visible to guests and would otherwise vary by processor.
     config.cranelift_nan_canonicalization(true);
     // Relaxed SIMD is disabled above. If it is ever enabled, it must be deterministic.
     config.relaxed_simd_deterministic(true);
-    // Fuel is a function of the path through the guest, and bounds its time.
+    // Fuel depends only on the executed path, so it bounds run time deterministically.
     config.consume_fuel(true);
     config.operator_cost(fuel::operator_cost());
     // Every node compiles in the deadline checks, but only queries have a deadline. The epoch deadline of the apply
@@ -104,13 +104,13 @@ pub(crate) fn semantics() -> Config {
     // Native frames differ by processor, so the meter limits recursion. A guest should never reach this native limit
     // first. If one does, the node stops.
     config.max_wasm_stack(limits::STACK_BYTES_MAX);
-    // Replicated guests do not use it, but it must be at least `max_wasm_stack`.
+    // Unused by replicated guests, but must be at least `max_wasm_stack`.
     config.async_stack_size(limits::STACK_BYTES_MAX);
     // Calls are synchronous, and support for concurrency would slow down each one.
     config.concurrency_support(false);
     config.shared_memory(false);
 
-    // Error texts reach outcomes: they must not hold frames, names or addresses.
+    // Error messages become part of outcomes, so they must not contain frames, names or addresses.
     config.wasm_backtrace_max_frames(None);
     config.generate_address_map(false);
     config.debug_info(false);
@@ -127,9 +127,9 @@ pub(crate) fn semantics() -> Config {
     // These hints come from the guest's compiler, and are not validated.
     config.wasm_branch_hinting(false);
 
-    // A memory never moves: it is reserved whole.
+    // Memories are fully reserved up front, so they never need to move.
     config.memory_may_move(false);
-    // Fills tables as they are used. Not charged: fuel is set after instantiation.
+    // Initialise tables lazily. This is not charged, because fuel is set after instantiation.
     config.table_lazy_init(true);
     config
 }
@@ -139,7 +139,7 @@ pub(crate) fn semantics() -> Config {
 pub(crate) struct Layout {
     /// The number of pool slots. `None` allocates memory for each call.
     pub(crate) slots: Option<u32>,
-    /// Whether a memory has all 4 GiB of address space.
+    /// Whether each memory reserves the full 4 GiB of address space.
     pub(crate) full: bool,
 }
 
@@ -153,7 +153,7 @@ pub(crate) fn layouts(options: &EngineOptions) -> Vec<Layout> {
     match (options.pooling, options.reservation, options.backend) {
         (true, Reservation::Full, _) => vec![full],
         (true, Reservation::Small, _) => small.collect(),
-        // The interpreter checks every access, whatever is reserved.
+        // The interpreter bounds-checks every access, so a full reservation gains nothing.
         (true, Reservation::Auto, Backend::Portable) => small.chain([on_demand]).collect(),
         (true, Reservation::Auto, _) => iter::once(full).chain(small).chain([on_demand]).collect(),
         (false, Reservation::Full, _) => vec![Layout { slots: None, ..full }],
@@ -161,7 +161,7 @@ pub(crate) fn layouts(options: &EngineOptions) -> Vec<Layout> {
     }
 }
 
-/// The configuration of an engine: the semantics, and this node's way of running them.
+/// Builds the engine configuration from the shared semantics and the node-local options.
 pub(crate) fn config(
     options: &EngineOptions,
     layout: Layout,
@@ -170,12 +170,12 @@ pub(crate) fn config(
     let mut config = semantics();
     // A cached function has the same code as a freshly compiled one, because its key is a hash of all compiler inputs.
     config.enable_incremental_compilation(Arc::clone(functions) as _)?;
-    // WASI commands run on stacks of the engine's own, which must hold the host's functions too.
+    // WASI commands run on engine-allocated stacks, which must also fit host functions.
     config.async_stack_size(limits::STACK_BYTES_MAX + HOST_STACK_BYTES);
     match options.backend {
         Backend::Native => {
-            // Bounds are checked by guard pages, divisions by the processor. The interpreter has
-            // code for both. The outcome is the same trap.
+            // Native code relies on guard pages and CPU division faults, while the interpreter checks explicitly. Both
+            // produce the same trap.
             config.signals_based_traps(true);
         }
         Backend::Portable => {
@@ -220,7 +220,7 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .max_tables_per_component(TABLE_SLOTS)
         .max_memories_per_module(1)
         .max_tables_per_module(limits::TABLES_MAX)
-        // One more than a guest may have: this maximum identifies the meter's table.
+        // One above the guest limit, because the meter's table is identified by this maximum.
         .table_elements(limits::TABLE_ELEMENTS_MAX + 1)
         .max_memory_size(usize::try_from(GUEST_MEMORY_BYTES_MAX).unwrap_or(usize::MAX))
         // The engine's metadata for an instance is on the heap, and the component's limits bound it. These sizes must
@@ -233,7 +233,7 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .decommit_batch_size(1)
         .pagemap_scan(Enabled::Auto)
         .linear_memory_keep_resident(memory_keep_bytes())
-        // Python's table has 45 KiB. Each page beyond this bound would cost each call a fault.
+        // Python's table is 45 KiB. Each page above this limit would cost a page fault per call.
         .table_keep_resident(64 << 10);
     pool
 }

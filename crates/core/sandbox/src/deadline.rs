@@ -1,8 +1,8 @@
-//! How long a query may take, and how many may run.
+//! Timeouts and concurrency limits for queries.
 //!
-//! A call without a [`Deadline`] belongs to the apply thread: only fuel stops it, so that it ends the same way
-//! everywhere. Its epoch deadline is unreachable, and pool slots are reserved for it. A call with a deadline is a local
-//! query, which may fail on a timeout or for lack of slots.
+//! Calls without a [`Deadline`] run on the apply thread and are limited only by fuel, to stay deterministic. Their
+//! epoch deadline is unreachable, and pool slots are reserved for them. Calls with a deadline are local queries, which
+//! may time out or fail for lack of slots.
 
 use crate::limits::RESERVED_INSTANCES;
 use althing_protocol::Error;
@@ -69,13 +69,13 @@ struct Shared {
 }
 
 impl Queries {
-    /// For an engine with `instances` slots.
+    /// Creates the query limiter for an engine with `instances` slots.
     pub(crate) fn new(engine: wasmtime::Engine, instances: u32) -> Self {
         let slots_max = instances.saturating_sub(RESERVED_INSTANCES);
         Self { slots_max, shared: Arc::default(), ticker: Mutex::default(), engine }
     }
 
-    /// Instances that queries may have at once.
+    /// Returns the maximum number of concurrent query instances.
     pub(crate) fn slots_max(&self) -> u32 {
         self.slots_max
     }

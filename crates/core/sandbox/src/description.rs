@@ -7,13 +7,12 @@ use wasmparser::{BinaryReader, Parser};
 const HEADER_BYTES: usize = 8;
 /// The identifier of custom sections.
 const CUSTOM: u8 = 0;
-/// The most sections to search. Python's runtime has some hundreds.
+/// Maximum number of sections to search. Python's runtime has a few hundred.
 const SECTIONS_MAX: usize = 65_536;
 
-/// The description in the component `bytes`: JSON, as the author's SDK wrote it. None if there is none, or
-/// if it is too long.
+/// Extracts the JSON description that the SDK embedded in a component. Returns `None` if it is missing or too long.
 ///
-/// It looks at the outermost sections only, and skips their contents.
+/// Only top-level sections are searched.
 pub fn description(bytes: &[u8]) -> Option<&str> {
     if !Parser::is_component(bytes) {
         return None;
@@ -44,14 +43,14 @@ mod tests {
     }
 
     #[test]
-    fn the_outermost_section_is_the_description() {
+    fn description_is_read_from_the_top_level_section() {
         assert_eq!(description(&component(DESCRIPTION_SECTION, "{}")), Some("{}"));
         assert_eq!(description(&component("althing:other", "{}")), None);
         assert_eq!(description(&component(DESCRIPTION_SECTION, "\\ff")), None, "no text");
     }
 
     #[test]
-    fn a_description_has_a_limit() {
+    fn oversized_description_is_ignored() {
         let json = " ".repeat(DESCRIPTION_BYTES_MAX);
         assert_eq!(description(&component(DESCRIPTION_SECTION, &json)), Some(json.as_str()));
         assert_eq!(description(&component(DESCRIPTION_SECTION, &format!("{json} "))), None);

@@ -20,7 +20,7 @@ use wasmtime::component::{Component, InstancePre, Linker};
 /// Why an image was not loaded.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LoadError {
-    /// No node can run the image.
+    /// The image is invalid on every node.
     #[error(transparent)]
     Refused(#[from] Error),
     /// This node cannot run the image now.
@@ -28,7 +28,7 @@ pub enum LoadError {
     Halt(#[from] Halt),
 }
 
-/// Compiles components under the one configuration of replicated guests.
+/// Compiles components with the fixed configuration for replicated guests.
 pub struct Engine {
     compiler: Compiler,
     backend: Backend,
@@ -38,7 +38,7 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine. One per process is enough, whatever the number of realms.
+    /// Creates an engine. One per process is enough for any number of realms.
     ///
     /// # Errors
     /// When the host lacks the address space, or the cache directory cannot be used.
@@ -78,8 +78,7 @@ impl Engine {
         self.compiler.wasmtime()
     }
 
-    /// Makes an image of the component `bytes`, whose hash is `hash`: from the cache, else by
-    /// [compiling](Self::compile) it.
+    /// Loads the image `hash` from the cache, or [compiles](Self::compile) it from `bytes`.
     pub fn load(&self, hash: &Hash, bytes: &[u8]) -> Result<Image, LoadError> {
         match self.cached(hash) {
             Some(image) => Ok(image),

@@ -1,11 +1,11 @@
-//! Why a call stopped, sorted into the guest's fault and the node's.
+//! Classifies call failures as guest faults or node faults.
 
 use crate::{Halt, limits};
 use althing_protocol::Kind;
 use std::borrow::Cow;
 use wasmtime::{Error, OutOfMemory, PoolConcurrencyLimitError, Trap, WasmtimeBug};
 
-/// A rule of the sandbox that a guest broke, raised in a host function.
+/// A sandbox rule violation, raised by a host function.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Broken {
     #[error("trapped: stack overflow (recursion too deep)")]
@@ -18,7 +18,7 @@ pub(crate) enum Broken {
     Wasi(Cow<'static, str>),
     #[error("passed a text to {0} that is not valid Unicode")]
     Text(&'static str),
-    /// An actor's `send` failed. The text is a phrase without a subject: "sent ...".
+    /// An actor's `send` failed. The text is a message fragment such as "sent ...".
     #[error("{1}")]
     Send(Kind, String),
 }
@@ -26,16 +26,16 @@ pub(crate) enum Broken {
 /// Why a call stopped without returning.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// An outcome. The text holds nothing that differs between machines.
+    /// A guest fault. It becomes the outcome, so the message is identical on every machine.
     Guest(Kind, String),
-    /// The deadline passed: not an outcome, and only a query has one.
+    /// A query timed out. Never a replicated outcome.
     Late,
     /// A failure of the node, which is not an outcome.
     Node(Halt),
 }
 
 impl Stop {
-    /// Classifies the `error` of a call. `ran` says whether code of the guest has run.
+    /// Classifies a call's `error`. `ran` indicates whether any guest code was executed.
     pub(crate) fn new(error: &Error, ran: bool) -> Self {
         if let Some(halt) = error.downcast_ref::<Halt>() {
             return Self::Node(halt.clone());
@@ -85,7 +85,7 @@ impl From<Trap> for Stop {
                 );
             }
             Trap::Interrupt => return Self::Late,
-            // The depth of a native overflow differs by processor. A correct meter stops the guest first.
+            // Native stack overflow depth varies by processor. A correct meter always stops the guest first.
             Trap::StackOverflow => {
                 return Self::Node(Halt::new(
                     "a guest overflowed the native stack, which its meter should not let it: this \

@@ -1,5 +1,5 @@
-//! Prices. One unit of fuel is about a nanosecond of the slowest board we support, for the cheapest operator. Prices
-//! belong to the semantics: changing one changes outcomes.
+//! Fuel costs. One unit is the cheapest operator, about a nanosecond on the slowest supported board. Costs are part of
+//! the semantics: changing one changes outcomes.
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
@@ -16,68 +16,66 @@ pub(crate) fn nested_start(bytes: u64) -> u64 {
     bytes / 4
 }
 
-/// Reading a field of the call's context.
+/// Cost of reading a call context field.
 pub(crate) const CONTEXT: u64 = 500;
-/// One read of the state: it may go to the disk.
+/// Cost of a state read, which may hit the disk.
 pub(crate) const DB_READ: u64 = 5_000;
-/// One write to the state, including the later hashing and flushing.
+/// Cost of a state write, including the later hashing and flushing.
 pub(crate) const DB_WRITE: u64 = 5_000;
-/// Each pair of a page, on top of its bytes.
+/// Cost per scanned pair, in addition to its bytes.
 pub(crate) const DB_SCAN_PAIR: u64 = 1_000;
-/// One call to another program, excluding the cost of its image: looking up its grant and manifest, and creating a
-/// store and an instance.
+/// Base cost of calling another program: looking up its grant and manifest, and creating a store and an instance.
+/// Excludes the image-dependent cost.
 pub(crate) const PROGRAM: u64 = 100_000;
-/// A hash, whatever its length.
+/// Base cost of computing a hash.
 pub(crate) const HASH: u64 = 1_000;
-/// A byte hashed with BLAKE3: 250 MB/s on a core of the slowest board.
+/// Cost per byte of BLAKE3, which runs at 250 MB/s per core on the slowest board.
 pub(crate) const BLAKE3_PER_BYTE: u64 = 4;
-/// A byte hashed with SHA-256, for which the slowest board has no instructions.
+/// Cost per byte of SHA-256, which the slowest board does not accelerate.
 pub(crate) const SHA256_PER_BYTE: u64 = 16;
 /// Verifying a signature: 62 us on a desktop's core, and six times that on the slowest board.
 pub(crate) const VERIFY: u64 = 400_000;
-/// A byte of the signed message, which is hashed with SHA-512.
+/// Cost per byte of a verified message, which is hashed with SHA-512.
 pub(crate) const VERIFY_PER_BYTE: u64 = 12;
-/// One event.
+/// Cost of emitting an event.
 pub(crate) const EMIT: u64 = 2_000;
-/// A message that an actor sends, including its storage until delivery.
+/// Cost of sending an actor message, including storage until delivery.
 pub(crate) const SEND: u64 = 10_000;
-/// One actor instance, excluding the cost of its image. Each has its own store, and a message needs two. Takes 10 us on
-/// a desktop core.
+/// Base cost of an actor instance and its store: 10 us on a desktop core. Each message needs two. Excludes the
+/// image-dependent cost.
 pub(crate) const INSTANCE: u64 = 50_000;
-/// A byte of JSON that is read, and written again in its canonical form: 5 to 25 ns on a desktop's core. Many small
-/// members are the slowest case.
+/// Cost per byte of canonicalising JSON: 5 to 25 ns on a desktop core, slowest with many small members.
 pub(crate) const JSON_PER_BYTE: u64 = 50;
-/// One line of the log.
+/// Cost of logging a line.
 pub(crate) const LOG: u64 = 1_000;
-/// A byte that is copied in or out.
+/// Cost per byte copied between guest and host.
 pub(crate) const COPY_PER_BYTE: u64 = 1;
-/// A byte that is written to the state: copied, hashed and flushed.
+/// Cost per byte written to the state, covering copying, hashing and flushing.
 pub(crate) const WRITE_PER_BYTE: u64 = 4;
 
-/// Finding a capsule: the grant, the record and the hold are looked up.
+/// Cost of looking up a capsule's grant, record and hold.
 pub(crate) const CAPSULE_FIND: u64 = 3 * DB_READ;
-/// Finding a capsule, and changing its hold and the sums.
+/// Cost of looking up a capsule and updating its hold and the totals.
 pub(crate) const CAPSULE_HOLD: u64 = CAPSULE_FIND + 3 * DB_WRITE;
-/// A byte of a capsule's record: hashed for the id, and perhaps written to a hold.
+/// Cost per byte of a capsule record, which is hashed for the id and may be written to a hold.
 pub(crate) const RECORD_PER_BYTE: u64 = BLAKE3_PER_BYTE + WRITE_PER_BYTE;
-/// One reader or writer operation, excluding its bytes.
+/// Base cost of a reader or writer operation.
 pub(crate) const CAPSULE_STEP: u64 = 500;
-/// Finding a chunk on an SD card, with the lists that lead to the chunk.
+/// Cost of locating a chunk on an SD card, including the chunk lists that lead to it.
 pub(crate) const CHUNK_LOAD: u64 = 1_000_000;
-/// A byte of a chunk that is loaded. We reckon 25 ns for an SD card, and 17 ns for hash, cipher and
-/// decompression on the slowest board. So all the fuel of a call loads 21 MB, in 0.9 s.
+/// Cost per chunk byte loaded. Estimated at 25 ns for an SD card, plus 17 ns to hash, decrypt and decompress on the
+/// slowest board. A full fuel budget loads 21 MB in 0.9 s.
 pub(crate) const CHUNK_LOAD_PER_BYTE: u64 = 24;
-/// A byte that is written to a capsule. We reckon 70 ns for an SD card with its flushes, and 16 ns for hashes
-/// and cipher. So all the fuel of a call stores 10 MB, in 0.9 s.
+/// Cost per capsule byte written. Estimated at 70 ns for an SD card with flushes, plus 16 ns to hash and encrypt. A
+/// full fuel budget stores 10 MB in 0.9 s.
 pub(crate) const CHUNK_STORE_PER_BYTE: u64 = 48;
-/// Finishing a capsule: its last chunk is flushed to an SD card, and its record is sealed and held.
+/// Cost of finishing a capsule: flushing the last chunk to an SD card, then sealing and holding its record.
 pub(crate) const CAPSULE_FINISH: u64 = 10_000_000;
 
 /// The price of each operator.
 ///
-/// Most cost 1, and those that generate no code nothing. The exceptions are below. The whole table is
-/// on record in `tests/semantics-1.txt`: a test fails when the engine changes a price of its own or
-/// learns an operator.
+/// Most operators cost 1, or 0 if they generate no code. The full table is pinned in `tests/semantics-1.txt`, so a test
+/// fails if the engine changes a default or adds an operator.
 pub(crate) fn operator_cost() -> OperatorCost {
     let mut cost = OperatorCost::new();
     macro_rules! set {
@@ -96,13 +94,13 @@ pub(crate) fn operator_cost() -> OperatorCost {
     // These call out to the host.
     set!(100: MemoryCopy MemoryFill MemoryInit DataDrop);
     set!(100: TableCopy TableFill TableInit TableGrow ElemDrop);
-    // Asks the kernel for pages, and every one of them is wiped after the call.
+    // Growing allocates pages from the kernel, and each must be wiped after the call.
     set!(255: MemoryGrow);
     cost.variable = VariableOperatorCost {
         memory_copy_per_byte: 1,
         memory_fill_per_byte: 1,
         memory_init_per_byte: 1,
-        // The highest price that this field holds. The memory limit bounds the total cost of growth.
+        // The maximum value of this field. The memory limit bounds the total cost of growth.
         memory_grow_per_page: 255,
         table_copy_per_element: 4,
         table_fill_per_element: 4,

@@ -24,9 +24,9 @@ use wasmtime::CacheStore;
 
 pub(crate) const MAGIC: &[u8; 16] = b"althing funcs 1\n";
 const KEY_BYTES: usize = 32;
-/// Compiled functions on disk, in bytes: enough for two large runtimes, such as Python's.
+/// Size limit of the on-disk function cache. Fits two large runtimes such as Python's.
 pub(crate) const KEPT_BYTES_MAX: usize = 96 << 20;
-/// An image with fewer functions compiles in about the time that reading the file takes.
+/// Images with fewer functions skip the cache, because reading it takes about as long as compiling them.
 const KEPT_FUNCTIONS_MIN: u32 = 1_000;
 /// Less code than this compiles in a few MiB of memory.
 const LARGE_CODE_BYTES_MIN: u64 = 512 << 10;
@@ -134,7 +134,7 @@ impl CacheStore for Functions {
 }
 
 impl Run {
-    /// The records to keep: those of this compilation first, then as many others as there is room.
+    /// Serialises the cache up to its size limit, prioritising functions used by this compilation.
     fn records(&self) -> Vec<u8> {
         let mut records = Vec::new();
         let used = self.known.iter().filter(|(_, code)| code.is_used);
@@ -164,7 +164,7 @@ fn parse(mut records: &[u8]) -> HashMap<[u8; KEY_BYTES], Code> {
     known
 }
 
-/// The code in all modules of a guest.
+/// Total code size across a guest's modules.
 #[derive(Default)]
 pub(crate) struct Size {
     pub(crate) functions: u32,
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn two_compilations_that_overlap_both_keep_their_functions() {
+    fn concurrent_compilations_both_cache_their_functions() {
         let dir = tempfile::tempdir().unwrap();
         let cache = Cache::open(dir.path(), &wasmtime::Engine::default()).unwrap();
         let guest = module(KEPT_FUNCTIONS_MIN);

@@ -27,14 +27,14 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Pairs of `range`, in order: at most `limit`, and at most
+    /// Scans `range` in order, returning at most `limit` pairs and
     /// [`SCAN_BYTES_MAX`](althing_protocol::limits::SCAN_BYTES_MAX) bytes.
     fn db_scan(&mut self, _range: Range<'_>, _order: Order, _limit: usize) -> HostResult<Page> {
         not_offered()
     }
 
-    /// Deletes the first keys that start with `prefix`: at most `limit`, and no more than a page of a
-    /// scan has. At least one, if there is one and `limit` is not 0.
+    /// Deletes the first keys under `prefix`, up to `limit` or one scan page. Deletes at least one if any exists and
+    /// `limit` is not 0.
     fn db_delete_prefix(&mut self, _prefix: &[u8], _limit: usize) -> HostResult<Deleted> {
         not_offered()
     }
@@ -73,13 +73,13 @@ pub trait Host: Any + Send {
     /// Records a log line. The sandbox bounds the log. Logging cannot fail, and has no effect on the call.
     fn log(&mut self, level: Level, text: &str);
 
-    /// Whether each host function is to be [observed](Self::observe). The sandbox asks once per call. The answer
-    /// affects neither the call's result nor its cost.
+    /// Returns whether host calls should be [traced](Self::observe). Queried once per call, and affects neither the
+    /// result nor the cost.
     fn observes(&self) -> bool {
         false
     }
 
-    /// Receives the trace of a host function that has ended.
+    /// Receives the trace of a completed host call.
     fn observe(&mut self, _: Observed) {}
 }
 
@@ -88,7 +88,7 @@ pub trait Holds {
     /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
     fn stat(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
 
-    /// Adds one hold of `capsule` by the program.
+    /// Acquires a hold on `capsule` for the program.
     fn hold(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<CapsuleInfo>;
 
     /// Releases one hold on the capsule `id`.
@@ -101,10 +101,10 @@ pub trait Streams {
     /// Opens a reader at the start of `capsule`.
     fn open(&mut self, capsule: &str, effort: &mut Effort) -> HostResult<u32>;
 
-    /// The next `length` bytes of a reader, or fewer at the end.
+    /// Reads the next `length` bytes, or fewer at the end of the capsule.
     fn read(&mut self, reader: u32, length: usize, effort: &mut Effort) -> HostResult<Vec<u8>>;
 
-    /// Moves a reader. Loads nothing.
+    /// Sets a reader's position without loading any data.
     fn seek(&mut self, reader: u32, offset: u64) -> HostResult<()>;
 
     /// Closes a reader, or discards a writer.
@@ -113,7 +113,7 @@ pub trait Streams {
     /// Creates a writer.
     fn create(&mut self) -> HostResult<u32>;
 
-    /// Appends `bytes`. The guest has paid for storing them.
+    /// Appends `bytes`. The storage fuel has already been charged.
     fn write(&mut self, writer: u32, bytes: &[u8]) -> HostResult<()>;
 
     /// Finishes a writer. The program gets one hold on the new capsule.
@@ -123,7 +123,7 @@ pub trait Streams {
 /// The trace of one host function call, for people who debug a guest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observed {
-    /// The function: `db.get`.
+    /// The host function's name, e.g. `db.get`.
     pub function: &'static str,
     /// The arguments, truncated if long.
     pub args: Vec<(&'static str, String)>,
@@ -133,12 +133,12 @@ pub struct Observed {
     pub fuel: u64,
 }
 
-/// A call of another program.
+/// Parameters for calling another program.
 #[derive(Clone, Copy, Debug)]
 pub struct Callee<'a> {
     /// The program.
     pub program: &'a str,
-    /// Its method.
+    /// The method to call.
     pub method: &'a str,
     /// The arguments.
     pub args: &'a [u8],
@@ -146,23 +146,23 @@ pub struct Callee<'a> {
     pub is_query: bool,
 }
 
-/// A capsule, as a contract sees it.
+/// Capsule metadata exposed to contracts.
 #[derive(Clone, Debug, PartialEq, Eq, ComponentType, Lower)]
 #[component(record)]
 pub struct CapsuleInfo {
-    /// Names this version of the capsule, in 64 hexadecimal digits.
+    /// Id of this capsule version, as 64 hexadecimal digits.
     pub id: String,
-    /// Bytes of the content.
+    /// Content size in bytes.
     pub size: u64,
     /// The number of holds that the program has on the capsule.
     pub holds: u64,
 }
 
-/// The part of a host function's work whose size the guest can choose. The host adds to the counts, and the
-/// sandbox charges for them, even if the host refuses.
+/// Counters for a host function's input-dependent work. The host increments them, and the sandbox charges for them even
+/// if the call is rejected.
 ///
-/// Fuel is part of an outcome. So the counts must follow from the state and from the earlier steps of this
-/// call, and never from a cache of the node.
+/// Fuel use must be deterministic, so the counts may depend only on the state and on earlier steps of this call, never
+/// on node-local caches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Effort {
     /// Look-ups in the state beyond the three that the base price covers, like those for policies.
@@ -173,7 +173,7 @@ pub struct Effort {
     pub parsed_bytes: u64,
     /// Chunks that the reader had to load. A reader keeps only the chunk that it loaded last.
     pub chunks: u64,
-    /// Bytes of plaintext in these chunks.
+    /// Plaintext size of the loaded chunks, in bytes.
     pub chunk_bytes: u64,
 }
 
@@ -215,7 +215,7 @@ impl fmt::Display for Order {
 pub struct Deleted {
     /// The number of deleted keys.
     pub keys: usize,
-    /// Bytes of these keys and their values.
+    /// Total size of the deleted keys and values, in bytes.
     pub bytes: usize,
     /// Whether more keys with the prefix remain.
     pub more: bool,
@@ -237,7 +237,7 @@ pub struct CallContext {
     pub caller: Caller,
     /// The key that signed the instruction or made the query.
     pub author: [u8; 32],
-    /// Index of the entry; in a query, of the last one applied.
+    /// Index of the current entry or, in a query, of the last applied one.
     pub index: u64,
     /// The realm's time, in microseconds since the Unix epoch.
     pub timestamp_us: u64,
@@ -278,7 +278,7 @@ pub enum Level {
     /// A normal event.
     #[component(name = "info")]
     Info,
-    /// Something is odd.
+    /// A potential problem.
     #[component(name = "warn")]
     Warn,
     /// Something failed.
@@ -301,15 +301,15 @@ impl Level {
 /// Why a host function failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum HostError {
-    /// The guest sees this and may handle it.
+    /// A recoverable error, returned to the guest.
     #[error(transparent)]
     Refused(#[from] Error),
-    /// The guest sees nothing: its call ends here, without an outcome.
+    /// A node failure, which aborts the call without an outcome.
     #[error(transparent)]
     Halt(#[from] Halt),
 }
 
-/// The node cannot go on with this call, through no fault of the guest. Never an outcome.
+/// A node-local failure that aborts a call. It is not the guest's fault and is never recorded as an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Halt(String);
@@ -336,7 +336,7 @@ pub(crate) const EMPTY_CONTEXT: &CallContext = &CallContext {
     program: String::new(),
 };
 
-/// The host of a trial start, during which imports trap, and of placement programs, which import nothing.
+/// A stub host for trial instantiation, where imports trap, and for placement programs, which have no imports.
 pub(crate) struct NoHost;
 
 impl Host for NoHost {

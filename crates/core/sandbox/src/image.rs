@@ -1,4 +1,4 @@
-//! A component, compiled and linked, and its instances.
+//! Compiled, linked components and their instantiation.
 
 use crate::{
     Deadline, Halt, Host, Kind, LoadError,
@@ -33,11 +33,11 @@ pub(crate) struct Linked {
     pub(crate) instantiation_fuel: u64,
     pub(crate) nested_start_fuel: u64,
     pub(crate) queries: Arc<Queries>,
-    /// None if an instance starts quickly anyway.
+    /// Pre-created instances, or `None` if instantiation is already fast.
     pub(crate) spares: Option<Arc<Spares>>,
 }
 
-/// The functions to call, by the kind of the component.
+/// The exported entry points for each kind of component.
 pub(crate) enum Exports {
     Contract {
         apply: ComponentExportIndex,
@@ -118,7 +118,7 @@ impl Image {
         if has_new_import || self.kind() == Kind::Placement { 2 } else { 1 }
     }
 
-    /// Linear memory that an instance starts with.
+    /// Returns an instance's initial linear memory size.
     pub fn memory_bytes_min(&self) -> u64 {
         self.0.memory_bytes_min
     }
@@ -132,7 +132,7 @@ impl Image {
         }
     }
 
-    /// Whether the image has the import with which an actor sends messages.
+    /// Returns whether the image imports the actor `send` function.
     pub fn can_send(&self) -> bool {
         self.0.can_send
     }
@@ -161,7 +161,7 @@ impl Image {
         (store, fuelled.map(|()| instance))
     }
 
-    /// Ends the instance in `store`, and returns its host.
+    /// Disposes of the instance in `store` and returns its host.
     pub(crate) fn end(
         &self,
         mut store: Store<State>,
@@ -174,7 +174,8 @@ impl Image {
         host
     }
 
-    /// Queries get no spare instances: they run on their own threads, and block nothing else.
+    /// Returns the pre-created instance pool, except for queries, which run on their own threads and block nothing
+    /// else.
     fn spares(&self, deadline: Option<&Deadline>) -> Option<&Spares> {
         self.0.spares.as_deref().filter(|_| deadline.is_none())
     }
@@ -232,7 +233,7 @@ impl Linked {
     }
 }
 
-/// Calls a function of `instance` with the fuel that its store has.
+/// Calls an export of `instance` using the store's remaining fuel.
 pub(crate) fn call<P, R>(
     store: &mut Store<State>,
     instance: &Instance,

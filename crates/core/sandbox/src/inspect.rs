@@ -19,8 +19,8 @@ use wasmparser::{
 pub enum Kind {
     /// Exports `apply` and `query`: a program with a keyspace of its own.
     Contract,
-    /// Exports `init`, `handle`, `message-contract` and `state-contract`: a program that is the code of
-    /// many actors, each with a state of its own.
+    /// Exports `init`, `handle`, `message-contract` and `state-contract`: code shared by many actors, each with its own
+    /// state.
     Actor,
     /// Exports `decide`: a program that chooses where capsule contents are stored. Needs semantics 2.
     Placement,
@@ -41,13 +41,13 @@ impl fmt::Display for Kind {
 pub struct Inspection {
     /// The component's kind.
     pub kind: Kind,
-    /// The interfaces it imports.
+    /// Names of the imported interfaces.
     pub imports: Vec<String>,
-    /// The names of its exports.
+    /// Names of all exports.
     pub exports: Vec<String>,
-    /// The exports that are optional for its kind.
+    /// The optional exports that the component provides.
     pub optional_exports: Vec<String>,
-    /// Linear memory that it starts with.
+    /// Initial linear memory size, in bytes.
     pub memory_bytes_min: u64,
 }
 

@@ -11,7 +11,7 @@ use wasmparser::{
     types::TypesRef,
 };
 
-/// The optional export of a contract that runs when the contract takes over from another version.
+/// The optional contract export that migrates from another version.
 pub(crate) const MIGRATION: &str = "althing:contract/migration@0.1.0";
 /// The optional actor export that migrates states from another version.
 pub(crate) const ACTOR_MIGRATION: &str = "althing:actor/migration@0.1.0";
@@ -35,7 +35,7 @@ pub(crate) struct World {
 const CALL: &str = "func(string, list<u8>) -> result<list<u8>, string>";
 const CALL_NAMED: &str = "func(method: string, args: list<u8>) -> result<list<u8>, string>";
 
-/// Refusals list the imports, and a refusal can be an outcome. So semantics 1 keeps a world of its own.
+/// The frozen contract world for semantics 1. Rejection messages list the allowed imports and can become outcomes.
 static CONTRACT_1: World = World {
     kind: Kind::Contract,
     one: "a contract",
@@ -75,11 +75,11 @@ static ACTOR: World = World {
     ],
 };
 
-/// An unknown export with this prefix is refused: an interface of a later version would never be called.
+/// Unknown exports with this prefix are rejected, because a newer interface would silently never be called.
 const RESERVED_PREFIX: &str = "althing:";
 
-/// The world of a component that has these `exports`: contract or actor, if all required exports are there. Otherwise,
-/// if no export is a contract's, `decide` makes it a placement program, and an actor's function makes it an actor.
+/// Infers a component's world from its `exports`. A complete set of contract or actor exports wins. Otherwise, if there
+/// are no contract exports, `decide` implies a placement program and any actor export implies an actor.
 pub(crate) fn world(semantics: u32, exports: &[String]) -> &'static World {
     let contract = if semantics >= 2 { &CONTRACT } else { &CONTRACT_1 };
     if contract.is_whole(exports) {
@@ -108,7 +108,7 @@ impl World {
         self.exports.iter().all(|(name, ..)| exports.iter().any(|export| export == name))
     }
 
-    /// Refuses an import that is not offered, or that has another type.
+    /// Rejects an import that is unsupported or has the wrong type.
     pub(crate) fn check_import(&self, types: TypesRef<'_>, name: &str) -> Result<(), Error> {
         if self.kind == Kind::Placement {
             return Err(Error::invalid(format!(
@@ -165,8 +165,8 @@ impl World {
         types: TypesRef<'_>,
         exports: &[String],
     ) -> Result<(), Error> {
-        // A single function of the other kind is no conflict: the JavaScript toolchain exports its own `init`, and an
-        // actor may export a `query` for its own purposes.
+        // Only two complete export sets conflict: the JavaScript toolchain exports its own `init`, and an actor may
+        // export an unrelated `query`.
         if CONTRACT.is_whole(exports) && ACTOR.is_whole(exports) {
             return Err(Error::invalid(format!(
                 "component: exports all functions of {} and all of {}; it is one or the other: leave \
@@ -207,7 +207,7 @@ impl World {
         })
     }
 
-    /// Which of `exports` are optional ones.
+    /// Returns the subset of `exports` that is optional in this world.
     pub(crate) fn optional(&self, exports: &[String]) -> Vec<String> {
         let is_optional = |name: &&String| self.optional.iter().any(|(known, ..)| known == name);
         exports.iter().filter(is_optional).cloned().collect()

@@ -1,13 +1,13 @@
-//! The sandbox of replicated guests: WebAssembly that gives the same outcome on every node.
+//! A deterministic WebAssembly sandbox for replicated guests.
 //!
 //! ```text
 //!   inspect   a component's imports and exports, before anything is compiled
 //!   description   a contract's description of its calls and queries
-//!   Engine    one configuration, every option set on purpose; compiles, or takes from its cache
+//!   Engine    compiles and caches components, with every option set explicitly
 //!   Image     a component, metered and linked once; each call gets a fresh instance of it
 //!   Call      one call of a contract, with the machine as the Host
 //!   Turn      the result of an actor's message, a function of the message and of the actor's state
-//!   placement   where a capsule's bytes are stored, as a function of facts
+//!   placement   pure functions that decide where a capsule is stored
 //! ```
 //!
 //! A fault of the guest (a trap, an exhausted limit, a broken rule of the canonical ABI) is an
@@ -66,79 +66,75 @@ pub use options::{Allocation, Backend, EngineOptions, Reservation};
 pub use report::{Function, Import, Report, report};
 pub use shared::share_compiled_guests;
 
-/// Limits of the sandbox itself. They belong to the semantics: a node that allowed more would
-/// arrive at another outcome.
+/// Sandbox limits. They are part of the semantics, because a node with different limits would produce different
+/// outcomes.
 pub mod limits {
-    /// Core modules in a component, including nested components. Python's runtime has 14.
+    /// Maximum core modules per component, including nested components. Python's runtime has 14.
     pub const MODULES_MAX: u32 = 32;
-    /// Instances of core modules that an instance of a component is made of.
+    /// Maximum core instances per component instance.
     pub const CORE_INSTANCES_MAX: u32 = 32;
-    /// Component instances that one instantiation creates, including nested ones.
+    /// Maximum component instances per instantiation, including nested ones.
     pub const COMPONENT_INSTANCES_MAX: u32 = 16;
-    /// Component functions that a component's core modules may call. For a function of another component, the engine
-    /// compiles code that passes the values, however large their types are.
+    /// Maximum lowered functions per component. The engine compiles an adapter for each cross-component function,
+    /// however large its types.
     pub const LOWERED_MAX: u32 = 2_000;
-    /// The nesting depth of components.
+    /// Maximum component nesting depth.
     pub const COMPONENTS_DEPTH_MAX: usize = 4;
-    /// Memories of an instance. One is a guest's own; a runtime's stub may bring an empty one.
+    /// Maximum memories per instance: the guest's own, plus an empty one for a runtime stub.
     pub const MEMORIES_MAX: u32 = 2;
-    /// Tables of an instance.
+    /// Maximum tables per instance.
     pub const TABLES_MAX: u32 = 8;
-    /// Elements of one table.
+    /// Maximum elements per table.
     pub const TABLE_ELEMENTS_MAX: usize = 32_768;
-    /// Bytes that a guest can pass to the host at once, or return to it. Most values have a lower limit of their own.
-    /// Beyond this limit, the call fails in the canonical ABI.
+    /// Maximum bytes passed or returned to the host at once, enforced by the canonical ABI. Most values have a lower
+    /// limit.
     pub const TRANSFER_BYTES_MAX: usize = 2 << 20;
-    /// Handles to resources that a call may hold.
+    /// Maximum resource handles per call.
     pub const HANDLES_MAX: usize = 1_024;
-    /// Bytes of a capsule per `read` or `write`.
+    /// Maximum bytes per capsule `read` or `write`.
     pub const CAPSULE_BLOCK_BYTES_MAX: usize = 4 << 10;
-    /// Functions that the core modules of a component define. Python's runtime has 13,385.
+    /// Maximum core functions per component. Python's runtime has 13,385.
     pub const FUNCTIONS_MAX: u32 = 65_536;
-    /// Imports of one core module: Python's largest list has 918.
+    /// Maximum imports per core module. Python's largest has 918.
     pub const IMPORTS_MAX: u32 = 8_192;
-    /// Globals that one core module defines: Python's linker makes 508.
+    /// Maximum globals defined per core module. Python's linker generates 508.
     pub const GLOBALS_MAX: u32 = 8_192;
-    /// Parameters of a core function. Compilers pass large values in memory: 18 is the most in Python's runtime. A call
-    /// copies all parameters, so three bytes of code could be a thousand moves.
+    /// Maximum parameters per core function. A call copies them all, so three bytes of code could otherwise become a
+    /// thousand moves. Compilers pass large values in memory, and Python's runtime uses at most 18.
     pub const PARAMS_MAX: usize = 64;
-    /// Results of a core function. Compilers emit one.
+    /// Maximum results per core function. Compilers emit one.
     pub const RESULTS_MAX: usize = 16;
-    /// Locals of a function, without its parameters: Python's runtime has one with 273.
+    /// Maximum locals per function, excluding parameters. Python's runtime has one with 273.
     pub const LOCALS_MAX: usize = 4_096;
-    /// Bytes of the body of a function. Compiling takes more time per byte the larger it is. The
-    /// largest real ones are straight lists of stores that a linker wrote, 427 KB for Python; an
-    /// interpreter's loop has 76 KB in Python, 54 KB in QuickJS.
+    /// Maximum function body size, since compile time is superlinear. The largest real bodies are linker-generated
+    /// store sequences (427 KB for Python). Interpreter loops are 76 KB in Python and 54 KB in QuickJS.
     pub const FUNCTION_BYTES_MAX: usize = 1 << 20;
-    /// Operators of a function, and for each call the values that it passes: 166,865 in the list of stores from
-    /// Python's linker, some 40,000 in Python's interpreter.
+    /// Maximum operators per function, also counting each value passed in a call. Python's linker-generated stores have
+    /// 166,865, and its interpreter about 40,000.
     pub const FUNCTION_OPERATORS_MAX: u64 = 1 << 18;
-    /// The nesting depth of blocks in a function: 782 in Python's runtime. Compile time and memory grow with the square
-    /// of the depth.
+    /// Maximum block nesting depth, since compile time and memory are quadratic in it. Python's runtime reaches 782.
     pub const FUNCTION_NESTING_MAX: u64 = 2_048;
-    /// Locals (parameters too) times branches of a function: the compiler follows each local through
-    /// each branch. Python's interpreter has 188,160.
+    /// Maximum product of locals (including parameters) and branches per function, since the compiler tracks each local
+    /// through each branch. Python's interpreter has 188,160.
     pub const FUNCTION_FLOW_MAX: u64 = 1 << 19;
-    /// Locals times branches, summed over all functions of a component: 5,148,994 in Python's runtime.
+    /// Maximum sum of locals times branches over a component's functions. Python's runtime has 5,148,994.
     pub const FLOW_MAX: u64 = 1 << 24;
-    /// Stack of a call, in slots of the meter: the limit for the total cost of a guest's frames. Frames of Rust cost 20
-    /// to 200, so this is tens of thousands of them. That of QuickJS's interpreter costs 6,300 (320 nested calls in
-    /// JavaScript), that of Python's 9,200 (228 nested calls through C; calls between functions in Python do not nest
-    /// frames).
+    /// Stack budget per call, in meter slots. Rust frames cost 20 to 200, allowing tens of thousands. QuickJS's
+    /// interpreter frame costs 6,300 (320 nested JavaScript calls), and Python's 9,200 (228 nested calls through C;
+    /// pure Python calls do not nest frames).
     pub const STACK_BUDGET: u32 = 2 << 20;
     /// Bytes of native stack for each slot. The worst function known takes 10.7 (a loop that adds up
     /// constant vectors); ordinary ones take 3 to 6.
     pub const STACK_SLOT_BYTES: usize = 16;
-    /// Native stack of a call, in bytes: more than the budget can take, so that the budget always ends first. The rest
-    /// is for the engine's own frames between a guest and the host. The thread that runs a guest needs this much, plus
-    /// the stack of the host functions.
+    /// Native stack size per call, in bytes. Large enough that the metered budget always runs out first, with headroom
+    /// for the engine's own frames. A thread running a guest needs this plus stack for host functions.
     pub const STACK_BYTES_MAX: usize = STACK_BUDGET as usize * STACK_SLOT_BYTES + (1 << 20);
-    /// Stack of a thread that runs guests, in bytes: programs nest, each on a stack of its own
-    /// above the host functions of the one that called it.
+    /// Stack size for threads that run guests, in bytes. Each nested program call needs a full guest stack on top of
+    /// its caller's host frames.
     pub const THREAD_STACK_BYTES: usize = (althing_protocol::limits::CALL_DEPTH_MAX as usize + 1)
         * (STACK_BYTES_MAX + (512 << 10))
         + (1 << 20);
-    /// Instances that queries never take: enough for the apply thread at full call depth, and one for the trial start
-    /// of an image.
+    /// Instances that queries cannot use: enough for the apply thread at full call depth, plus one for trial
+    /// instantiation.
     pub const RESERVED_INSTANCES: u32 = althing_protocol::limits::CALL_DEPTH_MAX + 2;
 }

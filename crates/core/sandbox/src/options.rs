@@ -1,5 +1,4 @@
-//! How a node runs its guests. No option changes a guest's results or costs: two nodes of a realm may choose
-//! differently.
+//! Node-local engine options. They never affect results or costs, so nodes in a realm may differ.
 
 use std::{fmt, path::PathBuf};
 
@@ -8,8 +7,8 @@ use std::{fmt, path::PathBuf};
 pub struct EngineOptions {
     /// The backend that runs guest code. Default: [`Backend::Native`].
     pub backend: Backend,
-    /// Instances live in slots that are reserved once and reused, which halves the time of a call. Without pooling,
-    /// each call asks the system for its memory. Default: true.
+    /// Whether to reuse preallocated instance slots instead of allocating per call, which halves call time. Default:
+    /// true.
     pub pooling: bool,
     /// Address space of each memory. Default: [`Reservation::Auto`].
     pub reservation: Reservation,
@@ -38,25 +37,24 @@ impl Default for EngineOptions {
     }
 }
 
-/// The way in which guest code is executed.
+/// Execution backend for guest code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Backend {
     /// Machine code for this processor.
     Native,
-    /// Code of a portable interpreter (Pulley): for processors that the compiler does not know, and to cross-check the
-    /// native backend. More than ten times slower.
+    /// The portable Pulley interpreter, for unsupported processors and for cross-checking the native backend. More than
+    /// ten times slower.
     Portable,
 }
 
 /// How much address space a memory has, which decides how its bounds are checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Reservation {
-    /// The first of these that this system has the address space for: full, small, small without a
-    /// pool.
+    /// Uses the first mode that fits the available address space: full, small, or small without a pool.
     Auto,
-    /// All 4 GiB that a guest can address: the processor checks the bounds, at no cost.
+    /// Reserves the full 4 GiB that a guest can address, so hardware checks bounds for free.
     Full,
-    /// Only the guest's memory limit: generated code checks every access. For boards with few address bits.
+    /// Reserves only the guest's memory limit, with explicit bounds checks. For boards with a small address space.
     Small,
 }
 

@@ -1,4 +1,4 @@
-//! A report on an image for its author, even if the image is refused.
+//! Builds a diagnostic report on an image, even an invalid one.
 
 use crate::{
     config,
@@ -12,26 +12,26 @@ use wasmparser::{
     Parser, Payload, Validator,
 };
 
-/// The contents of an image, and the reasons to refuse it.
+/// Summary of an image's contents and any validation errors.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The image's kind. `None` if the image is refused.
     pub kind: Option<Kind>,
-    /// Its size.
+    /// Image size in bytes.
     pub bytes: u64,
-    /// The interfaces it imports, with their versions.
+    /// The imported interfaces, with their versions.
     pub imports: Vec<Import>,
-    /// The names of its exports.
+    /// Names of all exports.
     pub exports: Vec<String>,
-    /// The exports that are optional for its kind, and that change how the image is run.
+    /// The optional exports present, which change how the image is run.
     pub optional_exports: Vec<String>,
     /// The number of core modules, including those of nested components.
     pub modules: u32,
-    /// Functions that the core modules define.
+    /// Number of functions defined by the core modules.
     pub functions: u32,
     /// The largest function.
     pub largest_function: Option<Function>,
-    /// Linear memory that an instance starts with.
+    /// Initial linear memory size, in bytes.
     pub memory_bytes_min: u64,
     /// The reasons to refuse the image, without duplicates. Empty if the image is accepted.
     pub refusals: Vec<String>,
@@ -40,7 +40,7 @@ pub struct Report {
 /// An interface that an image imports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Import {
-    /// Its name, with its version.
+    /// The interface name, including its version.
     pub name: String,
     /// Whether the image's kind may import the interface, and the types match.
     pub offered: bool,
@@ -49,20 +49,19 @@ pub struct Import {
 /// A function of a core module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Function {
-    /// Which core module, in the order of the image.
+    /// Index of the core module within the image.
     pub module: u32,
-    /// Its index there.
+    /// Index of the function within its module.
     pub index: u32,
-    /// Its name, where the image has kept names.
+    /// The function's name, unless names were stripped.
     pub name: Option<String>,
-    /// Size of its body.
+    /// Body size in bytes.
     pub bytes: u64,
 }
 
 /// Reports on `bytes`, which need not be a valid component.
 ///
-/// Unlike [`inspect`](crate::inspect()) it looks at every function, and does not stop at the first
-/// reason to refuse.
+/// Unlike [`inspect`](crate::inspect()), this checks every function and continues after the first error.
 pub fn report(bytes: &[u8]) -> Report {
     let mut report = Report { bytes: bytes.len() as u64, ..Report::default() };
     if let Err(error) = inspect::check_header(bytes) {
@@ -108,14 +107,14 @@ impl Report {
     }
 }
 
-/// A walk over all sections.
+/// Parser state while traversing all sections.
 #[derive(Default)]
 struct Walk {
-    /// How many components and modules are open.
+    /// Current nesting depth of components and modules.
     depth: u32,
-    /// Functions that the module imports: those it defines come after them.
+    /// Number of imported functions, which precede defined ones in the index space.
     imported: u32,
-    /// Functions that it defined so far.
+    /// Number of function bodies seen in the current module.
     defined: u32,
 }
 

@@ -11,9 +11,9 @@ use std::{
 
 static FOLDER: OnceLock<PathBuf> = OnceLock::new();
 
-/// Each compiler that this process makes from now on shares its results in `folder`. Only the first call counts.
+/// Makes all compilers created after this call share a cache in `folder`. Only the first call has an effect.
 ///
-/// A node runs the code that it finds there, so the folder is closed to other users.
+/// Nodes execute the cached code, so the folder is made inaccessible to other users.
 pub fn share_compiled_guests(folder: PathBuf) {
     FOLDER.get_or_init(|| folder);
 }

@@ -1,7 +1,7 @@
 //! Function types as text, for comparisons and for error messages.
 //!
-//! The text is our own, so that a refusal has the same words whatever the version of the engine. Named
-//! types are written out, and names of parameters left out: neither makes a difference to a call.
+//! A custom format keeps error messages stable across engine versions. Named types are expanded and parameter names
+//! omitted, since neither affects a call.
 
 use crate::imports::shorten;
 use wasmparser::{
@@ -10,9 +10,9 @@ use wasmparser::{
     types::TypesRef,
 };
 
-/// The deepest nesting that is written out. No type of the sandbox's worlds is deeper.
+/// Maximum nesting depth to print. Covers every type in the sandbox's worlds.
 const DEPTH_MAX: u32 = 16;
-/// The longest text of a type, in bytes. No type of the sandbox's worlds is longer.
+/// Maximum length of a printed type, in bytes. Covers every type in the sandbox's worlds.
 const TEXT_BYTES_MAX: usize = 4 << 10;
 
 /// The type of a function, like `func(list<u8>) -> result<bool, error>`.

@@ -1,7 +1,7 @@
-//! Starts and wipes interpreter instances off the apply thread.
+//! Creates and tears down interpreter instances on a background thread instead of the apply thread.
 //!
-//! For Python or JavaScript, the two together take longer than a short call. Instantiation takes no input, so it can
-//! happen before the call arrives. A spare instance is used once, like any other, and a call that finds none starts its
+//! For Python or JavaScript, instantiation and teardown take longer than a short call. Instantiation does not depend on
+//! the call, so it can be done in advance. Spare instances are still single-use, and a call that finds none creates its
 //! own.
 
 use crate::{Image, host::NoHost, limits, state::State};
@@ -15,15 +15,15 @@ use std::{
 };
 use wasmtime::{Store, component::Instance};
 
-/// A smaller component starts faster than another thread wakes.
+/// Minimum component size for pre-instantiation. Smaller ones instantiate faster than a thread wakes up.
 pub(crate) const COMPONENT_BYTES_MIN: u64 = 1 << 20;
-/// One wipe and one start.
+/// Background queue capacity: one teardown and one instantiation.
 const CHORES_MAX: usize = 2;
-/// A smaller pool means that memory or address space is scarce.
+/// Minimum pool size for pre-instantiation. A smaller pool means that memory or address space is scarce.
 const POOL_SLOTS_MIN: u32 = 32;
 
-/// The slots that a pool for so many `calls` needs in addition: one for each chore that waits, one for the chore in
-/// progress, and one for the spare instance. With none, there are no spare instances.
+/// Returns the extra slots needed in a pool sized for `calls`: one per queued task, one for the running task and one
+/// for the spare instance. Zero disables spares.
 pub(crate) fn slots(calls: u32) -> u32 {
     if calls >= POOL_SLOTS_MIN { CHORES_MAX as u32 + 2 } else { 0 }
 }
@@ -52,7 +52,7 @@ enum Chore {
     Wipe(Store<State>),
 }
 
-/// The spare instance of one engine. The thread starts with the first chore, and exits when this value is dropped.
+/// Manages an engine's spare instance. The background thread starts on first use and exits on drop.
 #[derive(Default)]
 pub(crate) struct Spares {
     shelf: Arc<Mutex<Shelf>>,
@@ -60,7 +60,7 @@ pub(crate) struct Spares {
 }
 
 impl Spares {
-    /// The spare instance, if it fits. A program that is called twice in a row gets a spare one for its next call.
+    /// Takes the spare instance if it matches. Calling a program twice in a row prepares a spare for its next call.
     pub(crate) fn take(&self, image: &Image, memory_bytes_max: u64) -> Option<Spare> {
         let order = Order { image: image.hash(), memory_bytes_max };
         let mut shelf = lock(&self.shelf);
@@ -73,12 +73,12 @@ impl Spares {
         spare.map(|(_, spare)| spare)
     }
 
-    /// Drops `store`, whose host was taken out.
+    /// Drops `store` in the background. Its host must already have been removed.
     pub(crate) fn wipe(&self, store: Store<State>) {
         self.hand_over(Chore::Wipe(store));
     }
 
-    /// If the thread is behind, the chore is dropped here. That wipes a store too.
+    /// Queues a background task. If the queue is full, the task is dropped inline, along with any store it owns.
     fn hand_over(&self, chore: Chore) {
         if let Some(chores) = self.chores.get_or_init(|| self.spawn()) {
             let _ = chores.try_send(chore);
@@ -110,9 +110,9 @@ fn start(image: &Image, order: Order, shelf: &Mutex<Shelf>) {
     }
     let linked = image.linked();
     let mut store = linked.store(State::new(Box::new(NoHost), order.memory_bytes_max), None);
-    // After a failure, the call starts an instance of its own, and reports the reason.
+    // Ignore failures: the call will instantiate again and report the error.
     if let Ok(instance) = linked.instantiate(&mut store, 0) {
-        // Named, so that it is wiped after the lock is released.
+        // Bind the old instance so that it is dropped after the lock is released.
         let _replaced = lock(shelf).ready.replace((order, Spare { store, instance }));
     }
 }
@@ -127,8 +127,8 @@ mod tests {
     use crate::{Call, Engine, EngineOptions, Export, Finished};
     use std::time::Duration;
 
-    /// Asks for two more pages at its start. A call returns the size of its memory, and then all that an earlier call
-    /// may have left: a global, bytes in the first and in the last page, and an element of the table.
+    /// A guest that grows by two pages on start. Each call returns its memory size and anything a previous call could
+    /// have leaked: a global, bytes in the first and last page, and a table element.
     const LOOKS: &str = r#"(component
       (core module $guest
         (memory (export "memory") 1)
@@ -181,7 +181,7 @@ mod tests {
         image.call(NoHost, call).1.unwrap()
     }
 
-    /// Calls `image` until a spare instance for such a call is ready. A busy thread skips some starts.
+    /// Calls `image` until a matching spare is ready, since a busy background thread skips some requests.
     fn provide_spare(image: &Image, pages_max: u64) {
         let shelf = &image.linked().spares.as_ref().unwrap().shelf;
         let fits = |(order, _): &(Order, Spare)| order.memory_bytes_max == pages_max << 16;

@@ -19,7 +19,7 @@ pub(crate) enum Phase {
 /// The host's data for one instance.
 pub(crate) struct State {
     pub(crate) host: Box<dyn Host>,
-    /// Whether the function that runs may change anything: write, emit, send.
+    /// Whether the running function may have side effects (write, emit, send).
     pub(crate) may_change: bool,
     pub(crate) phase: Phase,
     pub(crate) is_observed: bool,
@@ -50,8 +50,8 @@ impl State {
         }
     }
 
-    /// Continues from an instantiation that had the state `started`. No host function runs in that phase, so only the
-    /// memories have changed.
+    /// Adopts a pre-created instance's state. Host functions cannot run during instantiation, so only memory accounting
+    /// has changed.
     pub(crate) fn take_over_start(&mut self, started: &Self) {
         self.phase = started.phase;
         self.memory_bytes = started.memory_bytes;
@@ -94,8 +94,8 @@ impl State {
 }
 
 impl ResourceLimiter for State {
-    /// `maximum` is the memory's own: the pool's is at least `memory_bytes_max`. A guest can handle a denial here, and
-    /// the denial is the same on every node.
+    /// Deterministically denies growth past the limit, which the guest can handle. `maximum` is the memory's declared
+    /// maximum, since the pool's is at least `memory_bytes_max`.
     fn memory_growing(
         &mut self,
         current: usize,
@@ -112,7 +112,7 @@ impl ResourceLimiter for State {
         Ok(grows)
     }
 
-    /// Growth that was allowed and failed: the host has no memory.
+    /// Halts if permitted growth fails, which means that the host is out of memory.
     fn memory_grow_failed(&mut self, error: wasmtime::Error) -> wasmtime::Result<()> {
         Err(wasmtime::Error::new(Halt::new(format!("no memory for a guest: {error:#}"))))
     }

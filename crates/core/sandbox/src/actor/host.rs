@@ -20,7 +20,7 @@ pub(crate) struct ActorHost {
 }
 
 impl ActorHost {
-    /// Queues a message until the run ends. Beyond a limit, the error is a phrase without a subject: "sent ...".
+    /// Queues a message until the run ends. If a limit is exceeded, returns a message fragment starting with "sent".
     pub(crate) fn send(&mut self, to: ActorId, message: Vec<u8>) -> Result<(), String> {
         const HINT: &str = "send fewer, or let those who get them send on";
         if self.sends.len() == ACTOR_SENDS_MAX {
@@ -47,7 +47,7 @@ impl Host for ActorHost {
 }
 
 impl State {
-    /// The host as an `ActorHost`. No import of a contract calls this.
+    /// Downcasts the host to `ActorHost`. Never called from contract imports.
     pub(crate) fn actor(&mut self) -> &mut ActorHost {
         let host: &mut dyn Any = &mut *self.host;
         match host.downcast_mut() {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   mod    the steps of a turn, in order
-//!   run    a run of functions: instances, one after the other, and the fuel of all of them
+//!   run    calls functions in successive instances that share a fuel budget
 //!   host   an actor's side effects: log lines and sent messages
 //! ```
 //!
@@ -24,24 +24,24 @@ use run::{End, Run};
 /// The limits of one run of an actor's functions.
 #[derive(Clone, Copy, Debug)]
 pub struct ActorLimits {
-    /// The fuel for all functions together. A run that uses all of it fails.
+    /// Total fuel budget for all functions. The run fails if it is exhausted.
     pub fuel: u64,
-    /// Linear memory of an instance.
+    /// Linear memory limit per instance.
     pub memory_bytes_max: u64,
     /// The deadline of a query. `None` for a replicated run, which only fuel may stop.
     pub deadline: Option<Deadline>,
 }
 
-/// How a run ended. The same on every node.
+/// The deterministic outcome of an actor run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Turn {
-    /// The next state and the sent messages, or why nothing has changed. The error names the actor.
+    /// The next state and sent messages, or an error that includes the actor's id. On error, nothing changes.
     pub result: Result<Next, Error>,
     /// Fuel that the run used: the whole limit, if a function trapped or ran out of fuel.
     pub fuel_used: u64,
     /// The lines that the run logged.
     pub logs: Vec<String>,
-    /// Lines of the log that did not fit.
+    /// Number of log lines dropped for exceeding the limit.
     pub logs_dropped: u32,
 }
 
@@ -63,9 +63,8 @@ pub struct Sent {
     pub message: Vec<u8>,
 }
 
-/// Calls of an actor's image. They all run on the calling thread, which needs the stack of a guest:
-/// [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) and some for the host. They fail with a [`Halt`] when the node
-/// cannot run them, or when the image is of another kind.
+/// Actor entry points. They run on the calling thread, which needs [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX)
+/// of stack plus some for the host. They return a [`Halt`] on a node failure, or if the image is not an actor.
 impl Image {
     /// Computes the initial state of an actor.
     pub fn actor_init(&self, actor: &str, limits: &ActorLimits) -> Result<Turn, Halt> {

@@ -1,4 +1,4 @@
-//! A run of an actor's functions.
+//! Executes an actor's functions under a shared fuel budget.
 
 use super::{ActorHost, ActorLimits, Next, Turn};
 use crate::{
@@ -28,11 +28,11 @@ pub(super) struct Run<'a> {
     logs_dropped: u32,
 }
 
-/// Why a run has no next state.
+/// Why a run failed to produce a new state.
 pub(super) enum End {
-    /// An outcome, which costs the fuel used so far.
+    /// A deterministic rejection, charged only for the fuel used so far.
     Refused(Error),
-    /// An outcome which costs all fuel: a function did not return.
+    /// A function failed to return. Charged the full fuel budget.
     Stopped(Error),
     /// A failure of the node, which is not an outcome.
     Halted(Halt),
@@ -89,7 +89,7 @@ impl<'a> Run<'a> {
         ended
     }
 
-    /// Converts the end of the run to a `Turn`.
+    /// Converts the run's result to a `Turn`.
     pub(super) fn finish(self, ended: Result<Vec<u8>, End>) -> Result<Turn, Halt> {
         let used = self.limits.fuel.saturating_sub(self.fuel_left);
         let (result, fuel_used) = match ended {
@@ -119,7 +119,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// How much a run had logged when a function of it was called.
+/// Log counters captured before a function call.
 #[derive(Clone, Copy, Default)]
 struct Logged {
     lines: usize,

@@ -32,7 +32,7 @@ pub(crate) fn has_send(component: &Component) -> bool {
     }
 }
 
-/// A message that cannot be sent ends the call: there is no error to handle.
+/// Implements `send`. Any failure aborts the call, since the import cannot return an error.
 fn send(mut on: Entered<'_>, to: &WasmStr, message: &WasmStr) -> Result<()> {
     if !on.store.data().may_change {
         return Err(ends(Kind::GuestFailed, "called host.send, which only `handle` may call"));
@@ -60,7 +60,7 @@ fn send(mut on: Entered<'_>, to: &WasmStr, message: &WasmStr) -> Result<()> {
     sent.map_err(|text| ends(Kind::Exhausted, text))
 }
 
-/// An error that ends the call. `text` is a phrase without a subject: "sent ...".
+/// Builds an error that aborts the call. `text` is a message fragment such as "sent ...".
 fn ends(kind: Kind, text: impl Into<String>) -> wasmtime::Error {
     wasmtime::Error::new(Broken::Send(kind, text.into()))
 }

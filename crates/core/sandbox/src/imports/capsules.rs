@@ -1,4 +1,4 @@
-//! Capsules: holds, readers and writers. The host keeps all of them, and counts its effort for them.
+//! Host functions for capsule holds, readers and writers. The host owns their state and reports the work to charge for.
 
 use super::{Bytes, Entered, Function, entered::offer, error::Tried};
 use crate::{
@@ -31,7 +31,7 @@ pub(super) fn define(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
     let nothing = |_: &()| String::new();
     let reader = |handle: &u32| format!("reader {handle}");
     let writer = |handle: &u32| format!("writer {handle}");
-    // Only the length: the reader of an explanation may lack the grant for the capsule.
+    // Trace only the length, since whoever reads the trace may not have access to the capsule.
     let length = |bytes: &Vec<u8>| format!("{} bytes", bytes.len());
     offer(capsules, "capsules.stat", fuel::CAPSULE_FIND, shown, |on, (capsule,): (WasmStr,)| {
         named(on, "capsule", &capsule, |host, name, effort| host.holds()?.stat(name, effort))
@@ -84,7 +84,7 @@ fn seek(on: &mut Entered<'_>, (reader, offset): (u32, u64)) -> Tried<()> {
 fn write(on: &mut Entered<'_>, (writer, bytes): (u32, Bytes)) -> Tried<()> {
     on.writes()?;
     on.tell("writer", writer);
-    // Only the length: see `define`.
+    // Trace only the length, to avoid leaking the capsule's contents.
     on.tell("bytes", bytes.len());
     on.check("bytes", bytes.len(), CAPSULE_BLOCK_BYTES_MAX)?;
     on.charge_bytes(bytes.len(), fuel::CHUNK_STORE_PER_BYTE)?;
@@ -92,7 +92,7 @@ fn write(on: &mut Entered<'_>, (writer, bytes): (u32, Bytes)) -> Tried<()> {
     ask(on, |host, _| host.streams()?.write(writer, &bytes))
 }
 
-/// Asks the host about the capsule that the argument `what` names.
+/// Decodes the capsule name in argument `what` and passes it to the host.
 fn named<T>(
     on: &mut Entered<'_>,
     what: &'static str,
@@ -103,15 +103,15 @@ fn named<T>(
     ask(on, |host, effort| function(host, &name, effort))
 }
 
-/// Asks the host, and charges for its effort. The effort is known only afterwards, so a call can get one step
-/// that it cannot pay for. That step ends the call.
+/// Calls the host, then charges for the reported work. The guest can therefore overrun its fuel by one operation, which
+/// then aborts the call.
 fn ask<T>(
     on: &mut Entered<'_>,
     function: impl FnOnce(&mut dyn Host, &mut Effort) -> Result<T, HostError>,
 ) -> Tried<T> {
     let mut effort = Effort::default();
     let answer = function(&mut *on.store.data_mut().host, &mut effort);
-    // A lack of fuel is an outcome, and must not hide that this node failed.
+    // Do not charge after a node failure, or an out-of-fuel outcome could mask it.
     if !matches!(answer, Err(HostError::Halt(_))) {
         on.charge(price(effort))?;
     }

@@ -1,4 +1,4 @@
-//! The program's own keyspace.
+//! Host functions for accessing the program's keyspace.
 
 use super::{
     Bytes, Entered, Function,
@@ -33,7 +33,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("delete-prefix", "func(list<u8>, u32) -> result<record { keys: u32, more: bool }, error>"),
 ];
 
-/// `range` of the world, with its lists still in the guest's memory.
+/// The WIT `range` record, with its lists still in guest memory.
 #[derive(ComponentType, Lift)]
 #[component(record)]
 struct WitRange {

@@ -18,7 +18,7 @@ use wasmtime::{
     component::{ComponentNamedList, Lift, LinkerInstance, Lower, WasmStr},
 };
 
-/// Bytes of an argument or a result that a trace shows.
+/// Maximum bytes of an argument or result shown in a trace.
 const SHOWN_BYTES_MAX: usize = 64;
 
 /// Defines a function that may fail. `base` is its base price, and `shown` formats its result for the trace.
@@ -61,7 +61,7 @@ pub(crate) fn offer_plain<P: ComponentNamedList + Lift + 'static, T: Lower + 'st
     })
 }
 
-/// `get`, for the name `db.get`.
+/// Strips the interface prefix, e.g. `db.get` becomes `get`.
 fn function_of(name: &str) -> &str {
     name.split_once('.').map_or(name, |(_, function)| function)
 }
@@ -70,7 +70,7 @@ fn function_of(name: &str) -> &str {
 pub(crate) struct Entered<'a> {
     name: &'static str,
     pub(crate) store: StoreContextMut<'a, State>,
-    /// The trace, if the host observes the call.
+    /// The trace, if tracing is enabled.
     observed: Option<Box<Observed>>,
 }
 
@@ -128,8 +128,8 @@ impl<'a> Entered<'a> {
         self.take(what, list, price).map_err(Failed::from)
     }
 
-    /// As [`bytes`](Self::bytes), with no length limit but the ABI's. The list is not copied, and its price bounds the
-    /// work.
+    /// Like [`bytes`](Self::bytes), but only the ABI's length limit applies. The list is not copied, and fuel bounds
+    /// the work.
     pub(crate) fn take(&mut self, what: &'static str, list: &Bytes, price: u64) -> Result<&[u8]> {
         self.charge_bytes(list.len(), price)?;
         let bytes = list.as_le_slice(&self.store);
@@ -177,7 +177,7 @@ impl<'a> Entered<'a> {
         Ok(taken)
     }
 
-    /// As [`text`](Self::text), but refuses a text longer than `max`.
+    /// Like [`text`](Self::text), but rejects strings longer than `max`.
     pub(super) fn text_at_most(
         &mut self,
         what: &'static str,
@@ -213,7 +213,7 @@ impl Drop for Entered<'_> {
     }
 }
 
-/// The start of some bytes: as text when they are readable.
+/// Displays a truncated byte string, as text if it is printable.
 pub(super) struct Shown<'a>(pub(super) &'a [u8]);
 
 impl fmt::Display for Shown<'_> {

@@ -1,10 +1,10 @@
-//! Errors as guests see them.
+//! Converts host errors to the guest-visible error type.
 
 use super::world::althing::contract::types;
 use crate::host::HostError;
 use althing_protocol::{Error, Kind};
 
-/// The type `error` of the world, written out.
+/// The expanded form of the WIT `error` type.
 const WRITTEN_OUT: &str = "record { kind: enum { invalid, not-found, denied, conflict, exhausted, \
                            contract-violation, guest-failed, unavailable, internal }, message: \
                            string }";
@@ -33,9 +33,9 @@ impl From<Error> for types::Error {
 
 /// Why a host function failed.
 pub(super) enum Failed {
-    /// The guest gets the error and goes on.
+    /// A recoverable error, returned to the guest.
     Refused(Error),
-    /// The call ends.
+    /// A fatal error that aborts the call.
     Stopped(wasmtime::Error),
 }
 

@@ -1,4 +1,4 @@
-//! Events.
+//! The host function for emitting events.
 
 use super::{Bytes, Entered, Function, entered::offer, error::Tried};
 use crate::{fuel, state::State};

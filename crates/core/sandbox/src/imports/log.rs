@@ -1,4 +1,4 @@
-//! The guest's log.
+//! The host function for guest logging.
 
 use super::{Entered, Function};
 use crate::{fuel, host::Level, state::State};

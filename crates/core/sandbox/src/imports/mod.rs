@@ -54,7 +54,7 @@ pub(crate) const CONTRACT: &[Interface] = &[
     (programs::NAME, programs::FUNCTIONS),
 ];
 
-/// Defines all interfaces of these lists. Inspection refuses the imports that a guest's kind may not have.
+/// Registers all interfaces with the linker. Imports not allowed for a guest's kind are rejected during inspection.
 pub(crate) fn define(linker: &mut Linker<State>) -> Result<()> {
     linker.instance("althing:contract/types@0.1.0")?;
     db::define(&mut linker.instance(db::NAME)?)?;

@@ -1,4 +1,4 @@
-//! Other programs.
+//! Host functions for calling other programs.
 
 use super::{
     Bytes, Entered, Function,

@@ -14,10 +14,10 @@ use wasm_encoder::{
 };
 use wasmparser::{Operator, Parser, Payload};
 
-/// The linked module imports all its functions from this module, each under its number.
+/// Module name for the linked module's function imports, which are named by number.
 pub(super) const OUTSIDE: &str = "outside";
 
-/// The modules that are linked so far.
+/// Accumulates the modules to be linked.
 #[derive(Default)]
 pub(super) struct Merger<'a> {
     members: Vec<Member<'a>>,
@@ -195,7 +195,7 @@ impl Sections {
     }
 }
 
-/// Turns the indices of one member into those of the linked module.
+/// Maps one input module's indices to the linked module's.
 #[derive(Default)]
 struct Renumbering {
     indices: BySort<Vec<u32>>,
@@ -213,8 +213,8 @@ impl Renumbering {
         Ok(*self.indices[sort].get(index as usize).ok_or(Obstacle::Undefined)?)
     }
 
-    /// The encoded instructions of `expression`. A constant expression may read only imported globals, and these are
-    /// now defined. So their values take their place, which also lets the engine work out offsets ahead of time.
+    /// Encodes `expression` with global reads inlined. Constant expressions may only read imported globals, which
+    /// merging turns into defined ones. Inlining also lets the engine precompute offsets.
     fn inlined(&mut self, expression: &wasmparser::ConstExpr<'_>) -> Linked<Vec<Vec<u8>>> {
         let mut operators = expression.get_operators_reader();
         let mut instructions = Vec::new();
@@ -283,7 +283,7 @@ impl Reencode for Renumbering {
     ) -> Linked {
         let value = self.inlined(&global.init_expr)?;
         globals.global(self.global_type(global.ty)?, &ConstExpr::raw(value.concat()));
-        // Longer expressions could double in length with each module.
+        // Only inline single instructions. Longer expressions could double in size with each module.
         self.constants.push(<[_; 1]>::try_from(value).ok().map(|[only]| only));
         Ok(())
     }

@@ -1,16 +1,16 @@
 //! Static linking: the core modules of a component become one module, so that an instance starts quickly.
 //!
-//! An interpreter comes as a dozen shared libraries. For each instance, the engine would resolve thousands of imports
-//! and fill a table with thousands of functions. A single module imports little, and its table is filled as it is used.
+//! An interpreter ships as a dozen shared libraries, so each instantiation would resolve thousands of imports and fill
+//! thousands of table slots. A single module has few imports, and its table is initialised lazily.
 //!
 //! ```text
 //!   scope     rewrites one component, and decides which of its core instances are linked
 //!   outline   what a module imports, defines and exports
-//!   merge     makes one module of them
+//!   merge     merges the modules into one
 //! ```
 //!
-//! No guest can tell the difference. The pass runs after the meter, and changes nothing in a function but its indices.
-//! So results, fuel and the depth of the stack are those of the component as it was built.
+//! Linking is unobservable to guests. It runs after metering and only renumbers indices, so results, fuel use and stack
+//! depth are unchanged.
 
 mod merge;
 mod outline;
@@ -48,13 +48,13 @@ type Linked<T = ()> = Result<T, reencode::Error<Obstacle>>;
 /// Why a component cannot be linked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Obstacle {
-    /// Its code would have to be copied.
+    /// Linking would require duplicating the module's code.
     ModuleIsInstantiatedTwice,
     /// A module is passed to or from another component.
     ModuleIsPassedOn,
     /// A constant expression reads a global whose own value is computed.
     ComputedConstant,
-    /// Validation has ruled this out.
+    /// A reference to an undefined item. Cannot happen after validation.
     Undefined,
 }
 
@@ -119,8 +119,8 @@ impl<T> std::ops::IndexMut<Sort> for BySort<T> {
 /// Where a function, table, memory or global lives after the pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Item {
-    /// The linked module defines it, as this number among the definitions of its sort.
+    /// Defined in the linked module, at this position among the definitions of its sort.
     Inside(u32),
-    /// The rewritten component has it at this index.
+    /// Defined outside the linked module, at this index in the rewritten component.
     Outside(u32),
 }

@@ -22,7 +22,7 @@ use wasmparser::{
 /// The linked module comes first in its component.
 const LINKED_MODULE: u32 = 0;
 
-/// Rewrites `component`, which is a part of `whole`, and the components in it.
+/// Recursively rewrites `component`, a subslice of `whole`.
 pub(super) fn rewrite(mut parser: Parser, component: &[u8], whole: &[u8]) -> Linked<Vec<u8>> {
     let mut scope = Scope::default();
     let mut rest = component;
@@ -41,17 +41,17 @@ pub(super) fn rewrite(mut parser: Parser, component: &[u8], whole: &[u8]) -> Lin
     scope.finish()
 }
 
-/// A core instance of the component as it was built.
+/// What became of a core instance from the original component.
 enum Instance<'a> {
-    /// Only its exports are left.
+    /// The instance was eliminated, leaving only its exports.
     Dissolved(HashMap<&'a str, Item>),
-    /// The rewritten component has it at this index.
+    /// The instance was kept, at this index in the rewritten component.
     Kept(u32),
 }
 
 #[derive(Default)]
 struct Scope<'a> {
-    /// The index spaces of the component as it was built. A module is taken out when it is instantiated.
+    /// The original component's index spaces. A module is removed once instantiated.
     modules: Vec<Option<&'a [u8]>>,
     instances: Vec<Instance<'a>>,
     items: BySort<Vec<Item>>,
@@ -60,9 +60,9 @@ struct Scope<'a> {
     merger: Merger<'a>,
     /// The instance of the linked module, once it is written.
     linked: Option<u32>,
-    /// The aliases of its exports.
+    /// Aliases created for the linked module's exports.
     aliases: HashMap<(Sort, u32), u32>,
-    /// The tables and memories that kept instances import, and so may have filled.
+    /// Tables and memories that unmerged instances import and may have initialised.
     touched: HashSet<(Sort, Item)>,
     /// Whether code may have run since the linked module was instantiated.
     may_have_run: bool,
@@ -93,7 +93,7 @@ impl<'a> Scope<'a> {
             Payload::ComponentCanonicalSection(all) => {
                 all.into_iter().try_for_each(|function| self.canonical(function?))?;
             }
-            // Their indices would be wrong.
+            // Drop custom sections, whose indices would be stale.
             Payload::CustomSection(_) => {}
             other => {
                 let starts_code = matches!(other, Payload::ComponentInstanceSection(_));
@@ -144,7 +144,7 @@ impl<'a> Scope<'a> {
         Ok(())
     }
 
-    /// The item for each import of `module`.
+    /// Resolves each of `module`'s imports to an item.
     fn resolve(
         &mut self,
         module: &Outline<'_>,
@@ -158,8 +158,7 @@ impl<'a> Scope<'a> {
         items.collect()
     }
 
-    /// A module that is merged late is initialised earlier than in the original. That must not change what any code
-    /// sees.
+    /// Returns whether `module` can be merged. Merging may initialise it earlier, which must not be observable.
     fn may_join(&self, module: &Outline<'_>, imported: &[Item]) -> bool {
         let may_move_up = || {
             let mut imports = module.imports.iter().map(|import| import.sort).zip(imported);
@@ -173,7 +172,7 @@ impl<'a> Scope<'a> {
             && (self.linked.is_none() || may_move_up())
     }
 
-    /// Writes `module` and its instance.
+    /// Emits `module` and its instance without merging.
     fn keep(&mut self, module: &Outline<'_>, imported: &[Item]) -> u32 {
         self.linked_instance();
         self.may_have_run |= module.has_start;
@@ -278,7 +277,7 @@ impl<'a> Scope<'a> {
         self.written_instances - 1
     }
 
-    /// Notes that an item was written, and returns its index.
+    /// Allocates the next index of `sort` in the output.
     fn count(&mut self, sort: Sort) -> u32 {
         self.written_items[sort] += 1;
         self.written_items[sort] - 1
@@ -289,7 +288,7 @@ impl<'a> Scope<'a> {
     }
 }
 
-/// Canonical options and the destructors of resources name core items.
+/// Remaps the core items referenced by canonical options and resource destructors.
 impl Reencode for Scope<'_> {
     type Error = Obstacle;
 
@@ -302,7 +301,7 @@ impl Reencode for Scope<'_> {
     }
 }
 
-/// These are the ways in which a module can cross the border of a component.
+/// Detects modules that cross a component boundary.
 impl ReencodeComponent for Scope<'_> {
     fn module_index(&mut self, index: u32) -> u32 {
         self.passes_module_on = true;

@@ -9,7 +9,7 @@ use wasmtime::{
 };
 
 const FUEL: u64 = 200_000;
-/// Pairs of modules of random code that are compared.
+/// Number of random module pairs to compare.
 const PAIRS: u32 = 100;
 
 fn engine() -> Engine {
@@ -34,7 +34,7 @@ const MAIN: &str = r#"
     (core instance $main (instantiate $main))
     (alias core export $main "memory" (core memory $memory))"#;
 
-/// Its `run` returns the byte at 2, and 100 times the result of the function at 2.
+/// A library whose `run` returns the byte at address 2 plus 100 times the result of table function 2.
 const LIBRARY: &str = r#"
     (core module $library
       (import "main" "memory" (memory 1))
@@ -48,10 +48,10 @@ const LIBRARY: &str = r#"
           (i32.mul (i32.const 100) (call_indirect (result i32) (global.get $base))))))
     (core instance $library (instantiate $library (with "main" (instance $main))))"#;
 
-/// Needs the memory, so the linked module is instantiated here.
+/// A lowering that needs the memory, forcing the linked module to be instantiated at this point.
 const LOWER: &str = r#"(core func $length (canon lower (func $length) (memory $memory)))"#;
 
-/// Puts a function at 2 that asks the host for the length of a text, which is 3.
+/// Fills table slot 2 with a function that calls the host for a string's length, which is 3.
 const FIXUP: &str = r#"
     (core module $fixup
       (import "main" "table" (table 4 funcref))
@@ -62,7 +62,7 @@ const FIXUP: &str = r#"
       (with "main" (instance $main))
       (with "host" (instance (export "length" (func $length))))))"#;
 
-/// A module with the memory and the table of `MAIN`, and with `items`.
+/// Builds a module that imports `MAIN`'s memory and table, and contains `items`.
 fn late(name: &str, items: &str) -> String {
     format!(
         r#"(core module ${name}
@@ -116,7 +116,7 @@ fn check(parts: &[&str], result: u32, modules: usize) {
 }
 
 #[test]
-fn libraries_become_one_module_and_only_a_user_of_lowered_functions_is_kept() {
+fn modules_are_merged_unless_they_import_lowered_functions() {
     check(&[], 701, 1);
     check(&[LOWER, FIXUP], 301, 2);
 }
@@ -137,12 +137,12 @@ fn a_late_module_is_merged_only_if_that_is_unobservable() {
 }
 
 #[test]
-fn a_second_memory_gets_a_module_of_its_own() {
+fn module_with_a_second_memory_is_not_merged() {
     check(&["(core module $other (memory 1)) (core instance (instantiate $other))"], 701, 2);
 }
 
 #[test]
-fn an_unusual_component_stays_as_it_is() {
+fn unlinkable_component_is_left_unchanged() {
     let computed = r#"
         (core module $sum (global (export "sum") i32 (i32.add (i32.const 1) (i32.const 1))))
         (core instance $sum (instantiate $sum))
@@ -239,7 +239,7 @@ fn exercise(store: &mut Store<()>, instance: Instance, names: &[String]) -> Vec<
     names.iter().chain(names).map(&mut describe).collect()
 }
 
-/// The linked module of the two, and its names for the exports of the second.
+/// Links two modules, returning the result and the new names of the second module's exports.
 fn merged(first: &[u8], second: &[u8]) -> Linked<(Vec<u8>, Vec<String>)> {
     let mut merger = Merger::default();
     let second = Outline::of(second)?;

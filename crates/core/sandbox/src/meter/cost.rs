@@ -21,21 +21,21 @@ use wasmparser::{
     FunctionBody, Operator, OperatorsReader, ValType, ValidatorResources, WasmModuleResources,
 };
 
-/// Slots of an empty frame.
+/// Base cost of a frame, in slots.
 const FRAME: u64 = 8;
-/// Operators that pay for one value which the compiler keeps.
+/// Operators per extra slot, charged for values that the compiler keeps live.
 const OPERATORS_PER_SLOT: u64 = 4;
 
 /// The measurements of a function.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Body {
-    /// Index of its type.
+    /// The function's type index.
     pub(super) ty: u32,
-    /// The cost of its frame, in slots.
+    /// Frame cost, in slots.
     pub(super) cost: i32,
     /// Whether the function makes no calls.
     pub(super) is_leaf: bool,
-    /// Locals times branches.
+    /// Number of locals times number of branches, a proxy for compile cost.
     pub(super) flow: u64,
 }
 
@@ -44,7 +44,7 @@ pub(super) struct Body {
 struct Count {
     /// Operators read, plus the parameters and results of each call.
     work: u64,
-    /// Operators, some of them twice.
+    /// Weighted operator count. Operators that may keep extra values live count twice.
     weight: u64,
     /// Operators that end a basic block, plus branch table targets.
     joins: u64,
@@ -56,7 +56,7 @@ struct Count {
     calls: bool,
 }
 
-/// Validates a function and measures it. `at` names it in messages.
+/// Validates and measures a function. `at` identifies it in error messages.
 ///
 /// # Errors
 /// `invalid`, when the function is not valid or too large to compile in bounded time.

@@ -1,12 +1,11 @@
 //! Stack metering: a fixed budget limits a guest's recursion, independently of the thread's native stack.
 //!
-//! How much of the native stack a frame takes differs by processor, by compiler version and between
-//! compiled and interpreted code, so where a native stack overflows is not the same on every node.
-//! This pass makes the guest count for itself. Each core module of a component is rewritten:
+//! Native frame sizes vary by processor, compiler version and backend, so native stack overflows are not deterministic.
+//! This pass instruments each core module to track its own stack use:
 //!
 //! ```text
-//!   f:  if left < cost(f): call overflow        left, overflow: of one small module that is put
-//!       left = left - cost(f)                   in front of the others, and that all import
+//!   f:  if left < cost(f): call overflow        left, overflow: imported by every module from a
+//!       left = left - cost(f)                   small injected one
 //!       block (result ...)
 //!         the body; `return` is a branch to the end of this block
 //!       end
@@ -24,8 +23,8 @@
 //! [`State`](crate::state::State) to allow the growth, and `State` ends the call. That error is distinct from a guest
 //! trap and from a native overflow.
 //!
-//! Core modules share nothing across the border of a component, so each component that holds modules
-//! has a `left` of its own, and the budget is divided between their instances ([`stacks`]).
+//! Core modules cannot share globals across component boundaries, so each component with modules has its own `left`,
+//! and the budget is divided among their instances ([`stacks`]).
 
 mod cost;
 mod rewrite;
@@ -47,13 +46,13 @@ use wasmparser::Parser;
 
 /// The version of this pass. Cached images of another version are not used.
 pub(crate) const VERSION: u32 = 1;
-/// Name of the module that holds the budget. Guests may import nothing of this name.
+/// Name of the injected module that holds the budget. Guests may not import from it.
 pub(crate) const MODULE: &str = "althing:meter";
-/// That module's global, which holds the remaining budget.
+/// Name of the global that holds the remaining stack budget.
 const LEFT: &str = "left";
-/// That module's function that ends the call.
+/// Name of the function that aborts the call on overflow.
 const OVERFLOW: &str = "overflow";
-/// Elements of the table that marks an overflow: one more than any table of a guest may have.
+/// Maximum size that identifies the overflow marker table: one above the limit for guest tables.
 const MARK_ELEMENTS_MAX: usize = limits::TABLE_ELEMENTS_MAX + 1;
 
 /// Whether a request for `desired` elements grows the marker table. The table is created with zero elements.
@@ -61,9 +60,9 @@ pub(crate) fn is_overflow(desired: usize, maximum: Option<usize>) -> bool {
     desired > 0 && maximum == Some(MARK_ELEMENTS_MAX)
 }
 
-/// The component, rewritten so that it meters its stack. The input must have passed `inspect`.
+/// Instruments a component with stack metering. The input must have passed `inspect`.
 ///
-/// Validates every function on the way.
+/// Also validates every function.
 ///
 /// # Errors
 /// `invalid`, when a function is not valid or too large.
@@ -87,11 +86,11 @@ type Rewritten<T = ()> = Result<T, reencode::Error<Error>>;
 /// The state of the pass over one component.
 struct Meter {
     stacks: Stacks,
-    /// Components so far.
+    /// Number of components seen so far.
     components: usize,
-    /// Core modules so far.
+    /// Number of core modules seen so far.
     modules: u32,
-    /// Locals times branches so far.
+    /// Running total of locals times branches.
     flow: u64,
     /// The components that are being read, innermost last.
     scopes: Vec<Scope>,
@@ -99,11 +98,11 @@ struct Meter {
     module: Option<Plan>,
 }
 
-/// A component that is being read.
+/// Rewriting state for one level of component nesting.
 struct Scope {
     /// The initial value of `left`.
     budget: i32,
-    /// Core instances so far, without the meter's.
+    /// Number of core instances seen so far, excluding the meter's.
     instances: u32,
     /// Index of the instance that holds the budget, once there is one. Its module has index 0, because components
     /// cannot import modules.
@@ -117,13 +116,13 @@ impl Scope {
 }
 
 impl Meter {
-    /// The innermost component. There is always one: the outermost is never left.
+    /// Returns the innermost component's scope. The outermost is never popped.
     fn scope(&mut self) -> &mut Scope {
         let innermost = self.scopes.len() - 1;
         &mut self.scopes[innermost]
     }
 
-    /// Puts the module that holds the budget, and its instance, in front of the first module.
+    /// Injects the budget module and its instance before the first guest module.
     fn introduce(&mut self, component: &mut Component) {
         let scope = self.scope();
         if scope.meter.is_some() {
@@ -340,7 +339,7 @@ fn gauge(budget: i32) -> Module {
     module
 }
 
-/// Type of `left`.
+/// Returns the type of the remaining-budget global.
 fn left() -> GlobalType {
     GlobalType { val_type: ValType::I32, mutable: true, shared: false }
 }

@@ -1,4 +1,4 @@
-//! One core module, rewritten.
+//! Instruments one core module with stack metering.
 
 use super::{
     LEFT, MODULE, Meter, OVERFLOW, Rewritten,
@@ -24,12 +24,12 @@ pub(super) struct Plan {
     pub(super) imported_functions: u32,
     /// Imported globals. The meter's import follows them, and shifts the indices of the defined globals.
     pub(super) imported_globals: u32,
-    /// Whether the types of `overflow`, and of the block in functions with several results, are written.
+    /// Whether the types for `overflow` and for multi-result wrapper blocks have been emitted.
     pub(super) has_types: bool,
     /// Whether the imports of `left` and `overflow` are written.
     pub(super) has_imports: bool,
     types: u32,
-    /// Results of the types of its functions.
+    /// Result types, keyed by function type index.
     results: BTreeMap<u32, Vec<ValType>>,
     bodies: std::vec::IntoIter<Body>,
     /// Whether the module defines functions.
@@ -37,7 +37,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Reads the core module `module`, the component's module number `number`.
+    /// Validates and measures `module`, which has index `number` in its component.
     ///
     /// # Errors
     /// `invalid`, when a function is not valid or too large.
@@ -82,7 +82,7 @@ impl Plan {
         }
     }
 
-    /// Locals times branches, in all its functions.
+    /// Returns the sum of locals times branches over the module's functions.
     pub(super) fn flow(&self) -> u64 {
         self.bodies.as_slice().iter().map(|body| body.flow).sum()
     }
@@ -144,7 +144,7 @@ pub(super) fn function(
     if !is_leaf {
         code_of.global_get(left).i32_const(cost).i32_sub().global_set(left).block(block);
     }
-    // Blocks of the guest that are open; the last `end` closes its function, or our block.
+    // Nesting depth of guest blocks. The final `end` closes the function or the wrapper block.
     let mut depth = 0;
     let mut reader = body.get_operators_reader()?;
     while !reader.eof() {

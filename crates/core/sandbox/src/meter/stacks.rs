@@ -3,7 +3,7 @@
 use crate::limits;
 use wasmparser::{BinaryReaderError, ComponentInstance, Encoding, Parser, Payload};
 
-/// Each instance gets at least this part of the budget, which leaves half for the largest.
+/// Minimum stack budget per instance, chosen to leave half of the total for the largest.
 const SHARE_MIN: u64 = limits::STACK_BUDGET as u64 / (2 * limits::COMPONENT_INSTANCES_MAX as u64);
 
 /// Component instances that have their own core modules, and their total code size.
@@ -22,15 +22,15 @@ impl Code {
     }
 }
 
-/// A component that is being read.
+/// Parser state for one level of component nesting.
 struct Frame {
     /// The component's index, in the order in which components begin.
     at: usize,
     /// The totals for one instance of each component that this one defines.
     components: Vec<Code>,
-    /// Its own modules.
+    /// Totals for the component's own modules.
     own: Code,
-    /// The components that it instantiates.
+    /// Totals for the components it instantiates.
     made: Code,
 }
 

@@ -5,12 +5,12 @@ use crate::config;
 use wasmparser::Payload;
 use wasmtime::{Engine, Global, Instance, Module as Compiled, Store, Trap, Val};
 
-/// Modules of random code that are compared.
+/// Number of random modules to test.
 const MODULES: u32 = 150;
-/// Fuel of a function of such a module.
+/// Fuel limit per function call.
 const FUEL: u64 = 200_000;
 
-/// The component that holds `module` and an instance of it.
+/// Wraps `module` in a component that instantiates it.
 fn wrapped(module: &[u8]) -> Vec<u8> {
     let mut component = Component::new();
     component.section(&wasm_encoder::RawSection { id: 1, data: module });
@@ -239,7 +239,7 @@ fn a_leaf_function_only_checks_the_budget() {
     assert_eq!(global_sets(&modules(&meter(&wrapped(&caller)).unwrap())[1]), 2);
 }
 
-/// Each component with modules has a budget of its own: they add up to the whole.
+/// Each component with modules gets its own budget, and these sum to the total.
 #[test]
 fn components_divide_the_budget() {
     let component = wat::parse_str(
@@ -279,7 +279,7 @@ fn budget(module: &[u8]) -> Option<i32> {
     })
 }
 
-/// How often a module sets a global.
+/// Counts the `global.set` instructions in a module.
 fn global_sets(module: &[u8]) -> usize {
     let mut count = 0;
     for payload in Parser::new(0).parse_all(module) {

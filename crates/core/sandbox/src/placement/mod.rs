@@ -1,7 +1,7 @@
-//! Placement programs: facts in, a decision out.
+//! Runs placement programs, which decide where a capsule is stored.
 //!
-//! A placement program imports nothing, and each call gets a fresh instance. The limits are constants, and
-//! no manifest changes them. So the image and the facts are enough to run a decision again, on any node.
+//! A placement program has no imports, gets a fresh instance per call, and runs under fixed limits that manifests
+//! cannot change. Any node can therefore reproduce a decision from the image and the input facts.
 
 mod types;
 
@@ -17,21 +17,22 @@ use crate::{
 };
 use althing_protocol::{Error, Kind};
 
-/// Fuel of one decision. A program that loops delays a put by about 10 ms on the slowest board.
+/// Fuel limit per decision. An infinite loop delays a put by about 10 ms on the slowest board.
 pub const FUEL_MAX: u64 = 10_000_000;
-/// Linear memory of a placement program.
+/// Linear memory limit for placement programs.
 pub const MEMORY_BYTES_MAX: u64 = 16 << 20;
-/// Labels of a decision, in `require` and `avoid` together.
+/// Maximum labels per decision, across `require` and `avoid`.
 pub const LABELS_MAX: usize = 16;
-/// Bytes of all texts of a decision, which a capsule's record keeps. An error text is cut to this length.
+/// Maximum total length of a decision's strings, which are stored in the capsule record. Error messages are truncated
+/// to this length.
 pub const TEXT_BYTES_MAX: usize = 1 << 10;
 
 impl Image {
     /// Runs a fresh instance of a placement program. The inner error is the program's fault, phrased to follow the
     /// program's name. Both a decision and that error are the same on every node.
     ///
-    /// Runs on the calling thread, which needs [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) of stack
-    /// and some more for the host. Takes the slot of a query, so that apply never lacks an instance.
+    /// Runs on the calling thread, which needs [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) of stack plus some
+    /// for the host. Uses a query slot, so that it cannot starve the apply thread of instances.
     ///
     /// # Errors
     /// A [`Halt`] if this node cannot run the program now, or if the image is of another kind.
@@ -55,7 +56,7 @@ impl Image {
                 let text = &text[..text.floor_char_boundary(TEXT_BYTES_MAX)];
                 Err(Error::guest_failed(format!("failed: {text}")))
             }
-            // The sandbox's usual messages for these two errors would name the manifest as the remedy.
+            // Replace the usual messages for these two errors, which suggest editing the manifest.
             Err(Stop::Guest(..)) if store.data().memory_refused => Err(no_memory()),
             Err(Stop::Guest(Kind::Exhausted, _)) => {
                 Err(Error::exhausted(format!("used all its {FUEL_MAX} fuel; do less in `decide`")))

@@ -18,7 +18,7 @@ use wasmtime::{
 const PERMIT_BYTES: u64 = 64 << 10;
 const STDIN: u32 = 0;
 
-/// A line that has no newline yet.
+/// Buffer for an unterminated output line.
 #[derive(Default)]
 pub(super) struct Line {
     bytes: Vec<u8>,

@@ -1,8 +1,8 @@
-//! Clocks that stand still while a guest computes, and pollables that make them jump.
+//! Virtual clocks that only advance when a guest waits on a pollable.
 //!
-//! Both clocks show the entry's time plus the time that the guest has slept in this call, in microseconds. So the
-//! monotonic one does not start at zero: guests that subtract from it do not underflow. The next call starts at its own
-//! entry's time again.
+//! Both clocks report the entry's timestamp plus the time slept in this call, at microsecond resolution. The monotonic
+//! clock does not start at zero, so guests can subtract from it without underflow. Slept time does not carry over to
+//! the next call.
 
 use super::{Datetime, Entered, Pollable, State, broken, handles, interface, offer_plain, price};
 use std::time::Duration;

@@ -36,15 +36,15 @@ pub use types::{
     StreamError, forget,
 };
 
-/// Packages of preview 2, of any version 0.2.
+/// Supported WASI preview 2 packages, at any 0.2.x version.
 const PACKAGES: &[&str] = &["cli", "clocks", "filesystem", "http", "io", "random", "sockets"];
 
-/// The hint in the refusal of an unsupported WASI import.
+/// Hint included in the error for an unsupported WASI import.
 pub(crate) const REFUSED: &str = "of WASI, version 0.2 of cli, clocks, filesystem, http, io, random \
      and sockets is offered (files, sockets and http as ones that are never there); build it for \
      preview 2, or without WASI";
 
-/// Is `name` an interface of preview 2?
+/// Returns whether `name` is a WASI preview 2 interface.
 pub(crate) fn offers(name: &str) -> bool {
     canonical(name).is_some()
 }
@@ -86,7 +86,7 @@ pub(crate) struct Wasi {
 }
 
 impl Default for Wasi {
-    /// Allocates nothing: most guests need none of it.
+    /// Does not allocate, since most guests never use WASI.
     fn default() -> Self {
         let mut pollables = ResourceTable::new();
         pollables.set_max_capacity(limits::HANDLES_MAX);
@@ -100,7 +100,7 @@ impl Default for Wasi {
     }
 }
 
-/// A guest's fault. `text` is a phrase without a subject: "polled ...".
+/// Builds a guest fault. `text` is a message fragment such as "polled ...".
 fn broken(text: impl Into<Cow<'static, str>>) -> wasmtime::Error {
     wasmtime::Error::new(Broken::Wasi(text.into()))
 }
@@ -116,24 +116,24 @@ fn handles(error: ResourceTableError) -> wasmtime::Error {
 
 /// Prices in addition to those in [`fuel`](crate::fuel).
 mod price {
-    /// Reading a clock.
+    /// Cost of reading a clock.
     pub(super) const CLOCK: u64 = 500;
-    /// Creating or checking a pollable.
+    /// Cost of creating or checking a pollable.
     pub(super) const POLLABLE: u64 = 500;
-    /// Each pollable in a call of `poll`, on top of `POLLABLE`.
+    /// Cost per pollable passed to `poll`, in addition to `POLLABLE`.
     pub(super) const POLLED: u64 = 50;
-    /// A request for random data.
+    /// Base cost of requesting random data.
     pub(super) const RANDOM: u64 = 500;
-    /// A random byte.
+    /// Cost per random byte.
     pub(super) const RANDOM_PER_BYTE: u64 = 4;
-    /// Any operation on a stream.
+    /// Base cost of a stream operation.
     pub(super) const STREAM: u64 = 500;
-    /// A byte that is written: searched for the end of the line, decoded and copied.
+    /// Cost per byte written, covering the newline search, decoding and copying.
     pub(super) const WRITE_PER_BYTE: u64 = 2;
-    /// Each line that a write ends, kept or dropped.
+    /// Cost per completed output line, even if it is dropped.
     pub(super) const LINE: u64 = 200;
-    /// A call of a stub, whose arguments are lifted by their types at run time.
+    /// Base cost of calling a stub, whose arguments are lifted dynamically.
     pub(super) const NOTHING: u64 = 2_000;
-    /// Each value in a stub's arguments.
+    /// Cost per value in a stub's arguments.
     pub(super) const NOTHING_PER_VALUE: u64 = 50;
 }

@@ -13,7 +13,7 @@ use wasmtime::{
     },
 };
 
-/// Cases of errors that say "there is no such thing here", best first.
+/// Error variants that mean "unsupported", in order of preference.
 const REFUSALS: &[&str] =
     &["unsupported", "not-supported", "not-permitted", "access-denied", "HTTP-request-denied"];
 

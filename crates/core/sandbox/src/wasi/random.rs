@@ -1,6 +1,6 @@
 //! Randomness that is the same on every node: one stream for each call, keyed by the entry's seed.
 //!
-//! No author can predict the stream, but it is no secret: any reader of the log can compute it.
+//! Authors cannot predict the stream, but it is not secret: anyone who can read the log can compute it.
 
 use super::{Entered, State, broken, interface, offer_plain, price};
 use althing_protocol::limits::VALUE_BYTES_MAX;
@@ -8,7 +8,7 @@ use wasmtime::{Result, component::Linker};
 
 /// The context for key derivation. Changing it changes every stream.
 const DOMAIN: &str = "althing 1 wasi random";
-/// Bytes that a guest can ask for at once.
+/// Maximum random bytes per request.
 const BYTES_MAX: u64 = VALUE_BYTES_MAX as u64;
 
 impl State {
@@ -28,7 +28,7 @@ impl State {
     }
 }
 
-/// `len` bytes, charged before they are made.
+/// Charges for `len` random bytes, then generates them.
 fn bytes(on: &mut Entered<'_>, (len,): (u64,)) -> Result<Vec<u8>> {
     on.tell("len", len);
     on.charge(price::RANDOM_PER_BYTE.saturating_mul(len))?;

@@ -1,4 +1,4 @@
-//! The types of WASI that are the same for replicated guests and for plugins.
+//! WASI types shared by replicated guests and plugins.
 
 use std::time::Duration;
 use wasmtime::{
@@ -28,7 +28,7 @@ pub const STDOUT: u32 = 1;
 /// The representation of standard error.
 pub const STDERR: u32 = 2;
 
-/// `stream-error` of the streams.
+/// The WASI `stream-error` type.
 #[derive(ComponentType, Lower)]
 #[component(variant)]
 pub enum StreamError {
@@ -43,7 +43,7 @@ pub enum StreamError {
 /// The result of an operation on a stream.
 pub type Closed<T> = Result<T, StreamError>;
 
-/// `datetime` of the wall clock.
+/// The WASI wall clock's `datetime` type.
 #[derive(ComponentType, Lower)]
 #[component(record)]
 pub struct Datetime {
@@ -57,8 +57,8 @@ impl From<Duration> for Datetime {
     }
 }
 
-/// Becomes ready at a time of the monotonic clock. Streams are always ready.
+/// A pollable that becomes ready at a given monotonic time. Stream pollables are always ready.
 pub struct Pollable {
-    /// That time, in nanoseconds.
+    /// Monotonic time at which the pollable is ready, in nanoseconds.
     pub ready_ns: u64,
 }

@@ -1,4 +1,4 @@
-//! Actors that refuse or misbehave. The only result of their turn is an error, with the same text on every node.
+//! Tests that a rejected or faulty actor turn yields only an error, with the same message on every node.
 
 use crate::common::{
     FUEL,
@@ -7,7 +7,7 @@ use crate::common::{
 use althing_protocol::{Kind, limits};
 use althing_sandbox::{ActorLimits, Deadline};
 
-/// Asserts that a turn fails with the actor's id followed by `text`, and uses the fuel that `costs` names.
+/// Asserts that a turn fails with the actor's id followed by `text`, and checks its fuel use against `costs`.
 fn check(guest: &Guest<'_>, kind: Kind, text: &str, costs: Costs) {
     let (error, fuel) = fails(turn(&guest.image(), "1", "1"));
     assert_eq!(error.message, format!("{ID}: {text}"));
@@ -37,7 +37,7 @@ fn with_handle(body: &str) -> Guest<'_> {
 }
 
 #[test]
-fn contracts_that_refuse() {
+fn contract_rejection_fails_the_turn() {
     for (guest, text) in [
         (
             with_message_contract("(call $log 'not today') (i32.const 0)"),
@@ -89,7 +89,7 @@ fn contracts_that_refuse() {
 }
 
 #[test]
-fn functions_that_do_not_return() {
+fn trapping_or_looping_functions_fail_the_turn() {
     const PANIC: &str = "trapped: unreachable code (a panic or an abort)";
     let loops = "(loop $l (br $l)) unreachable";
     let fuel = "used all its fuel; do less in one call, or raise fuel_max in its manifest";
@@ -161,9 +161,9 @@ fn invalid_states_are_rejected() {
 
 /// The canonical form of a number may be longer than the number.
 #[test]
-fn a_state_whose_canonical_form_is_too_large() {
+fn state_size_limit_applies_after_canonicalisation() {
     let fill = |tokens: usize| {
-        // `tokens` times "1e20," between brackets, the last comma overwritten.
+        // Build a JSON array of `tokens` copies of `1e20`.
         format!(
             "(local $at i32) (local $end i32)
              (drop (memory.grow (i32.const 16)))
@@ -188,7 +188,7 @@ fn a_state_whose_canonical_form_is_too_large() {
 }
 
 #[test]
-fn messages_that_cannot_be_sent() {
+fn invalid_or_excessive_sends_fail_the_turn() {
     let long = format!("(call $send '{}' '1') unreachable", "a".repeat(129));
     let many = |count: usize| {
         format!("{} (call $text '{{}}')", "(call $send 'bank/bob' '1')".repeat(count))
@@ -280,7 +280,7 @@ fn an_abort_after_a_refused_allocation_mentions_memory() {
 }
 
 #[test]
-fn too_little_memory_to_start() {
+fn turn_fails_if_the_memory_limit_is_below_the_initial_size() {
     let image = Guest::default().image();
     let limits = ActorLimits { memory_bytes_max: (4 << 16) - 1, ..LIMITS };
     let (error, fuel) = fails(run(|| image.actor_turn(ID, b"1", b"1", &limits)));

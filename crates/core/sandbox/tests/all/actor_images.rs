@@ -26,7 +26,8 @@ fn an_actor_is_recognised() {
     }
 }
 
-/// The refusal of a component with `exports`, or "" if it is accepted. It defines a function of each actor type.
+/// Returns the inspection error for a component with `exports`, or "" if accepted. The component defines one function
+/// per actor signature.
 fn refused(exports: &str) -> String {
     let wat = format!(
         r#"(component
@@ -59,7 +60,7 @@ fn refused(exports: &str) -> String {
     }
 }
 
-/// The exports of an actor, of the right types.
+/// The required actor exports, correctly typed.
 const EXPORTS: [(&str, &str); 4] = [
     ("init", "(func $text)"),
     ("handle", "(func $text2)"),
@@ -67,7 +68,7 @@ const EXPORTS: [(&str, &str); 4] = [
     ("state-contract", "(func $bool1)"),
 ];
 
-/// The expected types of [`EXPORTS`], as refusals show them.
+/// The expected signatures of [`EXPORTS`], as shown in errors.
 const WANTED: [&str; 4] = [
     "func() -> string",
     "func(msg: string, state: string) -> string",
@@ -147,7 +148,7 @@ fn optional_interfaces_are_checked() {
 }
 
 #[test]
-fn a_component_is_of_one_kind() {
+fn component_cannot_be_both_actor_and_contract() {
     let with = |also: &str| refused(&format!("{} {also}", exports(9, None)));
     let apply = "(export \"apply\" (func $text))";
     let query = "(export \"query\" (func $text))";
@@ -163,7 +164,7 @@ fn a_component_is_of_one_kind() {
 }
 
 #[test]
-fn each_kind_has_imports_of_its_own() {
+fn imports_are_restricted_by_guest_kind() {
     let imports = |name: &str, functions: &str, exports: &str| {
         let text = refused(&format!("(import \"{name}\" (instance {functions})) {exports}"));
         text.strip_prefix("component: imports ").unwrap_or_default().to_owned()

@@ -8,7 +8,7 @@ use crate::common::{
 use althing_protocol::{Kind as ErrorKind, limits};
 use althing_sandbox::{ActorLimits, Kind, Next, Sent};
 
-/// Logs its name, and how many functions ran before it in its instance.
+/// WAT helper that logs the calling function's name and how many functions ran before it in the same instance.
 const NOTE: &str = "(global $count (mut i32) (i32.const 0))
   (func $note (param i32 i32)
     (memory.copy (i32.const 512) (local.get 0) (local.get 1))
@@ -27,7 +27,7 @@ const NOTES: Guest<'_> = Guest {
 };
 
 #[test]
-fn the_order_of_the_functions_and_their_instances() {
+fn functions_run_in_order_in_the_expected_instances() {
     let image = NOTES.image();
     let logs = turn(&image, "1", "2").logs;
     assert_eq!(logs, ["message 0", "state 1", "handle 2", "state 0"]);
@@ -214,7 +214,7 @@ fn the_log_of_a_whole_turn_is_bounded() {
 }
 
 #[test]
-fn functions_of_another_kind_halt() {
+fn calling_the_wrong_kind_of_image_halts() {
     let actor = Guest::default().image();
     assert_eq!(actor.kind(), Kind::Actor);
     let (_, called) = actor.call(Memory::default(), apply(b""));
@@ -226,7 +226,7 @@ fn functions_of_another_kind_halt() {
 }
 
 #[test]
-fn fuel_is_one_budget_for_all_functions() {
+fn all_functions_share_one_fuel_budget() {
     let work = "(local $n i32) (loop $again (br_if $again (i32.lt_u
         (local.tee $n (i32.add (local.get $n) (i32.const 1))) (i32.const 1000))))";
     let contract = format!("{work} (i32.const 1)");

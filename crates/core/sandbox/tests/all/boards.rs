@@ -1,11 +1,11 @@
-//! Boards with little address space: another way of reserving memory, the same outcomes.
+//! Tests that the memory layouts for boards with little address space produce the same outcomes.
 
 use crate::common::{MEMORY, apply, component, load, module, run};
 use althing_protocol::Kind;
 use althing_sandbox::{Allocation, Backend, Engine, EngineOptions, Reservation};
 use std::{env, process::Command};
 
-/// Tells the child process the limit of its address space, in bytes.
+/// Environment variable with the child process's address space limit, in bytes.
 const LIMIT: &str = "ALTHING_TEST_ADDRESS_SPACE";
 /// Addresses outside the memory: the first one after its end, and the last word of the address space.
 const OUT_OF_BOUNDS: [&str; 2] = ["(i32.shl (memory.size) (i32.const 16))", "(i32.const -4)"];
@@ -63,9 +63,9 @@ fn a_small_pool_has_the_configured_number_of_slots() {
     assert_eq!(engine.query_instances_max(), 54);
 }
 
-/// Runs in a process of its own, with an address space of its own: see below.
+/// Subprocess helper for `the_layout_shrinks_to_fit_the_address_space`.
 #[test]
-fn with_the_address_space_that_is_left() {
+fn engine_starts_under_an_address_space_limit() {
     let Ok(limit) = env::var(LIMIT) else { return };
     let limit = Some(limit.parse().unwrap());
     rustix::process::setrlimit(
@@ -85,7 +85,7 @@ fn the_layout_shrinks_to_fit_the_address_space() {
     for (gib, expected) in [(64_u64, "small for 22"), (14, "small for 6"), (2, "on-demand for 22")]
     {
         let output = Command::new(env::current_exe().unwrap())
-            .args(["--exact", "boards::with_the_address_space_that_is_left", "--nocapture"])
+            .args(["--exact", "boards::engine_starts_under_an_address_space_limit", "--nocapture"])
             .args(["--test-threads", "1"])
             .env(LIMIT, (gib << 30).to_string())
             .output()

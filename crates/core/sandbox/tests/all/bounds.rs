@@ -23,13 +23,13 @@ fn fits(items: &str) {
     on_stack(|| engine().load(&Hash::of(&component), &component).map(drop)).unwrap();
 }
 
-/// `count` times `piece`.
+/// Repeats `piece` `count` times.
 fn times(count: impl TryInto<usize>, piece: &str) -> String {
     piece.repeat(count.try_into().ok().unwrap())
 }
 
 #[test]
-fn parameters_and_results() {
+fn too_many_parameters_or_results_are_rejected() {
     let params = limits::PARAMS_MAX;
     let results = limits::RESULTS_MAX;
     fits(&format!(
@@ -42,18 +42,18 @@ fn parameters_and_results() {
 }
 
 #[test]
-fn locals() {
+fn too_many_locals_are_rejected() {
     let function = |locals| format!("(func (local {}))", times(locals, "i32 "));
     fits(&function(limits::LOCALS_MAX));
     let two = format!("(import \"a\" \"b\" (func)) (func) {}", function(limits::LOCALS_MAX + 1));
     let component = wat::parse_str(format!("(component (core module) (core module {two}))"));
     let error = inspect(&component.unwrap()).unwrap_err();
-    // Imported functions are counted, as in every other tool.
+    // Function indices include imports, as in other WebAssembly tools.
     assert!(error.message.contains("function 2 of core module 1 has 4097 locals"), "{error}");
 }
 
 #[test]
-fn globals_and_imports() {
+fn too_many_globals_or_imports_are_rejected() {
     let globals = |count| times(count, "(global i32 (i32.const 0))");
     fits(&globals(limits::GLOBALS_MAX - 2));
     refused(&globals(limits::GLOBALS_MAX), "core module 0 has 8194 globals");
@@ -63,20 +63,20 @@ fn globals_and_imports() {
 }
 
 #[test]
-fn functions() {
+fn too_many_functions_are_rejected() {
     let functions = times(limits::FUNCTIONS_MAX + 1, "(func)");
     let error = inspect(&wat::parse_str(format!("(component (core module {functions}))")).unwrap());
     assert!(error.unwrap_err().message.contains("more functions than 65536"));
 }
 
 #[test]
-fn bytes_of_a_function() {
+fn oversized_function_body_is_rejected() {
     let function = |bytes| format!("(func {})", times(bytes / 5, "(i64.const 0) drop nop nop "));
     refused(&function(limits::FUNCTION_BYTES_MAX + 5), "bytes, the limit is 1048576; split it");
 }
 
 #[test]
-fn operators_of_a_function() {
+fn too_many_operators_are_rejected() {
     let most = limits::FUNCTION_OPERATORS_MAX;
     let function = |operators| format!("(func {})", times(operators - 1, "nop "));
     fits(&function(most));
@@ -98,7 +98,7 @@ fn block_nesting_is_limited() {
 }
 
 #[test]
-fn branches_times_locals() {
+fn product_of_branches_and_locals_is_limited() {
     let branch = "(br_if 0 (i32.const 0))";
     let function = |branches| {
         format!("(func (local {}) {})", times(1_000_u32, "i32 "), times(branches, branch))

@@ -34,7 +34,7 @@ fn guest(digit: u8) -> Vec<u8> {
 }
 
 #[test]
-fn a_second_start_finds_the_image() {
+fn cached_image_is_reused_after_a_restart() {
     let dir = tempfile::tempdir().unwrap();
     let cache = dir.path().join("made/on/demand");
     let guest = guest(5);
@@ -47,7 +47,7 @@ fn a_second_start_finds_the_image() {
 
     let warm = run(&load(&engine(&cache), &guest), apply(b"")).1;
     assert_eq!(cold, warm);
-    // The same file, not one that was written again.
+    // An unchanged inode shows that the file was not rewritten.
     assert_eq!(fs::metadata(entry).unwrap().ino(), written.ino());
 }
 
@@ -140,13 +140,13 @@ fn progress_counts_every_function() {
 }
 
 #[test]
-fn functions_are_kept_and_checked() {
+fn compiled_functions_are_cached_and_checksummed() {
     let dir = tempfile::tempdir().unwrap();
     compile(&engine(dir.path()), &large(1_100, b'a'));
     let kept = ending(dir.path(), "functions");
     let [file] = &kept[..] else { panic!("{kept:?}") };
     let first = fs::read(file).unwrap();
-    // The code of the next version is the same: its data differs, and so the images do.
+    // The next version has the same code but different data, so it is a different image.
     compile(&engine(dir.path()), &large(1_100, b'b'));
     assert_eq!(ending(dir.path(), "functions"), kept);
     assert_eq!(ending(dir.path(), "image").len(), 2);
@@ -166,7 +166,7 @@ fn functions_are_kept_and_checked() {
 }
 
 #[test]
-fn an_image_is_found_without_its_component() {
+fn cached_image_loads_without_the_component_bytes() {
     let dir = tempfile::tempdir().unwrap();
     let guest = guest(3);
     let hash = Hash::of(&guest);
@@ -179,7 +179,7 @@ fn an_image_is_found_without_its_component() {
 }
 
 #[test]
-fn an_image_that_does_not_start_is_not_kept() {
+fn image_that_fails_to_instantiate_is_not_cached() {
     let dir = tempfile::tempdir().unwrap();
     let guest = component(&module("(func $boom unreachable) (start $boom)", "(unreachable)"));
     for _ in 0..2 {

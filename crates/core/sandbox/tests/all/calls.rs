@@ -5,7 +5,7 @@ use althing_protocol::{Error, Kind, limits};
 use althing_sandbox::{Call, Halt, HostError, Level};
 
 #[test]
-fn returns_its_args() {
+fn arguments_round_trip_through_the_guest() {
     let image = image("", "(call $ok (local.get $args) (local.get $len))");
     for args in [&b""[..], b"hello", &[0xff; 40_000]] {
         let (_, finished) = run(&image, apply(args));
@@ -15,7 +15,7 @@ fn returns_its_args() {
 }
 
 #[test]
-fn an_error_of_the_guest_is_an_outcome_and_costs_what_it_used() {
+fn guest_error_is_an_outcome_charged_only_for_fuel_used() {
     let image = image("", "(call $err (local.get $args) (local.get $len))");
     let (error, fuel) = fails(&image, apply(b"no such thing"));
     assert_eq!(error, Error::guest_failed("guest: no such thing"));
@@ -25,7 +25,7 @@ fn an_error_of_the_guest_is_an_outcome_and_costs_what_it_used() {
 }
 
 #[test]
-fn sees_the_context() {
+fn guest_can_read_the_call_context() {
     let image = image(
         "",
         "(i64.store (i32.const 256) (call $index))
@@ -52,12 +52,12 @@ const PUT: &str = "(call $put (local.get $args) (i32.const 1) (local.get $args) 
                      (global.get $ret)) (call $told (i32.const 0))";
 
 #[test]
-fn writes_reads_scans_and_deletes() {
+fn guest_can_write_read_scan_and_delete_keys() {
     let (host, finished) = run(&image("", PUT), apply(b"kvalue"));
     assert_eq!(finished.output.unwrap(), b"");
     assert_eq!(&*host.db[&b"k"[..]], b"kvalue");
 
-    // option<list<u8>> in a result: its own discriminant at 4, the list at 8 and 12.
+    // Layout of the returned `option<list<u8>>`: discriminant at offset 4, list at 8 and 12.
     let get = image(
         "",
         "(call $get (local.get $args) (local.get $len) (global.get $ret))
@@ -184,7 +184,7 @@ fn the_log_is_bounded() {
 }
 
 #[test]
-fn the_host_refuses_or_halts() {
+fn host_errors_reach_the_guest_but_halts_abort_the_call() {
     let image = image("", PUT);
     let refused = Error::exhausted("writes of this call: 64 MiB, which is the limit");
     let finished = halts(&image, apply(b"k"), HostError::Refused(refused.clone())).unwrap();

@@ -1,4 +1,4 @@
-//! The interface `capsules`: the calls that reach the host, and their prices.
+//! Tests the `capsules` interface's host calls and their fuel costs.
 
 use crate::common::{Memory, apply, component_of, engine, load, on_stack, query, world};
 use althing_protocol::{Error, Kind, limits::FUEL_MAX};
@@ -41,7 +41,7 @@ fn guest() -> Vec<u8> {
 
 static IMAGE: LazyLock<Image> = LazyLock::new(|| load(engine(), &guest()));
 
-/// A host that notes each function, and reports the same effort for each.
+/// A mock host that records each call and reports a fixed `Effort`.
 #[derive(Default)]
 struct Noting {
     memory: Memory,
@@ -151,7 +151,7 @@ fn said(asked: Call<'_>) -> (Noting, String) {
 }
 
 #[test]
-fn each_function_reaches_the_host_and_has_its_price() {
+fn each_import_calls_the_host_and_charges_fuel() {
     let (host, said) = said(apply(b"s/a h/a rid o/a n3 j9 c b wsecret f"));
     assert_eq!(
         said.split_whitespace().collect::<Vec<_>>()[1..3],
@@ -190,7 +190,7 @@ capsules.finish [("writer", "8")] 10000000: {info}"#
 }
 
 #[test]
-fn lengths_are_bounded_before_the_host_is_asked() {
+fn lengths_are_checked_before_calling_the_host() {
     let args = format!("n4294967295 x4096 x4097 s{}", "/".repeat(4_097));
     let (host, said) = said(apply(args.as_bytes()));
     assert_eq!(host.asked, ["read 0 4096", "write 0 4096"]);
@@ -202,7 +202,7 @@ fn lengths_are_bounded_before_the_host_is_asked() {
 }
 
 #[test]
-fn a_query_only_reads() {
+fn queries_have_read_only_access_to_capsules() {
     let (host, said) = said(query(b"h/a rid b wtext f s/a o/a j1 n1 c"));
     assert_eq!(host.asked, ["stat /a", "open /a", "seek 7 1", "read 7 1", "close 7"]);
     assert_eq!(said.matches("a query cannot change anything").count(), 5, "{said}");
@@ -233,7 +233,7 @@ fn a_refusal_is_charged_and_a_halt_is_not_an_outcome() {
 }
 
 #[test]
-fn semantics_1_does_not_know_the_interface() {
+fn semantics_1_rejects_the_capsules_interface() {
     const OFFERED: &str = "which is not offered to contracts; offered are althing:contract/types@0.1.0, \
         althing:contract/db@0.1.0, althing:contract/context@0.1.0, althing:contract/events@0.1.0, \
         althing:contract/log@0.1.0, althing:contract/crypto@0.1.0, althing:contract/programs@0.1.0";

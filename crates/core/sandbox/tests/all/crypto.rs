@@ -16,7 +16,7 @@ fn hashing(algorithm: u32) -> Image {
 
 /// Known-answer tests, so that a different implementation cannot slip in.
 #[test]
-fn known_hashes() {
+fn hashes_match_known_vectors() {
     let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     for (algorithm, data, known) in [
         (0, &b""[..], "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262"),
@@ -39,7 +39,7 @@ fn an_unknown_algorithm_is_the_guests_fault() {
 }
 
 #[test]
-fn a_hash_costs_by_the_byte() {
+fn hashing_is_charged_per_byte() {
     for (algorithm, price) in [(0, 4), (1, 16)] {
         let image = hashing(algorithm);
         let cost = |len: usize| run(&image, apply(&vec![0; len])).1.fuel_used;
@@ -67,7 +67,7 @@ fn verifying(key_len: u32, signature_len: u32) -> Image {
 }
 
 #[test]
-fn signatures() {
+fn signatures_are_verified_under_zip_215() {
     let key = SigningKey::from([5; 32]);
     let public: [u8; 32] = VerificationKeyBytes::from(&key).into();
     let message = b"pay 5 to Ada";
@@ -84,7 +84,7 @@ fn signatures() {
     for (key_len, signature_len) in [(31, 64), (33, 64), (0, 64), (32, 63), (32, 65), (32, 0)] {
         assert!(!verdict(&verifying(key_len, signature_len), &good));
     }
-    // A key of small order verifies a signature of zeroes, by the rules of ZIP-215: here as anywhere.
+    // Under ZIP-215, a small-order key accepts an all-zero signature in every implementation.
     let mut small = vec![0; 96];
     small[0] = 1;
     small[32] = 1;

@@ -1,4 +1,4 @@
-//! Deadlines stop queries, and nothing else.
+//! Tests that deadlines only apply to queries.
 
 use crate::common::{Memory, apply, component, fails, image, load, module, query, run};
 use althing_protocol::Kind;
@@ -45,7 +45,7 @@ fn a_query_within_its_deadline_succeeds() {
     assert_eq!(run(&image, soon).1.output.unwrap(), b"answer");
 }
 
-/// The invariant of the apply thread: whatever the epoch does meanwhile, fuel alone ends a call.
+/// Calls on the apply thread must be limited only by fuel, however far the epoch advances.
 #[test]
 fn the_epoch_never_stops_a_call_without_a_deadline() {
     let engine =
@@ -88,7 +88,7 @@ fn queries_cannot_take_the_slots_reserved_for_apply() {
     let nested = Memory { nested: Some(image.clone()), ..Memory::default() };
     let (host, outer) = image.call(nested, Call { deadline, ..query(b"") });
     outer.unwrap().output.unwrap();
-    // The host of the tests calls without a deadline, as apply does, so the nested call gets a reserved slot.
+    // The test host makes nested calls without a deadline, like the apply thread, so they use a reserved slot.
     host.nested_result.unwrap().unwrap().output.unwrap();
     // The query slot is free again.
     run(&image, Call { deadline, ..query(b"") }).1.output.unwrap();
@@ -101,9 +101,9 @@ fn queries_cannot_take_the_slots_reserved_for_apply() {
     run(&image, apply(b"")).1.output.unwrap();
 }
 
-/// Programs call each other as deep as they may, each from deep in its own recursion.
+/// Nests program calls to the maximum depth, each from deep within its own recursion.
 #[test]
-fn a_thread_holds_all_nested_stacks() {
+fn thread_stack_fits_maximally_nested_calls() {
     let dive = |depth: u32| {
         let items = "(func $dive (param $depth i32)
             (if (local.get $depth)

@@ -4,8 +4,8 @@ use crate::common::{FUEL, Memory, apply, fails, image};
 use althing_protocol::{Kind, limits};
 use althing_sandbox::{Call, Image};
 
-/// Deletes at most `limit` keys of the prefix `args`; answers with the number and whether there are
-/// more.
+/// Builds a guest that deletes up to `limit` keys under the prefix `args`, and returns the count and whether more
+/// remain.
 fn deleting(limit: u32) -> Image {
     let body = format!(
         "(call $delete-prefix (local.get $args) (local.get $len) (i32.const {limit})
@@ -57,7 +57,7 @@ fn running_out_of_fuel_fails_the_whole_deletion() {
     let finished = finished.unwrap();
     assert_eq!(finished.output.unwrap_err().kind, Kind::Exhausted);
     assert_eq!(finished.fuel_used, FUEL);
-    // Values that have to be read are paid for.
+    // Deleted values have to be read, so their bytes are charged.
     let one = |bytes| deleting(1).call(filled(1, bytes), apply(b"k")).1.unwrap().fuel_used;
     assert_eq!(one(1_000_000) - one(0), 1_000_000);
 }

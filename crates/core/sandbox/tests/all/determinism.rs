@@ -12,7 +12,7 @@ use althing_sandbox::{
 };
 use std::sync::OnceLock;
 
-/// Every way of running a guest that a node may choose, by name. The first is the usual one.
+/// Returns a named engine for each supported configuration, the default first.
 fn engines() -> &'static [(&'static str, Engine)] {
     static ENGINES: OnceLock<Vec<(&str, Engine)>> = OnceLock::new();
     ENGINES.get_or_init(|| {
@@ -88,7 +88,7 @@ fn refused(items: &str, body: &str, why: &str) {
 
 /// Arithmetic on NaNs with arbitrary payloads gives canonical NaNs.
 #[test]
-fn nan_bits() {
+fn nan_results_are_canonical() {
     let nan32 = "(f32.reinterpret_i32 (i32.const 0xffa12345))";
     let nan64 = "(f64.reinterpret_i64 (i64.const 0xfff4123456789abc))";
     let quiet32 = 0x7fc0_0000_u32.to_le_bytes();
@@ -130,7 +130,7 @@ fn nan_bits() {
 }
 
 #[test]
-fn growth_at_the_limit() {
+fn growth_at_the_limit_is_deterministic() {
     // Grows one page at a time to the limit, then records the results of further requests.
     let pages = u32::try_from(crate::common::MEMORY >> 16).unwrap();
     let body = "(loop $more (br_if $more (i32.ne (i32.const -1) (memory.grow (i32.const 1)))))
@@ -145,7 +145,7 @@ fn growth_at_the_limit() {
        (call $ok (i32.const 512) (i32.const 24))";
     let words = [pages, u32::MAX, u32::MAX, u32::MAX, pages, 0];
     gives("", body, &words.map(u32::to_le_bytes).concat());
-    // At once, to the limit and beyond it.
+    // Grow in a single step, to exactly the limit and one page past it.
     for (grow, fits) in [(pages - 4, true), (pages - 3, false)] {
         let body = format!(
             "(i32.store (i32.const 512) (memory.grow (i32.const {grow})))
@@ -168,9 +168,9 @@ fn growth_at_the_limit() {
     }
 }
 
-/// The deepest recursion that returns, and one deeper: as recorded, on all engines.
+/// All engines reach the recorded maximum recursion depth, and overflow one level deeper.
 #[test]
-fn stack_depth() {
+fn maximum_stack_depth_is_deterministic() {
     for (depth, fits) in [(149_793, true), (149_794, false)] {
         let items = "(func $deep (param i32)
           (if (local.get 0) (then (call $deep (i32.sub (local.get 0) (i32.const 1))))))";
@@ -185,9 +185,9 @@ fn stack_depth() {
     }
 }
 
-/// Proposals whose results depend on the processor.
+/// Relaxed SIMD results depend on the processor.
 #[test]
-fn relaxed_simd() {
+fn relaxed_simd_is_rejected() {
     for body in [
         "(i32x4.relaxed_trunc_f32x4_s (v128.const f32x4 nan 1 2 3)) drop unreachable",
         "(f32x4.relaxed_madd (v128.const i32x4 1 1 1 1) (v128.const i32x4 1 1 1 1)
@@ -201,7 +201,7 @@ fn relaxed_simd() {
 
 /// Shared memory and atomic operators are refused.
 #[test]
-fn threads() {
+fn shared_memory_and_atomics_are_rejected() {
     for body in [
         "(drop (i32.atomic.load (i32.const 0))) unreachable",
         "(drop (i32.atomic.rmw.add (i32.const 0) (i32.const 1))) unreachable",
@@ -217,7 +217,7 @@ fn threads() {
 
 /// Each trap has a fixed message, and costs all the fuel, however much the engine had counted.
 #[test]
-fn kinds_of_traps() {
+fn trap_messages_and_costs_are_deterministic() {
     let items = "(table 2 funcref) (elem (i32.const 1) func $grow) (elem $e func $grow)
                  (data $d \"x\")";
     let out_of_bounds = "memory access out of bounds";
@@ -263,7 +263,7 @@ fn kinds_of_traps() {
     assert_eq!(finished.fuel_used, FUEL);
 }
 
-/// Work of each kind that is charged: operators, calls, bytes moved, pages and elements, host calls.
+/// Exercises every kind of fuel charge: operators, calls, bytes moved, pages, table elements and host calls.
 const WORK: &str = "(local $n i32)
   (drop (memory.grow (i32.const 3)))
   (drop (table.grow $t (ref.null func) (i32.const 7)))
@@ -278,7 +278,7 @@ const WORK: &str = "(local $n i32)
   (call $ok (i32.const 512) (i32.const 64))";
 
 #[test]
-fn fuel() {
+fn fuel_use_is_deterministic() {
     let items = "(table $t 2 funcref) (data (i32.const 204800) \"start\")";
     let expected = check(items, WORK);
     assert!(expected.output.is_ok(), "{expected:?}");
@@ -309,8 +309,8 @@ fn fuel() {
 
 /// The host returns pages in key order, whatever order the keys were written in.
 #[test]
-fn order_of_host_results() {
-    // prefix "k", order, limit 100: the second byte of each key.
+fn scan_order_is_independent_of_write_order() {
+    // Scans up to 100 keys under "k" in `order`, and returns each key's second byte.
     let scan = |order: u32| {
         format!(
             "(local $at i32) (local $end i32) (local $out i32)
@@ -361,7 +361,7 @@ fn error_messages_seen_by_guests_are_deterministic() {
             assert!(!error.message.contains(machine), "{machine}: {error}");
         }
     }
-    // In a query too.
+    // Errors seen by queries must be deterministic too.
     let put =
         "(call $put (i32.const 0) (i32.const 1) (i32.const 0) (i32.const 1) (global.get $ret))
                (call $told (i32.const 0))";
@@ -391,7 +391,7 @@ fn initial_memory_and_tables_are_deterministic() {
 
 /// An actor's state, fuel and log are the same on all engines, in successful and in failed turns.
 #[test]
-fn turns_of_an_actor() {
+fn actor_turns_are_deterministic() {
     let work = "(local $n i32) (loop $again
         (call $log (local.get $state) (local.get $state_len))
         (br_if $again (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1)))

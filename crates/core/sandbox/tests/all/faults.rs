@@ -6,7 +6,7 @@ use crate::common::{
 use althing_protocol::{Hash, Kind};
 use althing_sandbox::{Call, Engine, EngineOptions, LoadError};
 
-/// The call fails as `text` says, and costs all of its fuel.
+/// Asserts that the call fails with `text` and is charged all its fuel.
 fn faults(items: &str, body: &str, kind: Kind, text: &str) {
     let image = image(items, body);
     for call in [apply(b"x"), query(b"x")] {
@@ -21,12 +21,12 @@ const ABI: &str = "broke the canonical ABI: it passed or returned a value that i
 const FUEL_TEXT: &str = "used all its fuel; do less in one call, or raise fuel_max in its manifest";
 
 #[test]
-fn loops_forever() {
+fn infinite_loop_runs_out_of_fuel() {
     faults("", "(loop $l (br $l)) unreachable", Kind::Exhausted, FUEL_TEXT);
 }
 
 #[test]
-fn recurses() {
+fn infinite_recursion_overflows_the_stack() {
     let items = "(func $deep (param i32) (result i32) (i32.add (i32.const 1)
                    (call $deep (i32.add (i32.const 1) (local.get 0)))))";
     faults(
@@ -38,7 +38,7 @@ fn recurses() {
 }
 
 #[test]
-fn traps() {
+fn each_trap_reports_its_cause() {
     for (body, why) in [
         ("unreachable", "unreachable code (a panic or an abort)"),
         ("(i32.div_u (local.get $len) (i32.const 0))", "integer division by zero"),
@@ -55,7 +55,7 @@ fn traps() {
 }
 
 #[test]
-fn grows_to_the_limit_and_no_further() {
+fn memory_growth_stops_at_the_limit() {
     let image = image(
         "",
         "(loop $more (br_if $more (i32.ne (i32.const -1) (memory.grow (i32.const 1)))))
@@ -71,7 +71,7 @@ fn grows_to_the_limit_and_no_further() {
 }
 
 #[test]
-fn grows_a_table_to_the_limit_and_no_further() {
+fn table_growth_stops_at_the_limit() {
     let image = image(
         "(table $t 2 funcref)",
         "(loop $more (br_if $more (i32.ne (i32.const -1)
@@ -83,7 +83,7 @@ fn grows_a_table_to_the_limit_and_no_further() {
 }
 
 #[test]
-fn returns_too_much() {
+fn oversized_output_is_rejected() {
     // Outputs of 1 GiB (out of bounds), of 8 MiB (over the ABI's limit), and one over only the call's limit.
     faults("", "(call $ok (i32.const 0) (i32.const 0x40000000))", Kind::GuestFailed, ABI);
     let grown =
@@ -99,7 +99,7 @@ fn returns_too_much() {
 }
 
 #[test]
-fn returns_nonsense() {
+fn malformed_return_value_fails_the_call() {
     for body in [
         "(i32.const -4)",
         "(i32.const 17)",
@@ -111,7 +111,7 @@ fn returns_nonsense() {
 }
 
 #[test]
-fn passes_huge_buffers_in_a_loop() {
+fn huge_buffers_hit_the_abi_or_fuel_limit() {
     let huge = |import: &str| {
         format!("(drop (memory.grow (i32.const 1040))) (loop $l {import} (br $l)) unreachable")
     };
@@ -147,7 +147,7 @@ fn passes_huge_buffers_in_a_loop() {
 }
 
 #[test]
-fn logs_invalid_utf8() {
+fn logging_invalid_utf8_fails_the_call() {
     let body = "(i32.store8 (i32.const 512) (i32.const 0xff))
                 (call $log (i32.const 0) (i32.const 512) (i32.const 1)) unreachable";
     let text = "passed a text to log.log that is not valid Unicode";
@@ -157,7 +157,7 @@ fn logs_invalid_utf8() {
 }
 
 #[test]
-fn writes_until_its_fuel_is_gone() {
+fn fuel_bounds_the_bytes_written() {
     let body = "(loop $l (call $put (i32.const 0) (i32.const 4) (i32.const 0) (i32.const 0x10000)
                   (global.get $ret))
                   (i32.store (i32.const 0) (i32.add (i32.const 1) (i32.load (i32.const 0))))
@@ -170,7 +170,7 @@ fn writes_until_its_fuel_is_gone() {
 }
 
 #[test]
-fn a_call_with_little_fuel_stops_wherever_it_is() {
+fn any_insufficient_fuel_limit_fails_the_call() {
     let body =
         "(call $put (i32.const 0) (i32.const 1) (i32.const 0) (i32.const 1000) (global.get $ret))
                 (call $told (i32.const 0))";
@@ -185,7 +185,7 @@ fn a_call_with_little_fuel_stops_wherever_it_is() {
     assert_eq!((finished.output, finished.fuel_used), (Ok(vec![]), enough));
 }
 
-/// Refused when it is loaded, with a text that says why.
+/// Asserts that loading is rejected with a message containing `why`.
 fn does_not_start(items: &str, why: &str) {
     let component = component(&module(items, "unreachable"));
     match engine().load(&Hash::of(&component), &component) {
@@ -196,7 +196,7 @@ fn does_not_start(items: &str, why: &str) {
 }
 
 #[test]
-fn misbehaves_while_it_starts() {
+fn fault_during_instantiation_rejects_the_image() {
     let start = |body: &str| format!("(func $s {body}) (start $s)");
     does_not_start(&start("(drop (call $index))"), "called the import context.index while");
     // Imports that need the guest's memory are not linked yet.
@@ -208,7 +208,7 @@ fn misbehaves_while_it_starts() {
 }
 
 #[test]
-fn passes_nonsense_while_it_starts() {
+fn abi_violation_during_instantiation_rejects_the_image() {
     let component = wat::parse_str(
         r#"(component
              (import "althing:contract/log@0.1.0" (instance $log
@@ -244,7 +244,7 @@ fn passes_nonsense_while_it_starts() {
 }
 
 #[test]
-fn one_call_too_many_for_the_pool_halts() {
+fn exhausting_the_instance_pool_halts() {
     let body =
         "(call $get (i32.const 0) (i32.const 1) (global.get $ret)) (call $told (i32.const 0))";
     let component = component(&module("", body));

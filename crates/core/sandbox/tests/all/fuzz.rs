@@ -6,11 +6,11 @@ use althing_protocol::Hash;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, LoadError, inspect};
 use arbitrary::Unstructured;
 
-/// Random components that are inspected.
+/// Number of random components to inspect.
 const COMPONENTS: u64 = 300;
-/// Random modules that are made contracts, compiled and called.
+/// Number of random modules to wrap as contracts, compile and call.
 const CONTRACTS: u64 = 40;
-/// Changed copies of each real component.
+/// Number of mutations per real component.
 const MUTANTS: u64 = 400;
 /// The most mutants to compile among those that pass inspection, because compiling is slow.
 const COMPILED_MAX: u32 = 10;
@@ -100,7 +100,7 @@ fn random_contracts_run() {
 }
 
 #[test]
-fn changed_components_are_refused_or_run() {
+fn mutated_components_are_rejected_or_run() {
     let engine = engine(Backend::Native);
     for name in ["counter", "tagger"] {
         let whole = althing_testing::component(&format!("guests/{name}"));

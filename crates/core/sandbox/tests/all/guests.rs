@@ -26,7 +26,7 @@ fn increments(engine: &Engine, component: &[u8], times: usize) -> Vec<Finished> 
 }
 
 #[test]
-fn an_instruction_costs_the_same_however_it_runs() {
+fn fuel_cost_is_independent_of_engine_options() {
     let counter = guest("counter");
     let dir = tempfile::tempdir().unwrap();
     let pooled = EngineOptions { instances_max: 4, ..EngineOptions::default() };
@@ -43,7 +43,7 @@ fn an_instruction_costs_the_same_however_it_runs() {
 }
 
 #[test]
-fn counter_counts() {
+fn counter_guest_increments() {
     let engine = crate::common::engine();
     let image = load(engine, &guest("counter"));
     let increment = Call { method: "increment", ..apply(br#"{"by":3}"#) };
@@ -93,7 +93,7 @@ fn a_batch_of_files_fits_the_default_fuel() {
     assert_eq!(output(&finished)["more"], true);
 }
 
-/// The SDK for Rust has the worlds of contracts and actors. A component must keep only its own kind's imports.
+/// The Rust SDK includes both the contract and actor worlds. A built component must only import from its own.
 #[test]
 fn a_guest_imports_only_the_interfaces_of_its_kind() {
     let contract = ["althing:contract/", "wasi:"];

@@ -29,7 +29,7 @@ fn non_components_are_rejected() {
 }
 
 #[test]
-fn unknown_imports_are_named() {
+fn error_lists_unknown_imports() {
     let text = refused(
         r#"(component (import "wasi:cli/environment@0.3.0" (instance (export "f" (func)))))"#,
     );
@@ -45,7 +45,7 @@ fn unknown_imports_are_named() {
 }
 
 #[test]
-fn missing_and_wrong_exports_are_named() {
+fn error_lists_missing_and_mistyped_exports() {
     let text = refused("(component)");
     assert!(text.contains("no export `apply`; a contract exports `apply: func(method"), "{text}");
     let text = refused(
@@ -147,7 +147,7 @@ fn a_flipped_bit_never_panics() {
 /// [`module`] imports every function that `wit/contract` declares, so the tests that call it prove
 /// that the world and the sandbox agree.
 #[test]
-fn the_tests_import_the_whole_world() {
+fn test_module_imports_every_wit_function() {
     let module = module("", "unreachable");
     let (resolve, world) = crate::common::world("contract");
     let mut functions = 0;

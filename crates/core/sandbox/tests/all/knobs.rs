@@ -1,5 +1,5 @@
-//! Every option of the engine is decided. An upgrade that adds or removes one fails here, and the table records each
-//! decision and its reason.
+//! Checks that every wasmtime option has a recorded decision and reason. Fails when an upgrade adds or removes an
+//! option.
 
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf, process::Command};
@@ -8,11 +8,11 @@ use std::{collections::BTreeSet, path::PathBuf, process::Command};
 enum Knob {
     /// Set in `src/config.rs`, with its reason there.
     Set,
-    /// A proposal: decided by the table `FEATURES` of `src/config.rs`, set all at once.
+    /// A WebAssembly proposal, configured through `FEATURES` in `src/config.rs`.
     Proposal,
     /// Belongs to a feature of the crate that is not compiled in.
     Absent(&'static str),
-    /// Left alone, for this reason.
+    /// Left at its default, for the given reason.
     Left(&'static str),
 }
 use Knob::{Absent, Left, Proposal, Set};
@@ -158,7 +158,7 @@ const POOL: &[(&str, Knob)] = &[
 ];
 
 #[test]
-fn every_knob_of_the_engine_is_decided() {
+fn every_engine_option_has_a_recorded_decision() {
     let source = engine_source();
     check("Config", &source, CONFIG);
     check("PoolingAllocationConfig", &source, POOL);
@@ -198,10 +198,10 @@ fn options<'a>(name: &str, source: &'a str) -> BTreeSet<&'a str> {
     found
 }
 
-/// Cargo builds each crate once, with the features of all that use it. So the replicated engine gets `async`, which
-/// wasmtime's own WASI needs. It must get no more than that: async components would change each call.
+/// Cargo's feature unification enables `async` for the replicated engine, because wasmtime's WASI needs it. Async
+/// components must stay disabled, since they would affect every call.
 #[test]
-fn nothing_in_the_workspace_switches_async_components_on() {
+fn no_workspace_crate_enables_async_components() {
     let metadata = metadata();
     let nodes = metadata["resolve"]["nodes"].as_array().unwrap();
     let is_engine = |node: &&Value| node["id"].as_str().unwrap().contains("#wasmtime@");
@@ -218,7 +218,7 @@ fn nothing_in_the_workspace_switches_async_components_on() {
 /// With the feature `async`, a store stays synchronous until one of the engine's async functions is used with it.
 /// Only this crate has the stores of replicated guests.
 #[test]
-fn the_sandbox_uses_nothing_async_of_the_engine() {
+fn sandbox_does_not_use_async_engine_apis() {
     const SIGNS: [&str; 6] =
         ["_async", "async_yield", "Yield", "async fn", "async move", ": async"];
     let mut open = vec![PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))];
@@ -236,7 +236,7 @@ fn the_sandbox_uses_nothing_async_of_the_engine() {
     assert!(files > 30, "only {files} files found; have the sources moved?");
 }
 
-/// `config.rs` of the version that this workspace is locked to.
+/// Returns the source of `config.rs` from the locked wasmtime version.
 fn engine_source() -> String {
     let metadata = metadata();
     let packages = metadata["packages"].as_array().unwrap();

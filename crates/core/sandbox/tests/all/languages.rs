@@ -1,5 +1,4 @@
-//! The counter in Rust, Python and JavaScript: the same contract three times, each the same on every
-//! backend.
+//! Tests that the Rust, Python and JavaScript counter contracts behave identically on every backend.
 
 use crate::common::{Memory, apply, load};
 use althing_protocol::{Error, Kind};
@@ -7,10 +6,10 @@ use althing_sandbox::{Backend, Call, Engine, EngineOptions, Export, Image, Level
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Memory that a call may have: the default of a manifest.
+/// Memory limit per call, matching the manifest default.
 const MEMORY: u64 = 64 << 20;
 
-/// Instructions and queries, one after the other, on one keyspace.
+/// A sequence of instructions and queries to run against one keyspace.
 const SCRIPT: &[(Export, &str, &str)] = &[
     (Export::Apply, "increment", ""),
     (Export::Apply, "increment", r#"{"name":"é","by":18446744073709551614}"#),
@@ -48,7 +47,8 @@ fn guest(name: &str) -> Vec<u8> {
     althing_testing::component(&format!("guests/{name}"))
 }
 
-/// Compiling Python takes a while, so the tests of `cli` and `corpus` and later runs share the result.
+/// Creates an engine whose cache is shared with the `cli` and `corpus` tests and later runs, because compiling Python
+/// is slow.
 fn engine(backend: Backend) -> Engine {
     let cache_dir = althing_testing::compiled();
     let options = EngineOptions { backend, cache_dir: Some(cache_dir), ..EngineOptions::default() };
@@ -107,7 +107,7 @@ fn as_rust_does(name: &str) {
 }
 
 #[test]
-fn rust() {
+fn rust_counter_is_deterministic() {
     let played = same_everywhere("counter");
     assert_eq!(played.calls[0].output, Ok(b"1".to_vec()));
     let overflow = played.calls[4].output.as_ref().unwrap_err();
@@ -115,11 +115,11 @@ fn rust() {
 }
 
 #[test]
-fn python() {
+fn python_counter_matches_rust() {
     as_rust_does("counter-python");
 }
 
 #[test]
-fn javascript() {
+fn javascript_counter_matches_rust() {
     as_rust_does("counter-js");
 }

@@ -1,4 +1,4 @@
-//! The sandbox, as the crates above it use it.
+//! Integration tests for the sandbox's public API.
 //!
 //! All files are modules of one test binary, which is linked once.
 #![allow(clippy::expect_used, clippy::unwrap_used, missing_docs)]

@@ -1,11 +1,11 @@
-//! How deep a guest may recurse: the same everywhere, and shared by all its modules.
+//! Tests that the recursion limit is deterministic and shared by all of a guest's modules.
 
 use crate::common::{apply, component, load, module, run};
 use althing_protocol::Kind;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, Image, limits};
 
 const TEXT: &str = "guest: run trapped: stack overflow (recursion too deep)";
-/// Enough for the deepest recursion here.
+/// Enough fuel for the deepest recursion in these tests.
 const FUEL: u64 = 1_000_000_000;
 
 /// One engine of each backend.
@@ -45,8 +45,8 @@ fn depth(image: &Image) -> u32 {
     reached
 }
 
-/// A guest that recurses as deep as its argument says: `items` define `$deep`, which takes the remaining depth and
-/// returns any value.
+/// Builds a guest that recurses to the depth in its argument. `items` must define `$deep`, which takes the remaining
+/// depth.
 fn recursing(items: &str) -> Vec<u8> {
     let body =
         "(drop (call $deep (i32.load (local.get $args)))) (call $ok (i32.const 0) (i32.const 0))";
@@ -92,7 +92,7 @@ fn a_recursion_ends_at_the_same_depth_on_every_backend() {
     }
 }
 
-/// A second use of the stack is as deep as the first: a return restores the frame's cost to the budget.
+/// Returning refunds a frame's cost, so a second recursion can go as deep as the first.
 #[test]
 fn returned_frames_do_not_count() {
     let component = recursing(PLAIN);
@@ -163,7 +163,7 @@ fn modules_of_a_component_share_one_budget() {
 
 /// A realistic recursion, like a parser of nested data with over a hundred bytes of state in each frame.
 #[test]
-fn legal_recursion_is_deep() {
+fn budget_allows_deep_realistic_recursion() {
     let locals = "(local i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64)";
     let items = PLAIN.replace("(result i32)\n", &format!("(result i32) {locals}\n"));
     let component = recursing(&items);
@@ -173,7 +173,7 @@ fn legal_recursion_is_deep() {
 }
 
 #[test]
-fn overflows_while_it_starts() {
+fn stack_overflow_during_instantiation_rejects_the_image() {
     let items = format!("{PLAIN} (func $s (drop (call $deep (i32.const -1)))) (start $s)");
     let component = component(&module(&items, "unreachable"));
     for engine in &engines() {

@@ -16,7 +16,7 @@ fn engines() -> &'static [Engine; 2] {
     })
 }
 
-/// `items` define `$deep`, which calls itself for ever.
+/// Asserts that the meter stops `$deep`, an infinitely recursive function defined in `items`.
 fn overflows(items: &str) {
     let component = component(&module(items, "(call $deep) unreachable"));
     for engine in engines() {
@@ -28,8 +28,7 @@ fn overflows(items: &str) {
     }
 }
 
-/// A loop that calls `$deep` and then adds up `values`, none of which changes in it: a compiler
-/// computes them once, before the loop, and keeps them all.
+/// Tests a loop that calls `$deep` and then sums the loop-invariant `values`, which the compiler hoists and keeps live.
 fn invariant(globals: &str, locals: &str, values: impl Iterator<Item = String>) {
     let values: String = values.collect();
     overflows(&format!(
@@ -50,7 +49,7 @@ fn repeated(locals: &str, first: &str, again: &str) {
 }
 
 #[test]
-fn repeated_divisions() {
+fn frame_cost_covers_common_subexpressions() {
     for n in [400, 4_000] {
         let divide = "(local.set $x (f32x4.div (local.get $x) (local.get $a)))";
         let first = format!(
@@ -65,12 +64,12 @@ fn repeated_divisions() {
 }
 
 #[test]
-fn loop_invariant_constants() {
+fn frame_cost_covers_hoisted_constants() {
     for n in [400, 4_000] {
         let constant = |k| format!(" v128.const i32x4 {k} 5 {k} 7");
         invariant("", "", (0..n).map(|k| format!("{} i32x4.add", constant(k))));
         invariant("", "", (0..n).map(|k| format!("{} f32x4.sqrt f32x4.add", constant(k))));
-        // Two kept values for one operator.
+        // Each operator keeps two values live.
         let select = |k| format!("{} {} v128.bitselect", constant(k), constant(k + 5_000));
         invariant("", "", (0..n).map(|k| format!(" local.set $x {} ", select_with(k, &select))));
     }
@@ -82,7 +81,7 @@ fn select_with(k: u32, select: &impl Fn(u32) -> String) -> String {
 }
 
 #[test]
-fn loop_invariant_globals() {
+fn frame_cost_covers_hoisted_globals() {
     let globals: String =
         (0..1_000).map(|k| format!("(global $v{k} v128 (v128.const i32x4 {k} 1 2 3))")).collect();
     invariant(&globals, "", (0..1_000).map(|k| format!(" global.get $v{k} i32x4.add")));
@@ -94,7 +93,7 @@ fn loop_invariant_globals() {
 
 /// Values written to globals before the call, which need not be read back after it.
 #[test]
-fn forwarded_globals() {
+fn frame_cost_covers_forwarded_globals() {
     let n = 500;
     let globals: String =
         (0..n).map(|k| format!("(global $g{k} (mut i64) (i64.const {k}))")).collect();
@@ -109,7 +108,7 @@ fn forwarded_globals() {
 
 /// A computation that the compiler delays keeps its operands alive.
 #[test]
-fn selects_of_earlier_values() {
+fn frame_cost_covers_operands_of_delayed_selects() {
     for (ty, load, choose) in [
         ("v128", "v128.load", "(v128.bitselect (local.get $a) (local.get $b) (local.get $x))"),
         ("i64", "i64.load", "(i64.mul (i64.add (local.get $a) (local.get $b)) (local.get $x))"),
@@ -128,7 +127,7 @@ fn selects_of_earlier_values() {
 }
 
 #[test]
-fn many_locals() {
+fn frame_cost_covers_many_locals() {
     for ty in ["i32", "f64", "v128"] {
         let locals = format!("(local {})", format!("{ty} ").repeat(4_000));
         let set: String =
@@ -140,14 +139,14 @@ fn many_locals() {
 }
 
 #[test]
-fn many_operands() {
+fn frame_cost_covers_many_operands() {
     let push: String = (0..4_000).map(|k| format!("(v128.load (i32.const {k}))")).collect();
     let pop = "i32x4.add ".repeat(3_999);
     repeated("(local $x v128)", &push, &format!("{pop} local.set $x"));
 }
 
 #[test]
-fn many_parameters_and_results() {
+fn frame_cost_covers_many_parameters_and_results() {
     for ty in ["i32", "v128"] {
         let params = format!("{ty} ").repeat(64);
         let results = format!("{ty} ").repeat(16);
@@ -163,7 +162,7 @@ fn many_parameters_and_results() {
 }
 
 #[test]
-fn a_huge_table_of_branches() {
+fn frame_cost_covers_a_huge_branch_table() {
     let depth = 200;
     let blocks = "(block ".repeat(depth);
     let targets: String = (0..20_000).map(|k| format!("{} ", k % depth)).collect();
@@ -175,7 +174,7 @@ fn a_huge_table_of_branches() {
 
 /// Nested blocks and loops, each with a value that stays live across the next one.
 #[test]
-fn deep_nesting() {
+fn frame_cost_covers_deeply_nested_blocks() {
     let depth = 1_000;
     for open in ["block", "loop"] {
         let body = (0..depth)
@@ -187,7 +186,7 @@ fn deep_nesting() {
 }
 
 #[test]
-fn through_a_table() {
+fn recursion_through_indirect_calls_is_metered() {
     overflows(
         "(table 2 funcref) (elem (i32.const 0) $deep $other)
          (func $other (call_indirect (i32.load (i32.const 0))))
@@ -197,7 +196,7 @@ fn through_a_table() {
 
 /// Each frame has called a host function that returned.
 #[test]
-fn through_functions_of_the_host() {
+fn recursion_with_host_calls_is_metered() {
     overflows(
         "(table $t 1 funcref)
          (func $deep
@@ -211,9 +210,9 @@ fn through_functions_of_the_host() {
     );
 }
 
-/// Addresses of memory that are used before the call and after it.
+/// The same memory addresses are used before and after the recursive call.
 #[test]
-fn repeated_addresses() {
+fn frame_cost_covers_reused_addresses() {
     let n = 400;
     let locals = format!("(local {})", "i32 ".repeat(n));
     let load: String =
@@ -226,7 +225,7 @@ fn repeated_addresses() {
 
 /// A resource's destructor drops another resource of the same type, recursively.
 #[test]
-fn through_destructors() {
+fn recursion_through_destructors_is_metered() {
     let component = wat::parse_str(
         r#"(component
              (core module $indirect

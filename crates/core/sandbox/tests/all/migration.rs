@@ -21,7 +21,7 @@ fn migrate_is_detected_and_optional() {
     assert!(finished.is_err(), "the machine must not ask for what is not there");
 }
 
-/// Writes the version it came from.
+/// A `migrate` body that stores the previous version.
 const NOTES: &str =
     "(call $put (local.get $from) (local.get $len) (local.get $from) (local.get $len)
                        (global.get $ret)) (call $told (i32.const 0))";
@@ -35,7 +35,7 @@ fn migrate_receives_the_version_and_may_write() {
 }
 
 #[test]
-fn fails_like_any_call() {
+fn migrate_failures_are_reported_like_other_calls() {
     let refuses = migrating("", "(call $err (local.get $from) (local.get $len))");
     let (error, fuel) = fails(&load(engine(), &refuses), migrate("no way back"));
     assert_eq!(error, Error::guest_failed("guest: no way back"));

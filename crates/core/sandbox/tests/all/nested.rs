@@ -1,10 +1,11 @@
-//! The sandbox's part in calls to other programs: limits and fuel.
+//! Tests limits and fuel accounting for calls between programs.
 
 use crate::common::{FUEL, Memory, apply, fails, halts, image, query, run};
 use althing_protocol::{Error, Kind, limits};
 use althing_sandbox::{Call, Halt, HostError, Image};
 
-/// Calls with a program, a method and args of these lengths, all made of the arguments.
+/// Builds a guest that calls `import`, using prefixes of its arguments with the given lengths as program, method and
+/// args.
 fn calling(import: &str, program: usize, method: usize, args: usize) -> Image {
     let body = format!(
         "(call ${import} (local.get $args) (i32.const {program}) (local.get $args)
@@ -62,7 +63,7 @@ fn the_caller_pays_for_the_callee() {
     let (_, all) = cost(offered, apply(b"x"));
     assert_eq!(all.output.unwrap_err().kind, Kind::Exhausted);
     assert_eq!(all.fuel_used, FUEL);
-    // Failing costs the same.
+    // A failed callee is charged for too.
     let failed = image.call(with(Err(Error::denied("no")), 7_000_000), apply(b"x")).1.unwrap();
     assert!(failed.fuel_used > 7_100_000, "{}", failed.fuel_used);
     // The output is copied into the guest.
@@ -92,9 +93,9 @@ fn size_errors_name_the_argument() {
     }
 }
 
-/// The longest lists and texts that a guest can point at, in a loop: the guest pays, and the host copies nothing.
+/// The guest passes maximum-size lists and strings in a loop. It is charged, and the host does not copy them.
 #[test]
-fn huge_texts_and_lists_in_a_loop() {
+fn passing_huge_arguments_in_a_loop_fails_the_call() {
     for args in ["(i32.const 0x4000000) (i32.const 1)", "(i32.const 1) (i32.const 0x4000000)"] {
         let body = format!(
             "(drop (memory.grow (i32.const 1040)))
@@ -113,7 +114,7 @@ fn huge_texts_and_lists_in_a_loop() {
 
 /// Out-of-bounds pointers in every argument that takes one.
 #[test]
-fn pointers_out_of_range() {
+fn out_of_bounds_pointers_fail_the_call() {
     let bad = "(i32.const 0x7ffffff0) (i32.const 64)";
     let good = "(i32.const 0) (i32.const 1)";
     let ret = "(global.get $ret)";

@@ -60,7 +60,7 @@ fn run(engine: &Engine, wasm: &[u8], call: Call<'_>) -> Finished {
 }
 
 #[test]
-fn a_call_between_components_is_the_same_everywhere() {
+fn cross_component_calls_are_deterministic() {
     let wasm = nested(ECHO);
     let args = vec![7; 10_000];
     let native = run(engine(), &wasm, apply(&args));
@@ -70,7 +70,7 @@ fn a_call_between_components_is_the_same_everywhere() {
     for options in [on_demand, portable] {
         assert_eq!(run(&Engine::new(&options).unwrap(), &wasm, apply(&args)), native);
     }
-    // The copy from memory to memory is paid for.
+    // Copying between the components' memories is charged.
     let little = run(engine(), &wasm, apply(b""));
     assert!(native.fuel_used - little.fuel_used >= 2 * 10_000, "{native:?} {little:?}");
 }
@@ -194,7 +194,7 @@ fn every_instantiation_counts_towards_the_limits() {
 }
 
 #[test]
-fn a_module_has_one_memory() {
+fn module_with_multiple_memories_is_rejected() {
     for module in [
         "(memory 1) (memory 1)",
         "(import \"a\" \"b\" (memory 1)) (memory 1)",

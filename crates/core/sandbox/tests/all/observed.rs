@@ -3,7 +3,7 @@
 use crate::common::{Memory, apply, image, on_stack};
 
 #[test]
-fn every_host_call_in_order_with_its_price() {
+fn trace_lists_host_calls_in_order_with_their_cost() {
     let body = "(call $put (local.get $args) (i32.const 1) (local.get $args) (local.get $len)
                   (global.get $ret))
                 (call $get (local.get $args) (i32.const 1) (global.get $ret))
@@ -44,9 +44,9 @@ fn every_host_call_in_order_with_its_price() {
     );
 }
 
-/// The price of every host function, on record: changing a price changes outcomes.
+/// Pins every host function's fuel cost, because changing one changes outcomes.
 #[test]
-fn prices() {
+fn host_call_costs_are_stable() {
     // The argument is `k`; addresses up from 0 hold zeroes.
     let one = "(local.get $args) (i32.const 1)";
     let ret = "(global.get $ret)";
@@ -82,7 +82,7 @@ fn prices() {
             "crypto.verify-signature",
             400_000 + 32 + 64 + 12,
         ),
-        // The test's host says that the callee cost 1,000, and gives its arguments back.
+        // The test host reports a callee cost of 1,000 and echoes the arguments.
         (
             format!("(call $call {one} {one} {one} {ret})"),
             "programs.call",
@@ -104,9 +104,9 @@ fn prices() {
     }
 }
 
-/// A scanned pair costs more than its bytes, and so does a key deleted by prefix.
+/// Scans and prefix deletions charge per key as well as per byte.
 #[test]
-fn prices_with_existing_keys() {
+fn host_call_costs_include_existing_keys() {
     let all = "(i32.const 0) (i32.const 0)";
     let scan = format!(
         "(call $scan {all} (i32.const 0) {all} (i32.const 0) {all} (i32.const 0) (i32.const 9)

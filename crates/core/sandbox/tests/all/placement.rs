@@ -21,7 +21,7 @@ fn label(name: &str, value: &str) -> Label {
     Label { name: name.into(), value: value.into() }
 }
 
-/// Seven nodes, and one of them is absent.
+/// Builds placement input with seven nodes, one of them absent.
 fn facts(path: &str, size: u64) -> Facts {
     let labels = || vec![label("room", "cellar"), label("disk", "ssd")];
     let node = |id| Node { id, labels: labels(), free_bytes: 1 << 40, is_absent: id == 3 };
@@ -36,7 +36,7 @@ fn decide(image: &Image, facts: &Facts) -> Result<Decision, Error> {
 }
 
 #[test]
-fn a_decision_follows_from_the_facts_alone() {
+fn decision_depends_only_on_its_input() {
     let image = load(engine(), &placer());
     assert_eq!((image.kind(), image.semantics_min()), (Kind::Placement, 2));
     let small = Decision {
@@ -78,7 +78,7 @@ fn each_fault_of_the_program_is_an_error() {
 }
 
 #[test]
-fn a_decision_is_bounded() {
+fn decision_size_is_limited() {
     let image = load(engine(), &placer());
     let with = |args| decide(&image, &Facts { args, ..facts("/a", 1) });
     assert!(with(vec![label("a", "b"); LABELS_MAX]).is_ok());
@@ -117,7 +117,7 @@ fn imports_that_could_affect_a_decision_are_rejected() {
 }
 
 #[test]
-fn semantics_1_does_not_know_the_world() {
+fn semantics_1_rejects_placement_programs() {
     assert_eq!(
         inspect_under(1, &placer()).unwrap_err().message,
         "component: has no export `apply`; a contract exports `apply: func(method: string, args: \
@@ -125,9 +125,9 @@ fn semantics_1_does_not_know_the_world() {
     );
 }
 
-/// The compiler for Rust must make a component of exactly this world, within its limits.
+/// The Rust toolchain must produce a component that matches the placement world and fits its limits.
 #[test]
-fn the_shipped_program_decides() {
+fn bundled_placement_program_returns_a_decision() {
     let component = althing_testing::component("guests/placement");
     let facts = Facts { args: Vec::new(), ..facts("/a", 10) };
     assert_eq!(decide(&load(engine(), &component), &facts).unwrap().scheme, Scheme::Replicate(3));

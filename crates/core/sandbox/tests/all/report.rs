@@ -4,7 +4,7 @@ use crate::common::{component, module};
 use althing_sandbox::{Kind, inspect, report};
 
 #[test]
-fn an_image_that_is_accepted_is_described() {
+fn report_describes_a_valid_image() {
     let bytes = component(&module("", "unreachable"));
     let report = report(&bytes);
     assert_eq!(report.refusals, Vec::<String>::new());

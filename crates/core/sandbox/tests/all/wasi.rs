@@ -26,7 +26,7 @@ fn finds(bytes: usize, body: &str) -> Vec<u8> {
 
 /// The lines that a guest writes, in the order they reach the log.
 fn logs(body: &str) -> (Vec<(Level, String)>, Finished) {
-    // The text of the tests, at 2,048.
+    // Place the test string at address 2,048.
     let items = "(data (i32.const 2048) \"one\\ntwo\\n\\nthree\")
                  (global $handle (mut i32) (i32.const 0))
                  (func $out (param i32 i32)
@@ -43,7 +43,7 @@ fn u64_at(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(bytes[at..at + 8].try_into().unwrap())
 }
 
-/// The time of [`Memory`], in seconds.
+/// The [`Memory`] host's timestamp, in seconds.
 const NOW_S: u64 = 1_700_000_000;
 const RETURN: &str = "(call $ok (i32.const 1024) (i32.const 0))";
 
@@ -169,7 +169,7 @@ fn randomness_is_derived_from_the_seed() {
 }
 
 #[test]
-fn lines_go_to_the_log() {
+fn output_lines_are_logged() {
     let info = Level::Info;
     let warn = Level::Warn;
     let check = |body: &str, expected: &[(Level, &str)]| {
@@ -181,7 +181,7 @@ fn lines_go_to_the_log() {
     let whole = "(call $out (i32.const 2048) (i32.const 14))";
     let lines = [(info, "one"), (info, "two"), (info, ""), (info, "three")];
     check(&format!("{whole} {RETURN}"), &lines);
-    // A line may come in pieces, through any handle, with lines of the other stream between.
+    // A line may be written in pieces, through any handle, interleaved with the other stream.
     check(
         &format!(
             "(call $out (i32.const 2048) (i32.const 2)) (call $bad (i32.const 2052) (i32.const 4))
@@ -190,7 +190,7 @@ fn lines_go_to_the_log() {
         ),
         &[(warn, "two"), (info, "one"), (info, "tw"), (warn, "one")],
     );
-    // A trap loses nothing that was written.
+    // Output written before a trap is preserved.
     check(&format!("{whole} unreachable"), &lines);
     // Invalid UTF-8 is replaced. Zeroes are valid.
     check(
@@ -222,17 +222,17 @@ fn lines_over_the_log_limit_are_dropped() {
     let (lines, finished) = endless(6_000, 4);
     assert_eq!(lines.iter().map(|(_, line)| line.len()).collect::<Vec<_>>(), [5_999, 5_999, 3]);
     assert_eq!(finished.logs_dropped, 2);
-    // A line that is longer than the log is not kept while it grows.
+    // A line longer than the log limit is not buffered.
     let (lines, finished) = endless(60_000, 3);
     assert_eq!((lines.len(), finished.logs_dropped), (1, 3));
-    // Even lines without any text are bounded.
+    // Empty lines count towards the limit too.
     let (lines, finished) = endless(1, 20_000);
     assert_eq!(lines.len(), GUEST_LOG_BYTES_MAX);
     assert_eq!(finished.logs_dropped as usize, 20_001 - GUEST_LOG_BYTES_MAX);
 }
 
 #[test]
-fn a_full_log_changes_nothing_for_the_guest() {
+fn full_log_is_not_observable_by_the_guest() {
     let write = "(call $out (i32.const 65536) (i32.const 20000))
                  (i32.store8 (i32.const 1024) (i32.load8_u (i32.const 64)))
                  (call $check (call $stdout) (i32.const 72))
@@ -314,7 +314,7 @@ fn an_infallible_stub_stops_the_call_as_unsupported() {
 }
 
 #[test]
-fn exits_are_failures() {
+fn calling_exit_fails_the_call() {
     let why = "; return from the exported function instead, with an error if it failed";
     for (body, how) in [
         ("(call $exit (i32.const 0))", "as if it had succeeded"),
@@ -344,7 +344,7 @@ fn all_preview_2_versions_are_accepted() {
 }
 
 #[test]
-fn other_versions_are_refused() {
+fn unsupported_wasi_versions_are_rejected() {
     for version in ["0.3.0", "0.2.0-rc-2023-12-05", "1.0.0"] {
         let error = inspect(&guest_of(version, "", RETURN)).unwrap_err();
         assert!(error.message.contains(&format!("@{version}`, which is not offered")), "{error}");
@@ -353,7 +353,7 @@ fn other_versions_are_refused() {
 }
 
 #[test]
-fn other_packages_are_refused() {
+fn unsupported_wasi_packages_are_rejected() {
     for name in ["wasi:nn/tensor@0.2.0", "wasi:keyvalue/store@0.2.0", "wasi:cli@0.2.0"] {
         let text = format!("(component (import \"{name}\" (instance)))");
         // The last name is not a valid interface name, so its component is invalid.

@@ -4,7 +4,7 @@ use crate::common::{FUEL, apply, engine, fails, load, query, wasi::guest};
 use althing_protocol::{Hash, Kind};
 use althing_sandbox::{Call, LoadError};
 
-/// The call fails as `text` says, and costs all of its fuel.
+/// Asserts that the call fails with `text` and is charged all its fuel.
 fn faults(body: &str, kind: Kind, text: &str) {
     let image = load(engine(), &guest("", body));
     for call in [apply(b""), query(b"")] {
@@ -19,13 +19,13 @@ const ABI: &str = "broke the canonical ABI: it passed or returned a value that i
 const FUEL_TEXT: &str = "used all its fuel; do less in one call, or raise fuel_max in its manifest";
 
 #[test]
-fn polls_nothing() {
+fn polling_an_empty_list_fails_the_call() {
     let body = "(call $poll (i32.const 0) (i32.const 0) (i32.const 64)) unreachable";
     faults(body, Kind::GuestFailed, "polled an empty list, which would never be ready");
 }
 
 #[test]
-fn polls_too_much() {
+fn polling_an_oversized_or_invalid_list_fails_the_call() {
     let body = "(local $p i32) (local $n i32)
                 (local.set $p (call $after (i64.const 1)))
                 (loop $l
@@ -46,7 +46,7 @@ fn polls_too_much() {
 }
 
 #[test]
-fn uses_a_dropped_handle() {
+fn using_an_invalid_handle_fails_the_call() {
     for body in [
         "(call $drop_pollable (local.get $p)) (call $block (local.get $p))",
         "(call $drop_pollable (local.get $p)) (call $drop_pollable (local.get $p))",
@@ -67,7 +67,7 @@ fn uses_a_dropped_handle() {
 }
 
 #[test]
-fn drops_in_any_order() {
+fn handles_can_be_dropped_in_any_order() {
     let body = "(local $out i32) (local $ready i32) (local $again i32)
                 (local.set $out (call $stdout))
                 (local.set $ready (call $out_ready (local.get $out)))
@@ -83,7 +83,7 @@ fn drops_in_any_order() {
 }
 
 #[test]
-fn leaks_handles() {
+fn leaking_handles_hits_the_handle_limit() {
     let text = "has more than 1024 pollables; drop some";
     let body = "(loop $l (drop (call $after (i64.const 1))) (br $l)) unreachable";
     faults(body, Kind::GuestFailed, text);
@@ -94,7 +94,7 @@ fn leaks_handles() {
 }
 
 #[test]
-fn waits_for_ever() {
+fn endless_waiting_hits_the_fuel_or_handle_limit() {
     for body in [
         "(loop $l (drop (call $mono)) (br $l))",
         "(loop $l (call $wall (i32.const 64)) (br $l))",
@@ -118,7 +118,7 @@ fn waits_for_ever() {
 }
 
 #[test]
-fn requests_too_many_random_bytes() {
+fn oversized_random_request_fails_the_call() {
     for (call, kind, text) in [
         ("(call $random (i64.const -1) (i32.const 64))", Kind::Exhausted, FUEL_TEXT),
         ("(call $insecure (i64.const 0x100000000) (i32.const 64))", Kind::Exhausted, FUEL_TEXT),
@@ -137,12 +137,12 @@ fn requests_too_many_random_bytes() {
 }
 
 #[test]
-fn writes_from_out_of_bounds_memory() {
+fn out_of_bounds_write_fails_the_call() {
     for body in [
         "(call $write (call $stdout) (i32.const 0) (i32.const -1) (i32.const 64)) unreachable",
         "(call $write2 (call $stderr) (i32.const 0) (i32.const 0x7fffffff) (i32.const 64)) unreachable",
         "(call $write (call $stdout) (i32.const -4) (i32.const 8) (i32.const 64)) unreachable",
-        // The result would lie outside of its memory.
+        // The result pointer is out of bounds.
         "(call $write (call $stdout) (i32.const 0) (i32.const 1) (i32.const -4)) unreachable",
         "(call $append (call $fields) (i32.const 0) (i32.const -1) (i32.const 0) (i32.const 0)
            (i32.const 64)) unreachable",
@@ -160,7 +160,7 @@ fn writes_from_out_of_bounds_memory() {
 }
 
 #[test]
-fn writes_millions_of_newlines() {
+fn endless_newlines_run_out_of_fuel() {
     let body = "(memory.fill (i32.const 0) (i32.const 10) (i32.const 0x30000))
                 (local.set $out (call $stdout))
                 (loop $l
@@ -191,7 +191,7 @@ fn fuel_is_charged_up_front() {
 }
 
 #[test]
-fn calls_wasi_during_instantiation() {
+fn wasi_call_during_instantiation_rejects_the_image() {
     for (start, why) in [
         ("(drop (call $mono))", "called the import monotonic-clock.now while it was instantiated"),
         ("(drop (call $random64))", "called the import random.get-random-u64 while"),
@@ -205,7 +205,7 @@ fn calls_wasi_during_instantiation() {
 }
 
 #[test]
-fn imports_with_the_wrong_type() {
+fn mistyped_wasi_import_is_rejected() {
     let wasm = wat::parse_str(
         r#"(component
              (import "wasi:clocks/monotonic-clock@0.2.0" (instance $clock (export "now" (func (result u32)))))

@@ -1,17 +1,17 @@
-//! Actors in text form.
+//! Builds test actors from WAT.
 
 use super::{FUEL, MEMORY, component_of, engine, load, on_stack};
 use althing_protocol::Error;
 use althing_sandbox::{ActorLimits, Halt, Image, Next, Turn};
 
-/// The actor of all tests.
+/// The actor id used by all tests.
 pub const ID: &str = "bank/alice";
 
 pub const LIMITS: ActorLimits =
     ActorLimits { fuel: FUEL, memory_bytes_max: MEMORY, deadline: None };
 
-/// The body of each export. `$msg` and `$msg_len`, `$state` and `$state_len`, `$from` and `$from_len` are the
-/// parameters. `'text'` stands for the address and the length of a text.
+/// WAT bodies for each actor export. The parameters are `$msg`, `$state` and `$from`, each with a matching `_len`.
+/// `'text'` expands to a string's address and length.
 #[derive(Clone, Copy)]
 pub struct Guest<'a> {
     pub items: &'a str,
@@ -23,7 +23,7 @@ pub struct Guest<'a> {
     pub describe: Option<&'a str>,
 }
 
-/// The default actor begins with `{}`, and takes every message as its state.
+/// The default actor starts with state `{}` and replaces it with each message.
 impl Default for Guest<'_> {
     fn default() -> Self {
         Self {
@@ -39,7 +39,7 @@ impl Default for Guest<'_> {
 }
 
 impl Guest<'_> {
-    /// The core module. Addresses below 1,024 are its own.
+    /// Returns the core module's WAT. Addresses below 1,024 are reserved for its helpers.
     pub fn module(&self) -> String {
         let optional = |body: Option<&str>, name: &str, params: &str| match body {
             Some(body) => format!(r#"(func (export "{name}") {params} (result i32) {body})"#),
@@ -134,7 +134,7 @@ pub fn run(work: impl FnOnce() -> Result<Turn, Halt> + Send) -> Turn {
     on_stack(work).unwrap()
 }
 
-/// The next state.
+/// Returns a successful turn's new state.
 pub fn next(turn: Turn) -> String {
     let Next { state, .. } = turn.result.unwrap();
     String::from_utf8(state).unwrap()

@@ -1,7 +1,7 @@
-//! Guests in text form, and a host in memory.
+//! Test helpers: WAT guest builders and an in-memory host.
 
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
-// Tests may use threads; the machine, whose tests share this, may not.
+// The machine crate forbids threads, but its tests include this file and may use them.
 #![allow(clippy::disallowed_types)]
 
 pub mod actor;
@@ -14,9 +14,9 @@ use althing_sandbox::{
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc, sync::OnceLock};
 
-/// Fuel of a call, unless a test says otherwise.
+/// Default fuel limit for test calls.
 pub const FUEL: u64 = 50_000_000;
-/// Memory of a call, unless a test says otherwise.
+/// Default memory limit for test calls.
 pub const MEMORY: u64 = 16 << 20;
 
 /// A host whose keyspace is a map.
@@ -33,7 +33,7 @@ pub struct Memory {
     pub nested_depth: u32,
     /// The result of the innermost nested call.
     pub nested_result: Option<Result<Finished, Halt>>,
-    /// Calls of other programs, and the fuel they might use.
+    /// Recorded calls to other programs, each with its fuel limit.
     pub called: Vec<(Vec<u8>, u64)>,
     /// The result and fuel of a call of another program. If `None`, the call echoes its request.
     pub callee: Option<(Result<Vec<u8>, Error>, u64)>,
@@ -201,10 +201,10 @@ pub fn wrapped(world: &str, mut wasm: Vec<u8>) -> Option<Vec<u8>> {
     encoder.validate(true).encode().inspect_err(|error| eprintln!("{error:#}")).ok()
 }
 
-/// A module that does `body` in `apply` and `query` alike, and has `items` besides.
+/// Builds a WAT module that contains `items` and runs `body` for both `apply` and `query`.
 ///
-/// `$args` and `$len` are its arguments. It returns `(call $ok ptr len)` or `(call $err ptr len)`. Addresses below
-/// 1,024 are its own, `$ret` takes the results of imports.
+/// `body` gets its arguments in `$args` and `$len`, and returns `(call $ok ptr len)` or `(call $err ptr len)`.
+/// Addresses below 1,024 are reserved, and `$ret` receives import results.
 pub fn module(items: &str, body: &str) -> String {
     format!(
         r#"(module
@@ -327,13 +327,13 @@ pub fn fails(image: &Image, call: Call<'_>) -> (Error, u64) {
     (finished.output.unwrap_err(), finished.fuel_used)
 }
 
-/// Calls with a host that fails as `failure` says.
+/// Calls `image` with a host that returns `failure`.
 pub fn halts(image: &Image, call: Call<'_>, failure: HostError) -> Result<Finished, Halt> {
     let host = Memory { failure: Some(failure), ..Memory::default() };
     image.call(host, call).1
 }
 
-/// A folder of `wit/`. Crates at several depths include this file.
+/// Finds `wit/<folder>` by searching upwards, because crates at different depths include this file.
 fn wit(folder: &str) -> std::path::PathBuf {
     let mut above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     above.find(|dir| dir.join("wit").is_dir()).unwrap().join("wit").join(folder)

@@ -1,4 +1,4 @@
-//! Guests that import WASI: as much of each interface of preview 2 as the tests call.
+//! Builds test guests that import the subset of WASI preview 2 used by the tests.
 
 use super::{actor::Guest, module};
 
@@ -235,12 +235,12 @@ const IMPORTS: &[(&str, &str, &str, &str)] = &[
     ("http/outgoing-handler", "handle", "$handle", "(param i32 i32 i32 i32)"),
 ];
 
-/// A guest that imports all of [`IMPORTS`], has `items`, and does `body` when it is called.
+/// Builds a guest that imports all of [`IMPORTS`], contains `items` and runs `body`.
 pub fn guest(items: &str, body: &str) -> Vec<u8> {
     guest_of(VERSION, items, body)
 }
 
-/// As [`guest`], with the interfaces of another version.
+/// Like [`guest`], but for the given WASI version.
 pub fn guest_of(version: &str, items: &str, body: &str) -> Vec<u8> {
     wrapped(version, "contract", &module(items, body))
 }

@@ -1,16 +1,16 @@
-//! How far the log is applied.
+//! The last applied log position.
 
 use althing_protocol::{CheckpointValues, Hash, limits, realm_id};
 use std::sync::Arc;
 
-/// The last applied position, and the two chains at it; durable together with its writes.
+/// The last applied log position and its chain hashes, persisted atomically with the writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
     /// Index of the entry in the log; 0 before the first.
     pub index: u64,
     /// Term of the entry.
     pub term: u64,
-    /// The Raft id of the leader that proposed it.
+    /// Raft id of the leader that proposed the entry.
     pub node: u64,
     /// The realm's clock at the entry, in microseconds since the epoch.
     pub timestamp_us: u64,
@@ -81,7 +81,7 @@ impl Applied {
         Some(Self { index, term, node, timestamp_us, entry_chain, result_chain, membership })
     }
 
-    /// The most bytes an encoded position takes.
+    /// Maximum size of an encoded position.
     pub(crate) const ENCODED_BYTES_MAX: usize = FIXED_BYTES + MEMBERSHIP_BYTES_MAX;
 }
 

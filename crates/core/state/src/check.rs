@@ -19,11 +19,11 @@ pub struct Report {
     pub applied: Applied,
     /// The state hash, recomputed from every pair.
     pub state_hash: Hash,
-    /// Pairs in the state.
+    /// Number of key-value pairs in the state.
     pub pairs: u64,
-    /// Results kept.
+    /// Number of stored results.
     pub results: u64,
-    /// Checkpoints kept.
+    /// Number of stored checkpoints.
     pub checkpoints: u64,
 }
 

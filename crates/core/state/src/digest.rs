@@ -108,7 +108,7 @@ mod tests {
 
     /// Nodes compare these digests, so the values must never change.
     #[test]
-    fn golden() {
+    fn digests_match_golden_values() {
         let mut sum = StateSum::empty();
         assert_eq!(sum.hash().to_string(), EMPTY);
         sum.add(&Key::new("sys", b"key"), b"value");
@@ -123,7 +123,7 @@ mod tests {
     const WRITTEN: &str = "70ca41072a837c038df88659b501405c6c1991ef1767a4d25965208c709b26ef";
 
     #[test]
-    fn order_and_history_do_not_matter() {
+    fn state_hash_is_independent_of_write_order_and_history() {
         let a = Key::new("x", b"a");
         let b = Key::new("y", b"b");
         let mut one = StateSum::empty();

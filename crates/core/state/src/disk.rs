@@ -18,7 +18,7 @@ use std::{
 
 /// Maximum number of keys that [`Disk::get_often`] caches.
 const REMEMBERED_KEYS_MAX: usize = 256;
-/// A longer value is read again each time.
+/// Maximum size of a cached value.
 const REMEMBERED_VALUE_BYTES_MAX: usize = 16 << 10;
 
 type StateTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
@@ -28,7 +28,7 @@ struct Tables {
     results: ByIndex,
     notes: Option<ByIndex>,
     dropped: Option<ByIndex>,
-    /// Never stale, because the tables of one transaction never change.
+    /// Read cache. Never stale, because a read transaction's tables are immutable.
     remembered: RwLock<BTreeMap<Key, Option<Value>>>,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Disk {
     pub(crate) genesis: Arc<[u8]>,
     pub(crate) applied: Arc<Applied>,
     pub(crate) sum: StateSum,
-    /// None once expired. Declared before the database: the transaction ends before it closes.
+    /// `None` once expired. Declared before the database so that the transaction is dropped first.
     tables: ArcSwapOption<Tables>,
     _db: Arc<Engine>,
 }
@@ -136,7 +136,7 @@ impl Disk {
         })
     }
 
-    /// The chains of the last entry with a result up to `index`.
+    /// Returns the chain hashes of the last entry at or before `index` that has a result.
     pub(crate) fn fingerprint(&self, index: u64) -> Result<Option<Fingerprint>> {
         self.read(|tables| {
             let Some((at, row)) = tables.results.range(..=index)?.next_back().transpose()? else {
@@ -164,7 +164,7 @@ impl Disk {
     }
 }
 
-/// Pairs on disk in the order of a span. It keeps the transaction alive.
+/// Iterator over a span's on-disk pairs. Keeps the transaction alive.
 pub(crate) struct Rows {
     range: redb::Range<'static, &'static [u8], &'static [u8]>,
     order: Order,

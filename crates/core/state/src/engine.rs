@@ -1,4 +1,4 @@
-//! The open database, and the one place where it closes.
+//! A database wrapper that closes safely on drop.
 
 use crate::error::guarded;
 use redb::Database;

@@ -1,4 +1,4 @@
-//! Errors of a node's own state.
+//! Errors from the node's local state store.
 
 use std::{
     io,
@@ -16,7 +16,7 @@ pub enum StateError {
     /// There is no store.
     #[error("state {0}: is missing; run `althing repair`, or `althing restore` with a backup")]
     Missing(PathBuf),
-    /// Another process, or a view of this one, holds the file.
+    /// The file is locked by another process, or by a view still open in this one.
     #[error("state: the file is in use; stop the other process that has it open")]
     Locked,
     /// The file is not an Althing store.
@@ -25,7 +25,7 @@ pub enum StateError {
          another member by `althing repair --from KEY@HOST:PORT`"
     )]
     NotOurs(String),
-    /// A newer program wrote the file.
+    /// The file was written by a newer release.
     #[error("state: format version {found}, this program reads up to {known}; use a newer program")]
     NewerFormat {
         /// Version in the file.
@@ -42,7 +42,7 @@ pub enum StateError {
     /// The store closed this view because it was held too long.
     #[error("state: this view (generation {0}) was held too long and is closed; take a new one")]
     ViewExpired(u64),
-    /// A key or value to store breaks a limit.
+    /// A key or value exceeds a limit.
     #[error("state: {0}")]
     Invalid(althing_protocol::Error),
     /// A file system operation failed.

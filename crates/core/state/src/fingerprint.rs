@@ -1,4 +1,4 @@
-//! The chains after an entry, kept beside its result.
+//! The chain hashes stored with each entry's result.
 
 use crate::{Applied, Result, StateError};
 use althing_protocol::Hash;
@@ -7,9 +7,9 @@ use althing_protocol::Hash;
 /// their fingerprints differ, all later ones differ too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fingerprint {
-    /// Chain over entries.
+    /// Entry chain hash.
     pub entry_chain: Hash,
-    /// Chain over results.
+    /// Result chain hash.
     pub result_chain: Hash,
 }
 
@@ -17,7 +17,7 @@ pub struct Fingerprint {
 const BYTES: usize = 2 * 32;
 
 impl Fingerprint {
-    /// A row of the table `results`: the chains, then the encoded result.
+    /// Encodes a `results` row: the chain hashes followed by the result.
     pub(crate) fn before(applied: &Applied, result: &[u8]) -> Vec<u8> {
         [&applied.entry_chain.0, &applied.result_chain.0, result].concat()
     }

@@ -1,4 +1,4 @@
-//! Making the frozen part of the state durable.
+//! Flushes frozen writes to disk.
 
 use crate::{
     Applied, Result,
@@ -20,11 +20,11 @@ use std::sync::{Arc, atomic::Ordering};
 /// There is no time limit here. The realm itself freezes the tip after a few seconds without a flush.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FlushPolicy {
-    /// Keys written.
+    /// Maximum number of unflushed keys.
     pub entries_max: usize,
-    /// Keys, values and results, in bytes.
+    /// Maximum size of unflushed keys, values and results, in bytes.
     pub bytes_max: usize,
-    /// Instructions that a crash would have to run again.
+    /// Maximum number of instructions to replay after a crash.
     pub instructions_max: u64,
 }
 
@@ -66,7 +66,7 @@ pub struct Flushed {
     pub applied: Applied,
     /// The state hash at that position.
     pub state_hash: Hash,
-    /// Keys written or deleted.
+    /// Number of keys written or deleted.
     pub writes: usize,
 }
 
@@ -88,7 +88,7 @@ impl Flusher {
     /// Writes the frozen part, if there is one, as one sorted transaction, and publishes a view
     /// that reads it from disk. When this returns, it is durable.
     ///
-    /// The first call after the tip's next publication frees the memory of a flushed part. So a realm that falls idle
+    /// Flushed writes are freed by the first call after the tip next publishes. A realm that becomes idle therefore
     /// publishes and flushes once more.
     ///
     /// # Errors
@@ -161,7 +161,7 @@ impl Store {
     /// When the disk fails.
     ///
     /// # Panics
-    /// While the store has a tip, or the flusher has work.
+    /// Panics if a tip exists or a flush is pending.
     pub fn amend(&self, writes: Writes) -> Result<Hash> {
         let mut tip = self.tip();
         tip.merge(writes);
@@ -169,7 +169,7 @@ impl Store {
     }
 }
 
-/// Writes pairs in key order, and updates the sum for each change.
+/// Writes pairs in key order, incrementally updating the state hash sum.
 pub(crate) fn write_state(
     txn: &WriteTransaction,
     writes: &Layer,

@@ -1,19 +1,18 @@
 //! Key ranges in which a scope has found only deleted keys.
 //!
-//! A scan steps over every deleted key that is still in memory. That takes time, but the caller is charged no more than
-//! for a scan that finds a key at once. So a scope remembers the long ranges that it stepped over, and later scans jump
-//! over them. The ranges are valid only for that scope. Its view never changes, and each of its own writes splits the
-//! range around the key.
+//! A scan must skip every in-memory tombstone, which takes time but is not charged. A scope therefore caches long
+//! tombstone ranges so that later scans can jump over them. The cache is valid only for that scope: its view is
+//! immutable, and each of its writes splits the range containing the key.
 
 use crate::Order;
 use std::{collections::BTreeMap, ops::Bound};
 
-/// The shortest run of deleted keys that is remembered.
+/// Minimum number of consecutive tombstones worth caching.
 pub(crate) const STEPS_MIN: usize = 16;
-/// The most ranges remembered. At this limit all are forgotten.
+/// Maximum number of cached ranges. The cache is cleared when full.
 const GAPS_MAX: usize = 4_096;
 
-/// Disjoint ranges of stored keys without a live key, from an inclusive start to an exclusive end.
+/// Disjoint half-open key ranges known to contain no live keys.
 #[derive(Debug, Default)]
 pub(crate) struct Gaps(BTreeMap<Vec<u8>, Vec<u8>>);
 

@@ -6,8 +6,7 @@ use std::{borrow::Borrow, fmt};
 /// The longest name of a keyspace, in bytes. A name is a program's id with an optional suffix.
 pub const KEYSPACE_BYTES_MAX: usize = 128;
 
-/// Keys up to this length need no allocation. That covers most keys, including those of sessions and their decided
-/// instructions, which every entry writes.
+/// Keys up to this length are stored inline. This covers most keys, including the session keys that every entry writes.
 const INLINE_BYTES: usize = 56;
 
 /// `keyspace ‖ 0 ‖ key`, ordered bytewise.
@@ -18,7 +17,7 @@ const INLINE_BYTES: usize = 56;
 pub struct Key(SmallVec<[u8; INLINE_BYTES]>);
 
 impl Key {
-    /// The key `key` of `keyspace`. Its length is checked where it is written.
+    /// Creates a key in `keyspace`. Its length is only checked on write.
     ///
     /// # Panics
     /// When `keyspace` is empty, has a zero byte or is longer than [`KEYSPACE_BYTES_MAX`]: names
@@ -40,7 +39,7 @@ impl Key {
         Self(SmallVec::from_buf_and_len(bytes, length))
     }
 
-    /// A key as stored, if it is well formed.
+    /// Parses a stored key, returning `None` if it is malformed.
     pub(crate) fn from_stored(bytes: &[u8]) -> Option<Self> {
         let end = bytes.iter().take(KEYSPACE_BYTES_MAX + 1).position(|b| *b == 0)?;
         let named = end > 0 && std::str::from_utf8(&bytes[..end]).is_ok();
@@ -74,7 +73,7 @@ impl Key {
     }
 }
 
-/// The first bytes of a key, escaped. A whole key can be too long for a message.
+/// Escapes and truncates a key for use in messages.
 pub(crate) fn shown(bytes: &[u8]) -> String {
     match bytes.split_at_checked(64) {
         Some((start, rest)) if !rest.is_empty() => format!("\"{}...\"", start.escape_ascii()),
@@ -82,7 +81,8 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
     }
 }
 
-/// `SmallVec` clones byte by byte, and a write after a publication clones every key on a path of the map.
+/// Implemented manually for speed: `SmallVec` clones byte by byte, and the first write after publishing clones every
+/// key along a path in the map.
 impl Clone for Key {
     #[inline]
     fn clone(&self) -> Self {
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_on_both_sides_of_the_inline_size_keep_their_bytes() {
+    fn inline_and_heap_keys_preserve_their_bytes() {
         for length in 0..2 * INLINE_BYTES {
             let key = Key::new("k", &vec![7; length]);
             assert_eq!(key.as_bytes(), [b"k\0".to_vec(), vec![7; length]].concat());

@@ -10,16 +10,15 @@
 //!   redb         state, results, checkpoints, meta; position and state hash in the same commit
 //! ```
 //!
-//! The state on disk is a cache of the log. A crash loses unflushed changes, and the log's entries after
-//! [`Applied::index`] are run again. Nothing here reads a clock, draws a random number, spawns a thread or knows an
-//! async runtime.
+//! The on-disk state is a cache of the log. A crash loses unflushed changes, and entries after [`Applied::index`] are
+//! replayed. This crate does not use clocks, randomness, threads or an async runtime.
 //!
 //! Keys live in *keyspaces*, one or more per program. Every pair in a keyspace is replicated and hashed. Node-local
 //! data is stored in other tables (see [`tables`]).
 //!
-//! # Reads that fail
-//! A [`StateError`] is a defect of this node's disk or memory. It stops the realm. It is never an outcome, since other
-//! nodes do not share it. A caller's mistake is an [`althing_protocol::Error`], and comes only from [`Scope`]'s writes.
+//! # Read errors
+//! A [`StateError`] indicates a local disk or memory fault and stops the realm. It is never an outcome, since other
+//! nodes are unaffected. Caller errors are reported as [`althing_protocol::Error`], and only by [`Scope`]'s writes.
 
 #[cfg(target_endian = "big")]
 compile_error!("the state hash reads lattice elements as little-endian integers");

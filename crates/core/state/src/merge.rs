@@ -1,4 +1,4 @@
-//! An ordered walk over layers of writes and the table on disk, the newest winning.
+//! An ordered merge iterator over the in-memory layers and the on-disk table. Newer layers take precedence.
 
 use crate::{Key, Order, Result, Value, disk::Rows, range::Span};
 use imbl::OrdMap;
@@ -18,7 +18,7 @@ struct Memory<'a> {
 /// memory yields `None`, even if it is still on disk.
 pub(crate) struct Merge<'a> {
     order: Order,
-    /// Newest first.
+    /// In-memory layers, newest first.
     memory: Vec<Memory<'a>>,
     disk_head: Option<(Key, Value)>,
     disk: Rows,

@@ -1,11 +1,11 @@
-//! Keeps the system's cache from hiding a failed flush.
+//! Prevents the OS page cache from masking a failed flush.
 //!
 //! After a failed flush, Linux marks the pages as clean, and would keep serving bytes that the disk lacks.
 
 use rustix::fs::{Advice, fadvise};
 use std::{fs::File, io, os::unix::fs::FileExt, path::Path};
 
-/// A file of redb begins with this, and then a byte of flags.
+/// Magic bytes at the start of a redb file, followed by a flags byte.
 const MAGIC: [u8; 9] = *b"redb\x1a\n\xa9\r\n";
 /// redb clears this flag when it closes, and only if all its flushes have succeeded.
 const RECOVERY_REQUIRED: u8 = 2;

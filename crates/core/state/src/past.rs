@@ -10,11 +10,11 @@ use crate::{
 pub struct Past {
     /// Index of the entry.
     pub index: u64,
-    /// Both chains after it.
+    /// Chain hashes after the entry.
     pub chains: Fingerprint,
-    /// Its encoded result.
+    /// The entry's encoded result.
     pub result: Vec<u8>,
-    /// The note beside the result.
+    /// The node-local note stored with the result, if any.
     pub note: Option<Vec<u8>>,
 }
 

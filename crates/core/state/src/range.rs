@@ -38,7 +38,7 @@ impl<'a> Range<'a> {
     pub(crate) fn within(&self, keyspace: &str) -> Option<Span> {
         let whole = |key: &[u8]| Key::new(keyspace, key).as_bytes().to_vec();
         let first = whole(self.prefix);
-        // Exists for every prefix: the zero byte after the keyspace can be incremented at least.
+        // A successor always exists, because at worst the zero separator after the keyspace is incremented.
         let beyond = successor(&first);
         let low = match self.start.map(whole) {
             Bound::Included(key) if key > first => Bound::Included(key),

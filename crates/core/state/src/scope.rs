@@ -6,8 +6,7 @@ use crate::{
 use althing_protocol::{Error, limits};
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 
-/// Limit on the bytes of old values that one scope sets aside. Deletions are small writes, so no other limit bounds
-/// them.
+/// Maximum total size of old values saved by one scope. Deletions are small writes, so no other limit bounds this.
 const ASIDE_BYTES_MAX: usize = 64 << 20;
 
 /// A view with an instruction's own writes over it. Reads see the writes first.
@@ -17,7 +16,7 @@ const ASIDE_BYTES_MAX: usize = 64 << 20;
 pub struct Scope {
     view: View,
     writes: Writes,
-    /// One map for each open savepoint, innermost last. It has the previous write of each key written since.
+    /// Undo log with one map per open savepoint, innermost last. Maps each written key to its previous write.
     undo: Vec<BTreeMap<Key, Option<Option<Value>>>>,
     /// The ranges of deleted keys that scans have found.
     gaps: RefCell<Gaps>,
@@ -26,7 +25,7 @@ pub struct Scope {
     aside: Vec<(Key, Value, usize)>,
 }
 
-/// A point to roll back to. Savepoints nest: the last one taken ends first.
+/// A point to roll back to. Savepoints nest and must be closed in reverse order.
 #[derive(Debug)]
 #[must_use = "a savepoint ends with `rollback` or `release`"]
 pub struct Savepoint {
@@ -39,9 +38,9 @@ pub struct Savepoint {
 pub struct Change {
     /// The key.
     pub key: Key,
-    /// Its value before, or none.
+    /// The old value, or `None` if the key did not exist.
     pub old: Option<Value>,
-    /// Its value after, or none.
+    /// The new value, or `None` if the key was deleted.
     pub new: Option<Value>,
 }
 
@@ -54,8 +53,8 @@ impl Scope {
         Self { view, writes: Writes::new(), undo, gaps: RefCell::default(), bytes_max, aside }
     }
 
-    /// Sets the limit of the writes to `bytes` above [`limits::SCOPE_WRITES_BYTES_MAX`]. This makes room for
-    /// bookkeeping that must be written even if the instruction's own writes have reached the limit.
+    /// Raises the write limit to `bytes` above [`limits::SCOPE_WRITES_BYTES_MAX`], for bookkeeping that must succeed
+    /// even if the instruction has reached the limit.
     pub fn allow_more(&mut self, bytes: usize) {
         self.bytes_max = limits::SCOPE_WRITES_BYTES_MAX + bytes;
     }
@@ -140,7 +139,8 @@ impl Scope {
         Ok(())
     }
 
-    /// Remembers the value that `key` is about to lose. No read sees it, no hash covers it, and a rollback forgets it.
+    /// Saves `key`'s old value before it is overwritten or deleted. The copy is invisible to reads, is not hashed, and
+    /// is discarded on rollback.
     pub fn set_aside(&mut self, key: &Key, old: Value) {
         let bytes = self.aside.last().map_or(0, |(.., bytes)| *bytes) + weight(key, Some(&old));
         if bytes <= ASIDE_BYTES_MAX {
@@ -235,7 +235,7 @@ impl Scope {
     }
 }
 
-/// Checks sizes of a pair, or of a key that is deleted.
+/// Checks the size limits for a key and, unless it is being deleted, its value.
 pub(crate) fn check_pair(key: &Key, value: Option<&[u8]>) -> Result<(), Error> {
     let bytes = key.key().len();
     if bytes > limits::KEY_BYTES_MAX {

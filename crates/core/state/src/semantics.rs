@@ -1,4 +1,4 @@
-//! The semantics version in force: the only pair that the store interprets.
+//! The active semantics version, the only key that the store itself interprets.
 //!
 //! It doubles as the format version of the state file and of snapshots, so a binary rejects a state that it cannot run.
 //! Every writer derives the format version from the pair, so the two cannot drift apart.

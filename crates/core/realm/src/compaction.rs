@@ -9,7 +9,7 @@ use althing_protocol::Result;
 use std::sync::Arc;
 
 /// Number of truncation points recorded while the log grows to its size limit.
-const NOTES: u64 = 8;
+const TRUNCATION_POINTS: u64 = 8;
 /// Log size limit when disk space is short, in bytes.
 const BYTES_KEEP_SHORT: u64 = 8 << 20;
 
@@ -54,8 +54,8 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         // The excess entries cannot be truncated until the state is flushed.
         core.flusher.request_flush();
     }
-    let newest_part = log.first_within(bytes_keep / NOTES)?;
-    let known = blocking_with(core, move |core| note_state(core, newest_part)).await?;
+    let newest_part = log.first_within(bytes_keep / TRUNCATION_POINTS)?;
+    let known = blocking_with(core, move |core| save_truncation_point(core, newest_part)).await?;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
     // Ignore failures: on a full disk, freeing space matters more than the history summary.
@@ -90,7 +90,7 @@ pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Resu
 
 /// Stores the durable state's chain hashes if none are stored from index `newest_part` onwards. Returns the possible
 /// truncation points.
-fn note_state(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
+fn save_truncation_point(core: &Core, newest_part: u64) -> Result<Vec<u64>> {
     let (durable, state_hash) = core.store.durable_values();
     let mut known = core.store.checkpoints().map_err(internal)?;
     let newest = known.last().copied().unwrap_or(0);
@@ -117,7 +117,7 @@ mod tests {
         let write_and_note = async || {
             put(&realm, "key", 3).await;
             flush(core).await;
-            note_state(core, u64::MAX).unwrap()
+            save_truncation_point(core, u64::MAX).unwrap()
         };
         let before = write_and_note().await;
         assert_eq!(before.len(), 1);

@@ -8,7 +8,7 @@ use althing_protocol::{Error, Result};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 
 /// An address reserved for documentation, which only matches the default route.
-const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
+const DEFAULT_ROUTE_PROBE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
 
 impl Realm {
     /// Starts listening for other nodes at `address`, unless this node already listens. Returns the address in use.
@@ -45,7 +45,7 @@ impl Cluster {
         let directory = self.links.directory();
         let others = directory.current().filter(|member| member.id != self.me);
         let others = others.filter_map(|member| member.address.parse::<SocketAddr>().ok());
-        let routed = others.filter(|to| to.is_ipv4() || takes_ipv6).chain([ANYWHERE]);
+        let routed = others.filter(|to| to.is_ipv4() || takes_ipv6).chain([DEFAULT_ROUTE_PROBE]);
         let of_interface = || {
             let all = if_addrs::get_if_addrs().ok()?;
             all.iter().map(if_addrs::Interface::ip).find(|ip| ip.is_ipv4() && !ip.is_loopback())

@@ -58,10 +58,10 @@ pub(super) fn judge(cluster: &Cluster, voters: &BTreeSet<u64>) -> Option<String>
     let fresh = cluster.pulse.fresh();
     let offsets = fresh.iter().filter(|(id, _)| voters.contains(id));
     let offsets: Vec<i64> = offsets.map(|(_, heard)| heard.offset_us).collect();
-    off_by(offsets, quorum(voters)).map(words)
+    off_by(offsets, quorum(voters)).map(describe_skew)
 }
 
-fn words(off_us: i64) -> String {
+fn describe_skew(off_us: i64) -> String {
     let side = if off_us > 0 { "behind" } else { "ahead of" };
     format!(
         "its clock is {} s {side} that of the majority; correct it",
@@ -157,7 +157,7 @@ impl Cluster {
             offsets_us.extend(heard.ok());
         }
         self.record_peer_clocks(voters);
-        self.pulse.clock_is(off_by(offsets_us, quorum).map(words));
+        self.pulse.clock_is(off_by(offsets_us, quorum).map(describe_skew));
         self.check_clock_verdict()
     }
 }

@@ -72,7 +72,7 @@ fn end(core: &Core, index: u64) -> Result<()> {
         return Ok(());
     }
     core.store.meta_put(ENDED, &index.to_le_bytes()).map_err(internal)?;
-    core.stop.end(words(core.cluster.me, index));
+    core.stop.end(removal_message(core.cluster.me, index));
     core.cluster.ended.send_replace(Some(index));
     Ok(())
 }
@@ -96,11 +96,11 @@ pub(crate) fn check(store: &Store, me: u64) -> Result<()> {
     let ended = ended.and_then(|bytes| <[u8; 8]>::try_from(bytes.as_slice()).ok());
     match ended.map(u64::from_le_bytes) {
         None => Ok(()),
-        Some(index) => Err(Error::conflict(words(me, index))),
+        Some(index) => Err(Error::conflict(removal_message(me, index))),
     }
 }
 
-fn words(id: u64, index: u64) -> String {
+fn removal_message(id: u64, index: u64) -> String {
     let entry = if index > 0 { format!(" until entry {index}") } else { String::new() };
     format!(
         "this node is no longer a member (it was member {id}{entry}); keep this data directory, because it may \

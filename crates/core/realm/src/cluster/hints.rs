@@ -12,7 +12,7 @@ use std::{
 };
 
 /// Hint lifetime. Hints are resent every second while needed.
-const KEPT_FOR: Duration = Duration::from_secs(5);
+const HINT_TTL: Duration = Duration::from_secs(5);
 
 /// Address hints, keyed by member id.
 #[derive(Default)]
@@ -34,7 +34,7 @@ impl Hint {
     }
 
     fn current(&self) -> Option<String> {
-        (self.at.elapsed() < KEPT_FOR).then(|| self.address.clone())
+        (self.at.elapsed() < HINT_TTL).then(|| self.address.clone())
     }
 }
 

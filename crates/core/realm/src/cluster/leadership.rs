@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Timeout for a handover, including the election.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(15);
 /// Description of the request body, for error messages.
-const WHO: &str = "id of the next leader";
+const BODY_DESCRIPTION: &str = "id of the next leader";
 /// Sentinel member id that selects the best available voter.
 const ANY: u64 = 0;
 
@@ -30,7 +30,7 @@ impl Realm {
             Leader::At(id) => {
                 let body = body_of(to.unwrap_or(ANY));
                 let ask = self.core.cluster.links.ask(id, kind::TRANSFER, body, HAND_OVER_WAIT);
-                number(WHO, &ask.await?)
+                number(BODY_DESCRIPTION, &ask.await?)
             }
             Leader::Nowhere => Err(no_leader()),
         }
@@ -40,7 +40,7 @@ impl Realm {
 impl Cluster {
     /// Serves another member's request for a handover.
     pub(super) async fn hand_over_for(&self, body: &[u8]) -> Result<Bytes> {
-        let to = Some(number(WHO, body)?).filter(|id| *id != ANY);
+        let to = Some(number(BODY_DESCRIPTION, body)?).filter(|id| *id != ANY);
         self.hand_over(to).await.map(body_of)
     }
 

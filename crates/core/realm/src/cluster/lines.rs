@@ -84,7 +84,7 @@ impl Lines {
         }
         let id = former.id;
         Some(
-            Error::denied(format!("key {key}: is no longer member {id}; {}", parted(&own)))
+            Error::denied(format!("key {key}: is no longer member {id}; {}", describe_recovery(&own)))
                 .because(Cause::OtherHistory),
         )
     }
@@ -94,7 +94,7 @@ impl Lines {
     pub(super) fn refuse_stranger(&self, key: &PublicKey) -> Option<Error> {
         let own = self.own.load_full()?;
         Some(
-            Error::unavailable(format!("key {key}: {UNKNOWN}; {}", parted(&own)))
+            Error::unavailable(format!("key {key}: {UNKNOWN}; {}", describe_recovery(&own)))
                 .because(Cause::OtherHistory),
         )
     }
@@ -134,7 +134,7 @@ impl Lines {
     }
 }
 
-fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
+fn describe_recovery(Recovery { index, line, member, .. }: &Recovery) -> String {
     format!(
         "member {member} continued alone at entry {index}, so this node {MARK} (line {line}); keep its data \
          directory, and to come back, join with an empty data directory in another location"

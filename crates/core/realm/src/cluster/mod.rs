@@ -102,9 +102,9 @@ use tokio::task::JoinHandle;
 /// Local metadata key for this node's Raft id (little-endian u64).
 const MEMBER: &str = "member";
 /// Local metadata key for the last member list received from a peer.
-const TOLD: &str = "members told";
+const RECEIVED_MEMBERS_KEY: &str = "members told";
 /// Number of entries for which a manually supplied address overrides the one in the state.
-const MEET_ENTRIES: u64 = 64;
+const ADDRESS_OVERRIDE_ENTRIES: u64 = 64;
 /// Raft id of the node that founds a realm.
 const FIRST: u64 = 1;
 
@@ -315,7 +315,7 @@ fn members(store: &Store, machine: &Machine) -> Result<message::Members> {
 }
 
 fn directory(store: &Store, machine: &Machine, in_log: BTreeSet<u64>) -> Result<MemberDirectory> {
-    let told = store.meta_get(TOLD).map_err(internal)?.unwrap_or_default();
+    let told = store.meta_get(RECEIVED_MEMBERS_KEY).map_err(internal)?.unwrap_or_default();
     let told = message::Members::decode(told.as_slice()).map_err(internal)?;
     Ok(MemberDirectory::new(members(store, machine)?, told, in_log))
 }
@@ -327,8 +327,8 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
         return Ok(());
     }
     let mut known = directory(store, machine, BTreeSet::new())?.into_members();
-    // These addresses override the state for `MEET_ENTRIES`, so that all nodes can report theirs.
-    let as_of = known.as_of + MEET_ENTRIES;
+    // These addresses override the state for `ADDRESS_OVERRIDE_ENTRIES`, so that all nodes can report theirs.
+    let as_of = known.as_of + ADDRESS_OVERRIDE_ENTRIES;
     for Elsewhere { member: wanted, address } in met {
         let is_meant = |member: &&mut v1::Member| {
             let key = PublicKey::try_from(member.key.as_slice()).map(|key| key.to_string());
@@ -344,7 +344,7 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
         member.address.clone_from(address);
     }
     let known = message::Members { as_of, ..known };
-    store.meta_put(TOLD, &known.encode_to_vec()).map_err(internal)
+    store.meta_put(RECEIVED_MEMBERS_KEY, &known.encode_to_vec()).map_err(internal)
 }
 
 pub(crate) fn member_of(store: &Store) -> Result<u64> {
@@ -356,7 +356,7 @@ pub(crate) fn member_of(store: &Store) -> Result<u64> {
 
 /// Records this node's member id and the list of members in a new store.
 pub(crate) fn is_member(store: &Store, id: u64, told: message::Members) -> Result<()> {
-    store.meta_put(TOLD, &told.encode_to_vec()).map_err(internal)?;
+    store.meta_put(RECEIVED_MEMBERS_KEY, &told.encode_to_vec()).map_err(internal)?;
     store.meta_put(MEMBER, &id.to_le_bytes()).map_err(internal)
 }
 

@@ -10,7 +10,7 @@ const TICK: Duration = Duration::from_millis(500);
 /// Timeout for this node's address and labels to appear in the state.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(1);
 /// Labels managed by [`Realm::set_label`]. After a restart, they keep their stored value until set again.
-const CHANGING: [&str; 1] = ["capsules_free"];
+const RUNTIME_LABELS: [&str; 1] = ["capsules_free"];
 
 impl Realm {
     /// Sets a label at runtime. Each change appends a log entry. The label is omitted if the node has too many.
@@ -26,7 +26,7 @@ impl Realm {
     /// Waits briefly until the state has this node's address and labels. The report needs a leader.
     pub async fn announced(&self) {
         let mut applied = self.core.progress.watch();
-        let is_said = |_: &u64| matches!(news(&self.core), Ok(None));
+        let is_said = |_: &u64| matches!(pending_report(&self.core), Ok(None));
         // Without a leader, `run` sends the report later.
         let _ = timeout(ANNOUNCED_WAIT, applied.wait_for(is_said)).await;
     }
@@ -54,13 +54,13 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Fails if there is no leader or the `node` role's grant was revoked.
 async fn report(core: &Arc<Core>) -> Result<()> {
     let Some(identity) = &core.cluster.identity else { return Ok(()) };
-    let Some(said) = news(core)? else { return Ok(()) };
+    let Some(said) = pending_report(core)? else { return Ok(()) };
     core.submit_as(&identity.key, vec![sys::member_report(&said)]).await?;
     Ok(())
 }
 
 /// This node's report, if it differs from the state.
-fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
+fn pending_report(core: &Core) -> Result<Option<v1::MemberReport>> {
     let Some(identity) = &core.cluster.identity else { return Ok(None) };
     let members = core.members()?;
     let own = members.iter().find(|member| member.id == core.cluster.me && member.is_current());
@@ -73,7 +73,7 @@ fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
 /// Merges the runtime labels into `labels`, which is sorted by name.
 fn with_changing(core: &Core, mut labels: Vec<v1::Label>, stored: &[v1::Label]) -> Vec<v1::Label> {
     let mut changing = core.cluster.changing.lock().clone();
-    for label in stored.iter().filter(|label| CHANGING.contains(&label.name.as_str())) {
+    for label in stored.iter().filter(|label| RUNTIME_LABELS.contains(&label.name.as_str())) {
         changing.entry(label.name.clone()).or_insert_with(|| Some(label.value.clone()));
     }
     for (name, value) in changing {
@@ -112,7 +112,7 @@ mod tests {
         Realm::create(&options, founding).unwrap();
         let realm = Realm::open(options).await.unwrap();
         let core = &realm.core;
-        until("its address", async || news(core).unwrap().is_none()).await;
+        until("its address", async || pending_report(core).unwrap().is_none()).await;
 
         // Exhaust the node key's in-flight limit with instructions blocked on an image.
         let fetching = core.cluster.fetching.lock().await;
@@ -134,7 +134,7 @@ mod tests {
         until("a full queue", is_full).await;
         // Closing the links changes the address that the node must report.
         core.cluster.links.close().await;
-        assert!(news(core).unwrap().is_some());
+        assert!(pending_report(core).unwrap().is_some());
         for id in 7..10_u8 {
             let key = key(id).public();
             let member = v1::Member { id: id.into(), key: key.0.to_vec(), ..v1::Member::default() };
@@ -143,7 +143,7 @@ mod tests {
             let knows = async || core.cluster.links.directory().id(&key) == Some(id.into());
             until("what was told in the book", knows).await;
         }
-        assert!(news(core).unwrap().is_some(), "it still waits to say that");
+        assert!(pending_report(core).unwrap().is_some(), "it still waits to say that");
         drop(fetching);
         for submitted in waiting {
             assert!(submitted.await.unwrap().is_err(), "there is no such image");

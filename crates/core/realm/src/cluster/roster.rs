@@ -113,7 +113,7 @@ pub(super) async fn hear_of_members(core: &Arc<Core>, told: Members) -> Result<(
     }
     let store = core.store.clone();
     let told = told.encode_to_vec();
-    blocking(move || store.meta_put(super::TOLD, &told).map_err(internal)).await?;
+    blocking(move || store.meta_put(super::RECEIVED_MEMBERS_KEY, &told).map_err(internal)).await?;
     core.cluster.members_changed.send_replace(());
     Ok(())
 }

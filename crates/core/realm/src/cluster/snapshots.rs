@@ -91,7 +91,7 @@ async fn receive_file(
         let chunk = next(pipe, FRAME_WAIT).await;
         Some((chunk, pipe))
     });
-    let file = the_rest(receiver, bytes, &core.cluster.received, chunks.boxed()).await?;
+    let file = receive_remaining(receiver, bytes, &core.cluster.received, chunks.boxed()).await?;
     divergence::confirm(core, from, &applied).await?;
     let path = file.path.clone();
     let answer = log.handle_snapshot(from, of_log, file).await?;
@@ -113,7 +113,7 @@ impl Drop for Progress<'_> {
 }
 
 /// Receives the missing part of a file whose length is `bytes`.
-async fn the_rest(
+async fn receive_remaining(
     mut receiver: Receiver,
     bytes: u64,
     received: &watch::Sender<Option<(u64, u64)>>,

@@ -25,17 +25,17 @@ async fn an_interrupted_transfer_clears_its_progress() {
             cut()
         }
     });
-    let error = the_rest(receiver(), bytes, &received, chunks).await.unwrap_err();
+    let error = receive_remaining(receiver(), bytes, &received, chunks).await.unwrap_err();
     assert_eq!((error.message.as_str(), look()), ("the sender has gone", None));
 
     // Drop the transfer midway to simulate a lost connection.
-    let mut left = Box::pin(the_rest(receiver(), bytes, &received, stream::pending()));
+    let mut left = Box::pin(receive_remaining(receiver(), bytes, &received, stream::pending()));
     assert!(futures::poll!(&mut left).is_pending());
     drop(left);
     assert_eq!(look(), None);
 
     let rest = stream::iter([Ok(sent.chunk(9, usize::MAX).unwrap())]);
-    let file = the_rest(receiver(), bytes, &received, rest).await.unwrap();
+    let file = receive_remaining(receiver(), bytes, &received, rest).await.unwrap();
     assert_eq!((file.position, look()), (sent.offer().position(), None));
     realm.shutdown().await.unwrap();
 }

@@ -64,7 +64,7 @@ impl Line {
     }
 
     /// Shrinks the window when a write queues behind guest work, so that the next write waits less.
-    pub(super) fn make_way(&mut self) {
+    pub(super) fn shrink_for_write(&mut self) {
         if !self.is_empty() {
             self.extension /= 2;
         }
@@ -146,11 +146,11 @@ mod tests {
     #[test]
     fn write_shrinks_the_window_only_if_calls_are_in_flight() {
         let mut line = Line { extension: Duration::from_millis(16), ..Line::default() };
-        line.make_way();
+        line.shrink_for_write();
         assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(16));
         let id = EnvelopeId { author: PublicKey([1; 32]), session: 1, sequence: 1 };
         assert!(line.enter(id, CALL, Instant::now()));
-        line.make_way();
+        line.shrink_for_write();
         assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(8));
     }
 

@@ -84,7 +84,7 @@ impl Shares {
             let author = arrival.batch.author;
             let cost = costs.of_batch(&arrival.batch);
             if !turns.has(&author) && (cost.is_zero() || is_node(&author)) {
-                line.make_way();
+                line.shrink_for_write();
                 admitted.push(self.enter(line, arrival, cost));
             } else {
                 turns.push(author, cost, arrival);

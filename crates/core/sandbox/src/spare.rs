@@ -18,19 +18,19 @@ use wasmtime::{Store, component::Instance};
 /// Minimum component size for pre-instantiation. Smaller ones instantiate faster than a thread wakes up.
 pub(crate) const COMPONENT_BYTES_MIN: u64 = 1 << 20;
 /// Background queue capacity: one teardown and one instantiation.
-const CHORES_MAX: usize = 2;
+const QUEUED_TASKS_MAX: usize = 2;
 /// Minimum pool size for pre-instantiation. A smaller pool means that memory or address space is scarce.
 const POOL_SLOTS_MIN: u32 = 32;
 
 /// Returns the extra slots needed in a pool sized for `calls`: one per queued task, one for the running task and one
 /// for the spare instance. Zero disables spares.
 pub(crate) fn slots(calls: u32) -> u32 {
-    if calls >= POOL_SLOTS_MIN { CHORES_MAX as u32 + 2 } else { 0 }
+    if calls >= POOL_SLOTS_MIN { QUEUED_TASKS_MAX as u32 + 2 } else { 0 }
 }
 
 /// All inputs of an instantiation.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Order {
+struct InstanceKey {
     image: Hash,
     memory_bytes_max: u64,
 }
@@ -42,61 +42,61 @@ pub(crate) struct Spare {
 }
 
 #[derive(Default)]
-struct Shelf {
-    ready: Option<(Order, Spare)>,
-    last_asked: Option<Order>,
+struct SpareSlot {
+    ready: Option<(InstanceKey, Spare)>,
+    last_asked: Option<InstanceKey>,
 }
 
-enum Chore {
-    Start(Image, Order),
+enum BackgroundTask {
+    Start(Image, InstanceKey),
     Wipe(Store<State>),
 }
 
 /// Manages an engine's spare instance. The background thread starts on first use and exits on drop.
 #[derive(Default)]
 pub(crate) struct Spares {
-    shelf: Arc<Mutex<Shelf>>,
-    chores: OnceLock<Option<SyncSender<Chore>>>,
+    shelf: Arc<Mutex<SpareSlot>>,
+    chores: OnceLock<Option<SyncSender<BackgroundTask>>>,
 }
 
 impl Spares {
     /// Takes the spare instance if it matches. Calling a program twice in a row prepares a spare for its next call.
     pub(crate) fn take(&self, image: &Image, memory_bytes_max: u64) -> Option<Spare> {
-        let order = Order { image: image.hash(), memory_bytes_max };
+        let order = InstanceKey { image: image.hash(), memory_bytes_max };
         let mut shelf = lock(&self.shelf);
         let spare = shelf.ready.take_if(|(ready, _)| *ready == order);
         let is_repeated = shelf.last_asked.replace(order) == Some(order);
         drop(shelf);
         if is_repeated || spare.is_some() {
-            self.hand_over(Chore::Start(image.clone(), order));
+            self.hand_over(BackgroundTask::Start(image.clone(), order));
         }
         spare.map(|(_, spare)| spare)
     }
 
     /// Drops `store` in the background. Its host must already have been removed.
     pub(crate) fn wipe(&self, store: Store<State>) {
-        self.hand_over(Chore::Wipe(store));
+        self.hand_over(BackgroundTask::Wipe(store));
     }
 
     /// Queues a background task. If the queue is full, the task is dropped inline, along with any store it owns.
-    fn hand_over(&self, chore: Chore) {
+    fn hand_over(&self, chore: BackgroundTask) {
         if let Some(chores) = self.chores.get_or_init(|| self.spawn()) {
             let _ = chores.try_send(chore);
         }
     }
 
-    fn spawn(&self) -> Option<SyncSender<Chore>> {
-        let (sender, chores) = mpsc::sync_channel(CHORES_MAX);
+    fn spawn(&self) -> Option<SyncSender<BackgroundTask>> {
+        let (sender, chores) = mpsc::sync_channel(QUEUED_TASKS_MAX);
         let shelf = Arc::clone(&self.shelf);
-        let work = move || chores.into_iter().for_each(|chore: Chore| chore.run(&shelf));
+        let work = move || chores.into_iter().for_each(|chore: BackgroundTask| chore.run(&shelf));
         let thread = thread::Builder::new().name("althing-spare".into());
         // Start functions are guest code, so they need a guest-sized stack.
         thread.stack_size(limits::THREAD_STACK_BYTES).spawn(work).ok().map(|_| sender)
     }
 }
 
-impl Chore {
-    fn run(self, shelf: &Mutex<Shelf>) {
+impl BackgroundTask {
+    fn run(self, shelf: &Mutex<SpareSlot>) {
         match self {
             Self::Start(image, order) => start(&image, order, shelf),
             Self::Wipe(store) => drop(store),
@@ -104,7 +104,7 @@ impl Chore {
     }
 }
 
-fn start(image: &Image, order: Order, shelf: &Mutex<Shelf>) {
+fn start(image: &Image, order: InstanceKey, shelf: &Mutex<SpareSlot>) {
     if lock(shelf).ready.as_ref().is_some_and(|(ready, _)| *ready == order) {
         return;
     }
@@ -117,7 +117,7 @@ fn start(image: &Image, order: Order, shelf: &Mutex<Shelf>) {
     }
 }
 
-fn lock(shelf: &Mutex<Shelf>) -> MutexGuard<'_, Shelf> {
+fn lock(shelf: &Mutex<SpareSlot>) -> MutexGuard<'_, SpareSlot> {
     shelf.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -129,7 +129,7 @@ mod tests {
 
     /// A guest that grows by two pages on start. Each call returns its memory size and anything a previous call could
     /// have leaked: a global, bytes in the first and last page, and a table element.
-    const LOOKS: &str = r#"(component
+    const LEAK_PROBE: &str = r#"(component
       (core module $guest
         (memory (export "memory") 1)
         (table 1 funcref)
@@ -163,7 +163,7 @@ mod tests {
 
     fn image(instances_max: u32) -> Image {
         let padding = " ".repeat(COMPONENT_BYTES_MIN as usize);
-        let bytes = wat::parse_str(LOOKS.replace("PADDING", &padding)).unwrap();
+        let bytes = wat::parse_str(LEAK_PROBE.replace("PADDING", &padding)).unwrap();
         let engine = Engine::new(&EngineOptions { instances_max, ..Default::default() }).unwrap();
         engine.load(&Hash::of(&bytes), &bytes).unwrap()
     }
@@ -184,7 +184,7 @@ mod tests {
     /// Calls `image` until a matching spare is ready, since a busy background thread skips some requests.
     fn provide_spare(image: &Image, pages_max: u64) {
         let shelf = &image.linked().spares.as_ref().unwrap().shelf;
-        let fits = |(order, _): &(Order, Spare)| order.memory_bytes_max == pages_max << 16;
+        let fits = |(order, _): &(InstanceKey, Spare)| order.memory_bytes_max == pages_max << 16;
         for _ in 0..10_000 {
             look(image, pages_max);
             thread::sleep(Duration::from_millis(1));

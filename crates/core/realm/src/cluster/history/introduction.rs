@@ -5,7 +5,7 @@
 //! recognises presents the pass to send it the member list.
 
 use crate::{
-    cluster::{MEET_ENTRIES, kind, members, message, roster::hear_of_members},
+    cluster::{ADDRESS_OVERRIDE_ENTRIES, kind, members, message, roster::hear_of_members},
     halt::internal,
     realm::Core,
 };
@@ -53,7 +53,7 @@ pub(crate) async fn accept_introduction(
     // While isolated, this node may have written a longer log than its peers and reused their member ids.
     let own = members(&core.store, &core.machine)?;
     told.members.retain(|it| own.members.iter().all(|known| known.id != it.id));
-    told.as_of = told.as_of.max(own.as_of + MEET_ENTRIES);
+    told.as_of = told.as_of.max(own.as_of + ADDRESS_OVERRIDE_ENTRIES);
     hear_of_members(core, told).await.map(|()| Bytes::new())
 }
 

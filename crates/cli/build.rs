@@ -1,4 +1,4 @@
-//! `include_dir!` notices changed files, not files that were added: those have to be watched.
+//! Watches the embedded directories, because `include_dir!` detects changed files but not new ones.
 
 fn main() {
     for dir in ["samples", "templates", "../../packages", "../../sdk", "../../wit"] {

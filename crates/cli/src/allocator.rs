@@ -23,17 +23,17 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// `mi_option_purge_delay` of `mimalloc.h`: the milliseconds after which freed memory goes back to the system.
 const PURGE_DELAY: c_int = 15;
-/// The allocator's own delay of a second adds half to the peak of a backup.
+/// Purge delay. mimalloc's default of one second raises a backup's peak memory use by 50%.
 const PURGE_MS: c_long = 100;
-/// With the usual delay, a large get spends a quarter of its time on fresh pages.
+/// Purge delay while streaming. With the normal delay, a large download spends a quarter of its time on page faults.
 const PURGE_MS_STREAMING: c_long = 2_000;
 const STREAMING_POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// `mi_option_page_full_retain`: the full pages of each size that a thread keeps from the others.
+/// `mi_option_page_full_retain`: how many full pages per size class a thread retains instead of sharing them.
 const PAGE_FULL_RETAIN: c_int = 36;
-/// The allocator reserves 1 GiB of addresses at the start. These blocks use them up, with a wide margin.
+/// Size of the dummy allocations that exhaust mimalloc's initial 1 GiB of address space, with a wide margin.
 const FILLER_BYTES: usize = 2 << 20;
 const FILLERS_MAX: usize = 2_048;
-/// By then, the features of a node have started.
+/// How long to wait for a node's features to finish starting.
 const SETTLED: Duration = Duration::from_secs(10);
 
 // SAFETY: these are the declarations of `mimalloc.h`, and the safe functions take any argument.
@@ -69,28 +69,28 @@ pub(crate) async fn follow_streams() -> Infallible {
     std::future::pending().await
 }
 
-/// Puts the next `bytes` of the heap into a nameless file in `dir`. The kernel can then page them out, even without
-/// swap. That suits a compiler, which writes each function once, and reads it again only at the end.
+/// Backs the next `bytes` of the heap with an unlinked file in `dir`, so the kernel can page them out even without
+/// swap. This suits a compiler, which writes each function once and reads it back only at the end.
 pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
     let file = tempfile::tempfile_in(dir)?;
     let disk = rustix::fs::fstatvfs(&file)?;
-    // The node's log is on the same disk.
+    // Leave free space for the node's log, which is on the same disk.
     if disk.f_bavail.saturating_mul(disk.f_frsize) / 2 < bytes {
         return Err(io::Error::other("it would take more than half of the free space"));
     }
-    // A page without room on the disk would kill the process.
+    // Preallocate, because writing to a mapped page on a full disk would kill the process.
     fallocate(&file, FallocateFlags::empty(), 0, bytes).or_else(|_| file.set_len(bytes))?;
     let size = usize::try_from(bytes).map_err(io::Error::other)?;
     let access = ProtFlags::READ | ProtFlags::WRITE;
     // SAFETY: the mapping is new and full of zeros, no other process has its file, and it is never unmapped.
     let heap = unsafe {
         let start = mmap(ptr::null_mut(), size, access, MapFlags::SHARED, &file, 0)?;
-        // Reading ahead would push out the pages that are in use.
+        // Disable readahead, which would evict pages that are in use.
         madvise(start, size, Advice::Random)?;
         mi_manage_os_memory(start, size, true, true, true, -1)
             .then(|| start.addr()..start.addr() + size)
     };
-    // The allocator prefers its own addresses. Blocks that nobody writes to cost next to no memory.
+    // mimalloc prefers its own arena, so exhaust that first. Untouched blocks use almost no memory.
     let is_in_use = heap.is_some_and(|heap| {
         (0..FILLERS_MAX).any(|_| heap.contains(&mi_malloc(FILLER_BYTES).addr()))
     });
@@ -102,18 +102,18 @@ pub(crate) async fn release_unused_memory() -> Infallible {
     tokio::time::sleep(SETTLED).await;
     unmap_own_code();
     loop {
-        // The allocator purges only while it is used, so an idle node would keep the memory of its last work.
+        // mimalloc only purges during allocator calls, so an idle node would never release freed memory.
         mi_collect(true);
         tokio::time::sleep(SETTLED).await;
     }
 }
 
-/// The kernel maps each page again when it is needed.
+/// Drops this binary's code pages from memory. The kernel faults them back in on demand.
 fn unmap_own_code() -> Option<()> {
     let binary = fs::read_link("/proc/self/exe").ok()?;
     let maps = fs::read_to_string("/proc/self/maps").ok()?;
     for line in maps.lines().filter(|line| binary.to_str().is_some_and(|it| line.ends_with(it))) {
-        // The loader has written to the other parts, which are read-only by now too.
+        // Skip the other segments: they may be read-only now, but the loader has modified them.
         if let [range, "r-xp", ..] | [range, "r--p", "00000000", ..] =
             line.split(' ').collect::<Vec<_>>()[..]
         {

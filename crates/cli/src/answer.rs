@@ -1,10 +1,10 @@
-//! The output of an operation, with the JSON that the node sent.
+//! An operation's typed output, paired with the raw JSON response.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, de::DeserializeOwned};
 use serde_json::Value;
 use std::ops::Deref;
 
-/// An output of type `T`, with the JSON that the node sent.
+/// An output of type `T`, paired with the raw JSON response.
 ///
 /// A command reads the fields of `T`. `--json` prints the JSON, so a script also gets the fields
 /// of a newer node.
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn null_from_a_guest_is_an_output() {
+    fn null_is_a_valid_guest_output() {
         let json = json!({"output": null, "fuel": 1, "index": 2, "events": []});
         assert_eq!(read::<CallOutput>(json).unwrap().output, Some(Value::Null));
     }

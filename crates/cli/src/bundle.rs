@@ -1,7 +1,7 @@
 //! The prebuilt packages appended to a distributed binary.
 //!
-//! A binary builds the packages, so the packages cannot be part of its compilation. `althing packages bundle`
-//! appends them. A binary without a bundle builds each package from its sources, in `shipped.rs`.
+//! Building the packages requires the binary, so they cannot be embedded at compile time. `althing packages bundle`
+//! appends them instead. A binary without a bundle builds each package from source (see `shipped.rs`).
 //!
 //! ```text
 //! BINARY  STREAM  size of STREAM (u64, little endian)  MARK
@@ -22,7 +22,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// After an upgrade has replaced the file, this path still leads to the binary that runs.
+/// Refers to the running binary even after an upgrade has replaced the file.
 const OWN_BINARY: &str = "/proc/self/exe";
 const MARK: &[u8; 16] = b"althing bundle 1";
 const FOOTER_BYTES: u64 = 8 + MARK.len() as u64;
@@ -31,12 +31,12 @@ const WINDOW_LOG: u32 = 26;
 const LEVEL: i32 = 19;
 const HEAD_BYTES_MAX: u64 = 256;
 const FILE_BYTES_MAX: u64 = 256 << 20;
-/// The interpreter for Python, compiled for the binary's processor.
+/// The Python interpreter, precompiled for the binary's target CPU.
 const IMAGE: &str = "plugins/python.image";
 /// The hash of the component that `IMAGE` was compiled from. Empty if the bundle has no image.
 const IMAGE_SOURCE: &str = "plugins/python.hash";
 
-/// The files of a bundle, as paths below the folder in which `cargo xtask guests` builds them.
+/// Lists the files to bundle, relative to the output directory of `cargo xtask guests`.
 pub(crate) fn names() -> Result<Vec<String>> {
     let programs = shipped::all()?.into_iter().map(|program| ("guests", program.name));
     let extensions = shipped::EXTENSIONS.map(|name| ("extensions", name));
@@ -74,7 +74,7 @@ pub(crate) fn append(
     if let Some(image) = image {
         files.push((IMAGE, fs::read(image).map_err(|error| file_error(image, &error))?));
     }
-    // A reader stops at its file. So only a reader of a large file unpacks large files.
+    // Smallest first, so that reading a small file never has to decompress the large ones.
     files.sort_by_key(|(_, bytes)| bytes.len());
     let write = || -> io::Result<u64> {
         let mut file = File::options().read(true).append(true).open(binary)?;
@@ -103,7 +103,7 @@ fn compress(files: &[(&str, Vec<u8>)]) -> io::Result<Vec<u8>> {
     stream.finish()
 }
 
-/// The component `FOLDER/NAME.wasm` of this binary's bundle. None if the binary has no bundle. Blocks.
+/// Reads `FOLDER/NAME.wasm` from this binary's bundle. Returns `None` if there is no bundle. Blocking.
 ///
 /// # Errors
 /// `internal` when the bundle is damaged.
@@ -132,12 +132,12 @@ pub(crate) fn exists() -> bool {
     File::open(OWN_BINARY).and_then(|file| locate(&file)).is_ok_and(|found| found.is_some())
 }
 
-/// The hash of the interpreter whose compiled image this binary has.
+/// Returns the component hash of the bundled precompiled interpreter, if any.
 pub(crate) fn compiled_interpreter() -> Result<Option<Hash>> {
     Ok(read(Path::new(OWN_BINARY), IMAGE_SOURCE)?.and_then(|hash| hash.try_into().ok()).map(Hash))
 }
 
-/// Writes that image to `out`, a piece at a time. After an error, the written bytes must not be used.
+/// Streams the precompiled interpreter to `out`. On error, the partial output must be discarded.
 pub(crate) fn copy_image(out: &mut impl Write) -> Result<()> {
     copy(Path::new(OWN_BINARY), IMAGE, out).map(drop)
 }
@@ -147,7 +147,7 @@ fn read(binary: &Path, name: &str) -> Result<Option<Vec<u8>>> {
     Ok(copy(binary, name, &mut bytes)?.then_some(bytes))
 }
 
-/// Returns whether `binary` has a bundle.
+/// Copies the bundled file `name` to `out`. Returns `false` if `binary` has no bundle.
 fn copy(binary: &Path, name: &str, out: &mut impl Write) -> Result<bool> {
     // Without /proc, fall back to the sources.
     let Ok(mut file) = File::open(binary) else { return Ok(false) };
@@ -166,7 +166,7 @@ fn copy(binary: &Path, name: &str, out: &mut impl Write) -> Result<bool> {
     })
 }
 
-/// The start and the size of the stream in `file`, if the file has a bundle.
+/// Returns the offset and size of the compressed stream, if `file` has a bundle.
 fn locate(file: &File) -> io::Result<Option<(u64, u64)>> {
     let Some(end) = file.metadata()?.len().checked_sub(FOOTER_BYTES) else { return Ok(None) };
     let mut size = [0; 8];
@@ -211,7 +211,7 @@ mod tests {
 
     const PROGRAM: &[u8] = b"the bytes of a program without a bundle";
 
-    /// Bytes that do not compress.
+    /// Generates incompressible bytes.
     fn noise(size: usize) -> Vec<u8> {
         let mut bytes = vec![0; size];
         blake3::Hasher::new().finalize_xof().fill(&mut bytes);
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn heads_and_files_are_bounded() {
+    fn header_and_file_sizes_are_limited() {
         let huge = format!("a {} hash\n", FILE_BYTES_MAX + 1);
         let mut huge = huge.as_bytes().chain(BufReader::new(io::repeat(0)));
         assert!(find(&mut huge, "a", &mut io::sink()).is_err());

@@ -6,14 +6,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// On another machine, a stranger may have put files at the same path. So only the user's own checkout counts.
+/// Returns the checkout's root if the current user owns it. On another machine, the same path may hold untrusted files.
 pub(crate) fn root() -> Option<&'static Path> {
     let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
     let manifest = checkout.join("crates/models/Cargo.toml").metadata().ok()?;
     (manifest.uid() == rustix::process::geteuid().as_raw()).then_some(checkout)
 }
 
-/// The build tools of `cargo xtask`, unless this binary has been installed or copied elsewhere.
+/// Returns the tools directory of `cargo xtask`, or `None` if this binary was installed or copied elsewhere.
 pub(crate) fn tools() -> Option<PathBuf> {
     root().filter(|_| is_of_cargo(&own_folder())).map(|root| root.join("target/tools"))
 }

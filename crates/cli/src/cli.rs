@@ -60,7 +60,7 @@ enum Command {
     Config(config::Command),
     #[command(subcommand)]
     Kv(kv::Command),
-    // Released scripts say `capsule`. Only a visible alias gets shell completions.
+    // Existing scripts use `capsule`. The alias must be visible to get shell completions.
     #[command(subcommand, visible_alias = "capsule")]
     File(capsule::Command),
     Zfs(zfs::Args),
@@ -105,7 +105,7 @@ enum Command {
     #[allow(clippy::enum_variant_names, reason = "people type this name")]
     #[command(subcommand)]
     Command(command::Command),
-    /// List the spokes of a hub, or say how a spoke reaches its hub
+    /// List a hub's spokes, or show a spoke's connection to its hub
     Spokes,
     Mqtt(mqtt::Args),
     Address(address::Args),
@@ -122,9 +122,9 @@ enum Command {
     Deploy(deploy::Deploy),
     Upgrade(deploy::Upgrade),
     Rollback(lifecycle::Rollback),
-    /// Make a program refuse calls and queries; its keys stay
+    /// Block calls and queries to a program; keeps its keys
     Disable(lifecycle::Named),
-    /// Make a disabled program run again
+    /// Re-enable a disabled program
     Enable(lifecycle::Named),
     #[command(subcommand)]
     Program(lifecycle::Command),
@@ -192,7 +192,7 @@ enum Command {
     Completions(completions::Args),
 }
 
-/// Parses, runs, reports.
+/// Parses the arguments, runs the command and reports any error.
 pub(crate) fn main() -> ExitCode {
     let cli = match command().try_get_matches().and_then(|it| Cli::from_arg_matches(&it)) {
         Ok(cli) => cli,
@@ -202,14 +202,14 @@ pub(crate) fn main() -> ExitCode {
         Ok(format) => format,
         Err(e) => return exit::finish(Err(e.into()), cli.globals.json),
     };
-    // The last error goes to stderr too, where a collector wants JSON only.
+    // A fatal error shares stderr with the log, so it must be JSON if the log is.
     let json = cli.globals.json || format == Format::Json;
     trace(&cli, format);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let outcome = match runtime {
         Ok(runtime) => {
             let outcome = runtime.block_on(run(cli));
-            // A read of stdin or of a slow disk may still hang on a thread of its own.
+            // Don't wait for threads that may still be blocked on stdin or a slow disk.
             runtime.shutdown_background();
             outcome
         }
@@ -328,12 +328,12 @@ fn version() -> &'static str {
     &TEXT
 }
 
-/// The command line as users may type it.
+/// Builds the clap command, including synonyms.
 pub(crate) fn command() -> clap::Command {
     synonyms::added(Cli::command())
 }
 
-/// Help and version go to stdout; a mistake goes to stderr, as JSON when JSON was asked for.
+/// Prints help and version to stdout, and usage errors to stderr (as JSON if requested).
 fn refuse(error: clap::Error) -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let error = match error.kind() {
@@ -368,14 +368,14 @@ fn trace(cli: &Cli, format: Format) {
     let filter = wish.and_then(|wish| EnvFilter::try_new(wish).ok()).unwrap_or_else(|| {
         // Dependencies need more -v flags, and openraft warns about things that are normal with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
-        // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging. A WASI command
-        // could make wasmtime_wasi warn without end.
+        // s3s and rmcp log rejected requests as errors, and signatures and inputs at debug level. A WASI command could
+        // flood the log with wasmtime_wasi warnings.
         EnvFilter::new(format!("{below},s3s=off,rmcp=off,wasmtime_wasi=off,althing={level}"))
     });
     format.start(filter);
 }
 
-/// The released target `althing_neighbours` selects the crates that have its code now.
+/// Maps the legacy log target `althing_neighbours` to the crates that replaced it.
 fn with_moved_targets(filter: &str) -> String {
     let directives =
         filter.split(',').map(|it| match it.trim().strip_prefix("althing_neighbours") {
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn capsule_is_another_name_for_file() {
+    fn capsule_is_an_alias_for_file() {
         for name in ["file", "capsule"] {
             let matches = command().try_get_matches_from(["althing", name, "gc"]);
             let cli = matches.and_then(|it| Cli::from_arg_matches(&it));
@@ -418,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_says_what_it_does() {
+    fn every_command_has_help_text() {
         /// The maximum width of help text.
         const WIDTH: usize = 100;
         fn check(command: &clap::Command) {

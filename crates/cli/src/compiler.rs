@@ -6,14 +6,14 @@ use althing_protocol::{Error, Hash, Result};
 use althing_sandbox::Compilation;
 use std::{env, io, io::Read as _, path, process};
 
-/// Names a folder that all nodes, workers and commands of a user share.
+/// Environment variable for the cache directory shared by a user's nodes, workers and commands.
 const SHARED_FOLDER: &str = "ALTHING_CACHE";
-/// A cache deletes old files and closes its folder to other users, so it never gets the named folder itself.
+/// The cache uses this subdirectory, because it deletes old files and restricts its directory's permissions.
 const BELOW: &str = "compiled";
 
-/// Call it in `main`, before anything compiles a guest.
+/// Enables the shared cache if `ALTHING_CACHE` is set. Call this in `main` before any guest is compiled.
 pub(crate) fn share_if_asked() {
-    // An empty variable gives no path.
+    // `path::absolute` rejects an empty value, so that counts as unset.
     if let Some(folder) = env::var_os(SHARED_FOLDER).and_then(|it| path::absolute(it).ok()) {
         althing_sandbox::share_compiled_guests(folder.join(BELOW));
     }

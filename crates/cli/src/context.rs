@@ -37,9 +37,9 @@ const WITHOUT_TOKEN: &str = "to let this machine do everything, run `althing own
 const WITH_TOKEN: &str = "this command used the token from ALTHING_TOKEN_FILE or --token-file. If you run this node \
     yourself, leave both out to use the machine's own rights";
 
-/// A response may need a compilation, or a flush to a slow disk.
+/// Default response timeout, long enough for a compilation or a flush to a slow disk.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(60);
-/// A response may need a read of the whole log.
+/// Response timeout for requests that may read the entire log.
 const ANSWER_WAIT_LONG: Duration = Duration::from_secs(6 * 3_600);
 
 /// The flags that every command takes.
@@ -53,14 +53,14 @@ pub(crate) struct Globals {
     #[arg(long, global = true, env = "ALTHING_CONFIG", value_name = "FILE")]
     #[arg(hide_env_values = true, help_heading = NODE)]
     pub config: Option<PathBuf>,
-    /// URL of the node [default: that of this machine's node, or of a node that the token names]
+    /// URL of the node [default: this machine's node, or one listed in the token]
     #[arg(long, global = true, env = "ALTHING_URL", value_name = "URL", hide_env_values = true, help_heading = NODE)]
     pub url: Option<String>,
     /// File with your token for the node [default: read from the data directory]
     #[arg(long, global = true, env = "ALTHING_TOKEN_FILE", value_name = "FILE")]
     #[arg(hide_env_values = true, help_heading = NODE)]
     pub token_file: Option<PathBuf>,
-    /// Sign with this key of the keystore, instead of the key that the node keeps for the token
+    /// Sign with this keystore key, instead of the token's key on the node
     #[arg(
         id = "signing_key",
         long = "key",
@@ -70,7 +70,7 @@ pub(crate) struct Globals {
     /// Sign the command into the outbox of --key, without a connection; see `althing outbox`
     #[arg(long, global = true, help_heading = NODE)]
     pub later: bool,
-    /// How fresh a read is: linearizable (the default), local, or at-least=INDEX
+    /// Read consistency: linearizable (the default), local, or at-least=INDEX
     #[arg(long, global = true, value_name = "FRESHNESS", default_value_t)]
     #[arg(hide_default_value = true, help_heading = NODE)]
     pub read: Freshness,
@@ -82,12 +82,12 @@ pub(crate) struct Globals {
     pub verbose: u8,
 }
 
-/// The environment of a command.
+/// Global flags and shared state passed to every command.
 #[derive(Debug)]
 pub(crate) struct Context {
     pub globals: Globals,
     pub out: Output,
-    /// The data directory, once the command has asked for it in order to work on its files.
+    /// The data directory, recorded once the command requests it for file access.
     worked_in: OnceLock<PathBuf>,
 }
 
@@ -97,12 +97,12 @@ impl Context {
         Self { globals, out, worked_in: OnceLock::new() }
     }
 
-    /// Finishes a command. The files of the machine's node must remain owned by the node's user.
+    /// Finishes a command, making sure that the system-wide node's files remain owned by its user.
     pub(crate) fn conclude(&self, outcome: Outcome) -> Outcome {
-        // The realm's denial names only a grant, because the realm does not know how the caller came in.
+        // Add a hint to permission errors, since the realm cannot tell how the caller authenticated.
         if let Err(Stop::Failed(error)) = &outcome
             && error.cause.is_some_and(Cause::is_lack_of_grant)
-            // Not even an owner gets into another person's private folder.
+            // Being an owner would not give access to another person's private folder.
             && !error.is(Cause::PrivateFolder)
             && self.globals.key.is_none()
         {
@@ -120,16 +120,16 @@ impl Context {
         self.globals.verbose > 0
     }
 
-    /// The data directory of the node on this machine.
+    /// Returns the local node's data directory, and records that the command may modify it.
     pub(crate) fn data(&self) -> Result<PathBuf> {
         let data = self.find_data()?;
         Ok(self.worked_in.get_or_init(|| data).clone())
     }
 
-    /// As [`Self::data`], for a command that only looks for the node.
+    /// Like [`Self::data`], but for commands that only need to locate the node.
     pub(crate) fn find_data(&self) -> Result<PathBuf> {
         if let Some(data) = &self.globals.data {
-            // Paths that are printed are used in other directories.
+            // Make the path absolute, since printed paths may be used from another directory.
             return std::path::absolute(data).map_err(|e| values::file_error(data, &e));
         }
         let base = etcetera::choose_base_strategy().map_err(|e| {
@@ -140,17 +140,17 @@ impl Context {
         Ok(machine::or_own(base.data_dir().join("althing")))
     }
 
-    /// The keys of this user.
+    /// Opens the user's keystore.
     pub(crate) fn keystore() -> Result<Keystore> {
         Keystore::open(Keystore::default_dir()?)
     }
 
-    /// The key to sign with, when one is named.
+    /// Loads the signing key given with `--key`, if any.
     pub(crate) fn signer(&self) -> Result<Option<SecretKey>> {
         self.globals.key.as_deref().map(|name| Self::keystore()?.load(name)).transpose()
     }
 
-    /// Refuses `--key` for `things` that only the node can sign.
+    /// Rejects `--key` for actions that only the node can sign. `things` describes them in the error.
     pub(crate) fn refuse_key(&self, things: &str) -> Result<()> {
         if self.globals.key.is_none() {
             return Ok(());
@@ -171,7 +171,7 @@ impl Context {
         shown.map_err(|e| e.reworded(format!("{}; {remedy}", e.message)))
     }
 
-    /// The outbox of the key that signs.
+    /// Opens the outbox of the key given with `--key`.
     pub(crate) fn outbox(&self) -> Result<Outbox> {
         let name = self.globals.key.as_deref().ok_or_else(|| {
             Error::invalid(
@@ -190,7 +190,7 @@ impl Context {
         outbox::later::keep(self, op.name(), &op.encode(input)?)
     }
 
-    /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
+    /// Runs a command's single replicated action, or queues it via [`Self::defer`] if `--later` is set.
     pub(crate) async fn perform<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &self,
         op: Op<I, O>,
@@ -200,7 +200,7 @@ impl Context {
         Ok(self.remote().await?.answer(op, input).await?)
     }
 
-    /// Refuses `--later` for a `thing` that needs an answer of the node.
+    /// Rejects `--later` for an action that needs a response from the node. `thing` describes it in the error.
     pub(crate) fn refuse_later(&self, thing: &str) -> Result<()> {
         if !self.globals.later {
             return Ok(());
@@ -211,7 +211,7 @@ impl Context {
         )))
     }
 
-    /// The realm that [`Self::remote`] would reach. Needs no connection.
+    /// Determines which realm [`Self::remote`] would connect to, without connecting.
     pub(crate) fn destination(&self) -> Result<Destination> {
         if let Some(token) = self.globals.token_file.as_deref().map(token).transpose()? {
             if let Some(realm) = token.read()?.realm() {
@@ -236,13 +236,13 @@ impl Context {
         self.connect(ANSWER_WAIT).await
     }
 
-    /// Connects to the node of the data directory as its caller `local`, whatever the other flags say.
+    /// Connects to the local node as `local`, ignoring `--url`, `--token-file` and `--key`.
     pub(crate) async fn own_remote(&self) -> Result<Remote> {
         let globals = Globals { url: None, token_file: None, key: None, ..self.globals.clone() };
         Self::new(globals).patient_remote().await
     }
 
-    /// Connects to the node, for the command that flushes the outbox itself.
+    /// Connects to the node without flushing the outbox.
     pub(crate) async fn unflushed_remote(&self) -> Result<Remote> {
         self.dial(ANSWER_WAIT).await
     }
@@ -263,7 +263,7 @@ impl Context {
         self.dial_as(self.signer()?, options).await
     }
 
-    /// Connects to the node. `key` signs, whatever `--key` says.
+    /// Connects to the node, signing with `key` instead of `--key`.
     pub(crate) async fn remote_signing_with(&self, key: SecretKey) -> Result<Remote> {
         self.refuse_later("this command")?;
         self.dial_as(Some(key), Options { answer_timeout: ANSWER_WAIT, ..Options::default() }).await
@@ -274,8 +274,7 @@ impl Context {
         Ok(Remote { client, out: self.out, read: self.globals.read })
     }
 
-    /// The nodes to ask, one after the other: the one that the user names, the one on this machine, or those that
-    /// the token names.
+    /// Returns the endpoints to try in order: `--url` if given, else the local node or the nodes listed in the token.
     pub(crate) fn endpoints(&self) -> Result<Vec<Endpoint>> {
         let Globals { url, token_file, .. } = &self.globals;
         let token = token_file.as_deref().map(token).transpose()?;
@@ -284,7 +283,7 @@ impl Context {
             if !named.is_empty() && !self.is_here(token)? {
                 return Ok(named);
             }
-            // On a machine without a node, the usual advice would found a second realm.
+            // On a machine without a node, following the default hint would create a second realm.
             let data = self.find_data()?;
             if matches!(data.try_exists(), Ok(false)) {
                 return Err(Error::unavailable(format!(
@@ -318,7 +317,7 @@ impl Context {
     }
 }
 
-/// The `answer` of a node; none if the answer is an error of one of these `kinds`.
+/// Maps errors of the given `kinds` to `Ok(None)`.
 pub(crate) fn none_if<T>(kinds: &[Kind], answer: Result<T>) -> Result<Option<T>> {
     match answer {
         Err(error) if kinds.contains(&error.kind) => Ok(None),
@@ -326,7 +325,7 @@ pub(crate) fn none_if<T>(kinds: &[Kind], answer: Result<T>) -> Result<Option<T>>
     }
 }
 
-/// The realm that a data directory holds.
+/// Reads the realm id from a data directory.
 fn realm_in(data: &Path) -> Option<RealmId> {
     std::fs::read_to_string(data.join("realm/id")).ok()?.lines().nth(1)?.parse().ok()
 }
@@ -339,7 +338,7 @@ fn token(path: &Path) -> Result<Token> {
     })
 }
 
-/// A command's connection to a node: how fresh its reads are, and where the command prints.
+/// A node connection, together with the command's read freshness and output settings.
 pub(crate) struct Remote {
     pub client: Client,
     pub out: Output,
@@ -347,19 +346,19 @@ pub(crate) struct Remote {
 }
 
 impl Remote {
-    /// Connects to the node at `endpoint`, whatever the global flags say.
+    /// Connects to `endpoint`, ignoring the global flags.
     pub(crate) async fn connect(endpoint: &Endpoint, out: Output) -> Result<Self> {
         let options = Options { answer_timeout: ANSWER_WAIT, ..Options::default() };
         let client = Client::connect_with(endpoint, None, options).await?;
         Ok(Self { client, out, read: Freshness::default() })
     }
 
-    /// Runs an operation that the user has typed. If the node does not know it, the likely cause is a typing error.
+    /// Calls a user-specified operation. Omits the outdated-node hint, since an unknown name is more likely a typo.
     pub(crate) async fn call_as_typed(&self, operation: &str, input: Value) -> Result<Value> {
         self.client.call(operation, input, self.read).await
     }
 
-    /// Runs an operation by its name.
+    /// Calls an operation by name.
     pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
         match self.client.call(operation, input, self.read).await {
             Err(error) => Err(Box::pin(older_node::explain(&self.client, operation, error)).await),
@@ -367,7 +366,7 @@ impl Remote {
         }
     }
 
-    /// Runs an operation, and reads its output.
+    /// Calls an operation and decodes its output.
     pub(crate) async fn send<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &self,
         op: Op<I, O>,
@@ -376,7 +375,7 @@ impl Remote {
         op.decode(&self.send_undecoded(op, input).await?)
     }
 
-    /// As [`Self::send`], for a command whose `--json` prints the answer.
+    /// Like [`Self::send`], but also keeps the raw response for `--json`.
     pub(crate) async fn answer<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &self,
         op: Op<I, O>,
@@ -404,7 +403,7 @@ impl Remote {
         answer.ok().map(|json| query.decode(&json)).transpose()
     }
 
-    /// Whether the user's own key signs.
+    /// Whether requests are signed with the user's key rather than by the node.
     pub(crate) fn signs(&self) -> bool {
         self.client.author().is_some()
     }
@@ -414,7 +413,7 @@ impl Remote {
     /// changed.
     ///
     /// # Errors
-    /// The operation's errors, and `conflict` if another write came between preparing and signing.
+    /// Returns the operation's errors, or `conflict` if another write occurred between preparing and signing.
     pub(crate) async fn transact<I: Serialize + JsonSchema>(
         &self,
         op: Op<I, Concluded>,
@@ -425,7 +424,8 @@ impl Remote {
         self.conclude(op.decode(&self.call(op.name(), input).await?)?).await
     }
 
-    /// The second half of [`transact`](Self::transact), for an action whose output has more fields.
+    /// Signs and submits a prepared transaction like [`transact`](Self::transact), for actions with a custom output
+    /// type.
     pub(crate) async fn conclude(
         &self,
         Concluded { index, unsigned }: Concluded,

@@ -1,4 +1,4 @@
-//! Diagnostics on stderr: lines for people, or one JSON object a line for programs that collect logs.
+//! Logging to stderr, as human-readable text or JSON lines.
 
 mod log_file;
 
@@ -17,15 +17,16 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
-/// Not `ALTHING_LOG_FORMAT`: a node takes that for a key of the section `[log]`.
+/// Environment variable for the log format. `ALTHING_LOG_FORMAT` would be parsed as a key in the node's `[log]`
+/// section.
 const FORMAT: &str = "ALTHING_DIAGNOSTICS";
 
-/// Whether the environment asks for a format or a filter.
+/// Whether a log format or filter is set in the environment.
 pub(crate) fn are_configured() -> bool {
     [FORMAT, "ALTHING_LOG"].iter().any(|variable| env::var_os(variable).is_some())
 }
 
-/// How diagnostics are written.
+/// The log output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     Text,
@@ -33,10 +34,10 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    /// The format that the environment asks for.
+    /// Reads the log format from the environment.
     ///
     /// # Errors
-    /// `invalid` for an unknown format: a collector would drop every line in silence.
+    /// Returns `invalid` for an unknown format. With a fallback, a log collector would silently drop every line.
     pub(crate) fn from_environment() -> Result<Self> {
         let name = env::var_os(FORMAT).unwrap_or_default();
         match name.to_string_lossy().trim().to_ascii_lowercase().as_str() {
@@ -48,7 +49,7 @@ impl Format {
         }
     }
 
-    /// From now on, the events that pass `filter` go to stderr.
+    /// Installs the global subscriber, which writes events matching `filter` to stderr.
     pub(crate) fn start(self, filter: EnvFilter) {
         let builder =
             tracing_subscriber::fmt().with_env_filter(filter).with_writer(log_file::Stderr);
@@ -93,7 +94,7 @@ where
     }
 }
 
-/// The fields of an event. Numbers and flags keep their types.
+/// Collects an event's fields as JSON, preserving numbers and booleans.
 #[derive(Default)]
 struct Fields(Map<String, Value>);
 

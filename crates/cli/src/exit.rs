@@ -1,4 +1,4 @@
-//! How a command ends: the exit codes, and what goes to stderr.
+//! Exit codes and error reporting.
 
 use althing_protocol::{Error, Kind, released};
 use std::{fmt::Write as _, io, process::ExitCode};
@@ -11,18 +11,18 @@ Exit codes:
   2  invalid              6  exhausted   10  internal
   3  not-found            7  contract-violation";
 
-/// Why a command ends before it is done.
+/// The reason why a command exited early.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// Something went wrong; it goes to stderr.
+    /// An error to print to stderr.
     Failed(Error),
     /// The command has printed a negative result, such as a failed verification or a declined prompt.
     Refuted,
-    /// The command of `althing lock` has ended with this exit code.
+    /// The child process of `althing lock` exited with this code.
     Code(u8),
     /// Stdout was closed by its reader.
     PipeClosed,
-    /// The command waits in the outbox, and has said so.
+    /// The command was queued in the outbox, and the user has been told.
     Deferred,
 }
 
@@ -45,12 +45,12 @@ impl Stop {
     }
 }
 
-/// The outcome of a command that has printed a yes-or-no result.
+/// Converts an already printed yes/no result into an exit status.
 pub(crate) fn verdict(is_yes: bool) -> Outcome {
     if is_yes { Ok(()) } else { Err(Stop::Refuted) }
 }
 
-/// The exit code of a kind of error.
+/// Maps an error kind to its exit code.
 pub(crate) fn code(kind: Kind) -> u8 {
     match kind {
         Kind::Invalid => 2,
@@ -94,7 +94,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn every_kind_has_a_code_of_its_own_and_help_names_it() {
+    fn every_error_kind_has_a_unique_exit_code_listed_in_help() {
         let codes: BTreeSet<u8> = Kind::ALL.into_iter().map(code).collect();
         assert_eq!(codes.len(), Kind::ALL.len());
         assert!(!codes.contains(&0) && !codes.contains(&1));
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_shows_kind_message_and_time() {
+    fn error_shows_kind_message_and_retry_delay() {
         let error = Error::exhausted("queue: full; wait").retry_after_ms(5);
         assert_eq!(text(&error), "exhausted: queue: full; wait\ntry again in 5 ms");
         assert_eq!(

@@ -1,4 +1,4 @@
-//! The list of commands in `althing --help`, in groups.
+//! Groups the commands in `althing --help` under headings.
 
 use clap::Command;
 
@@ -26,7 +26,7 @@ const GROUPS: [(&str, &str); 12] = [
     ("Look inside", "log explain audit ops man completions"),
 ];
 
-/// clap knows only one list of commands. So it renders each group as a command of its own.
+/// Adds the grouped command list to the help. clap does not support groups, so each is rendered as a separate command.
 pub(crate) fn grouped(althing: Command) -> Command {
     let lists = GROUPS.map(|(heading, names)| {
         let commands = names.split(' ').filter_map(|name| althing.find_subcommand(name));

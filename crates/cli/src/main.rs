@@ -1,4 +1,4 @@
-//! The `althing` command: a thin caller of operations, and `up`, which runs a node.
+//! The `althing` binary: a thin client for node operations, plus `up`, which runs a node.
 
 mod allocator;
 mod answer;

@@ -1,17 +1,17 @@
-//! Mistakes on the command line, explained better than clap explains them.
+//! Improves clap's usage errors.
 
 use clap::{
     Command,
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
-/// The most letters of a name that may be wrong, missing, added or swapped.
+/// Maximum edit distance for suggesting a command, counting transpositions as one edit.
 const TYPOS_MAX: usize = 2;
-/// If more groups have a command of the given name, a tip would be a guess.
+/// Don't suggest a subcommand that exists in more than this many groups.
 const GROUPS_MAX: usize = 2;
 
-/// Adds the command that was probably meant. Takes global flags that have a value
-/// out of the usage line: clap puts them there, although the user need not give them.
+/// Adds a "did you mean" suggestion, and removes the optional global flags that clap adds to the usage line when they
+/// have a value.
 pub(crate) fn explained(
     mut error: clap::Error,
     mut command: Command,
@@ -48,7 +48,7 @@ pub(crate) fn explained(
     error
 }
 
-/// The commands called `given` in the groups of `command`, like `job schedule` for `schedule`.
+/// Finds nested subcommands named `given`, e.g. `job schedule` for `schedule`.
 fn one_level_down(command: &Command, given: &str) -> Vec<String> {
     let groups = command.get_subcommands().filter(|group| group.get_name() != "help");
     let groups = groups.filter(|group| group.find_subcommand(given).is_some());
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn the_usage_demands_no_flag_that_has_a_value() {
+    fn usage_line_omits_global_flags_that_are_already_set() {
         let told = told(&["althing", "--data", "there", "kv", "put"]);
         assert!(told.contains("Usage: althing kv put [OPTIONS] <key>"), "{told}");
     }

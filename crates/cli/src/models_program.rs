@@ -13,12 +13,12 @@ use tokio::process::Command;
 const BY_HAND: &str =
     "in a checkout of this version, run `cargo install --locked --path crates/models`";
 
-/// The path of the program. If the program is missing or outdated, builds it first.
+/// Returns the path to `althing-models`, building it first if it is missing or outdated.
 pub(crate) async fn provide() -> Result<PathBuf> {
     let program = Program::default();
     let folder = own_folder();
     let found = program.find().await;
-    // In the folder of cargo, the sources may have changed since the last build.
+    // Always rebuild in cargo's target directory, since the sources may have changed.
     if let (Ok(path), false) = (&found, is_of_cargo(&folder)) {
         return Ok(path.clone());
     }
@@ -41,7 +41,7 @@ pub(crate) async fn provide() -> Result<PathBuf> {
     }
 }
 
-/// The path of the program. Unlike [`provide`], this starts no cargo if the program fits.
+/// Like [`provide`], but never runs cargo if a compatible binary exists.
 pub(crate) async fn find_or_build() -> Result<PathBuf> {
     match Program::default().find().await {
         Ok(path) => Ok(path),
@@ -49,14 +49,14 @@ pub(crate) async fn find_or_build() -> Result<PathBuf> {
     }
 }
 
-/// The command that puts the program into `folder`. None if cargo writes to no such folder.
+/// Returns the cargo command that builds or installs the program into `folder`, or `None` if cargo cannot target it.
 fn cargo(checkout: &Path, folder: &Path) -> Option<Command> {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(checkout);
     let name = folder.file_name()?;
     if is_of_cargo(folder) {
         cargo.args(["build", "--locked", "--bin", "althing-models"]);
-        // The packages choose the features. With those of this binary, the two programs share their dependencies.
+        // Select the same packages as for this binary, so that features unify identically and dependencies are reused.
         if name == "debug" {
             cargo.arg("--workspace");
         } else {

@@ -1,4 +1,4 @@
-//! Says so if a command fails because its node is older than the command line.
+//! Explains errors caused by the node being older than the CLI.
 
 use althing_client::Client;
 use althing_node::outputs::node::Pong;
@@ -6,7 +6,7 @@ use althing_operations::{Freshness, Nothing, Op, is_unknown_to_node};
 use althing_protocol::{Build, Error, Kind, Version};
 use std::cmp::Ordering;
 
-/// Needs no grant.
+/// The ping query, which requires no grant.
 const PING: Op<Nothing, Pong> = Op::new("query:node.ping.v1");
 
 /// Rewords the `error` from `operation` if an outdated node is the cause. The kind is unchanged.
@@ -31,7 +31,7 @@ async fn build_of(client: &Client) -> Option<Build> {
 }
 
 fn reworded(operation: &str, error: Error, node: &Build, own: &Build) -> Error {
-    // A binary cannot know which of two commits of one version is newer.
+    // Two different commits with the same version cannot be ordered.
     let relation = match node.version.cmp(&own.version) {
         Ordering::Less => "newer than the node",
         Ordering::Equal if node.commit != own.commit => "from a different commit than the node",
@@ -53,7 +53,7 @@ mod tests {
     const OPERATION: &str = "query:new.v1";
 
     #[test]
-    fn only_a_node_that_may_be_older_gets_the_blame() {
+    fn version_hint_is_added_only_if_the_node_may_be_older() {
         let unknown = unknown_operation(OPERATION, [].into_iter());
         assert!(is_unknown_to_node(OPERATION, &unknown));
         assert!(!is_unknown_to_node(OPERATION, &Error::not_found("key /a: does not exist")));

@@ -41,7 +41,7 @@ impl Output {
         self.line(&text)
     }
 
-    /// One item of a stream.
+    /// Prints one item of a stream, as a JSON line or as text.
     pub(crate) fn item<T: Serialize>(self, item: &T, human: impl FnOnce() -> String) -> Outcome {
         let text = if self.json { to_string(item).map_err(unprintable)? } else { human() };
         self.line(&text)
@@ -59,7 +59,8 @@ impl Output {
         }
     }
 
-    /// A progress bar on stderr, hidden for `--json` and where stderr is no terminal. It leaves no line behind.
+    /// Creates a progress bar on stderr that clears itself when done. Hidden with `--json` or if stderr is not a
+    /// terminal.
     pub(crate) fn bar(self, template: &str) -> ProgressBar {
         let bar = if self.json() { ProgressBar::hidden() } else { ProgressBar::no_length() };
         bar.with_style(bar_style(template)).with_finish(ProgressFinish::AndClear)
@@ -110,7 +111,7 @@ pub(crate) fn table(
     trimmed(&table.to_string())
 }
 
-/// A [`table`] with a row for each item. It is built by columns, so a title stands beside its cell.
+/// Builds a [`table`] column by column, so that each title is defined next to its cell formatter.
 pub(crate) struct Columns<T> {
     titles: Vec<&'static str>,
     rows: Vec<(T, Vec<String>)>,
@@ -127,7 +128,7 @@ impl<T: Copy> Columns<T> {
         self
     }
 
-    /// The table, or `none` if there are no items.
+    /// Renders the table, or returns `none` if there are no items.
     pub(crate) fn or(self, none: &str) -> String {
         table(&self.titles, self.rows.into_iter().map(|(_, cells)| cells), none)
     }
@@ -151,17 +152,17 @@ pub(crate) fn printable_lines(text: &str) -> String {
     text.lines().map(printable).collect::<Vec<_>>().join("\n")
 }
 
-/// The beginning of a long hexadecimal name: enough to tell keys and hashes apart in a table.
+/// Abbreviates a hex key or hash for display.
 pub(crate) fn short(hex: &str) -> &str {
     hex.get(..12).unwrap_or(hex)
 }
 
-/// The cell for a value that may be absent.
+/// Formats `value`, or returns an empty string for `None`.
 pub(crate) fn or_blank(value: Option<impl Display>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-/// A size in the unit that fits it.
+/// Formats a byte count in human-readable units.
 pub(crate) fn size(bytes: u64) -> String {
     indicatif::BinaryBytes(bytes).to_string()
 }
@@ -171,12 +172,12 @@ pub(crate) fn duration(seconds: u64) -> String {
     humantime::format_duration(Duration::from_secs(seconds)).to_string()
 }
 
-/// Labels on one line, like `arch=arm64 gpu=yes`.
+/// Formats labels as one line, e.g. `arch=arm64 gpu=yes`.
 pub(crate) fn labels(labels: &BTreeMap<String, String>) -> String {
     labels.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
-/// A progress bar style from an indicatif template.
+/// Builds a progress bar style from an indicatif template.
 pub(crate) fn bar_style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }

@@ -70,15 +70,15 @@ impl Package {
         })
     }
 
-    /// The same program with a different hash, made by appending an inert custom section.
+    /// Returns an equivalent package with a different hash, by appending an unused custom section.
     pub(crate) fn with_new_hash(&self) -> Self {
-        /// Id, size, and a name: `again`.
+        /// An empty Wasm custom section: id, size and the name `again`.
         const SECTION: &[u8] = b"\x00\x06\x05again";
         let image = [&self.image, SECTION].concat();
         Self { hash: Hash::of(&image), image, signature: None, ..self.clone() }
     }
 
-    /// The claim that a publisher signs.
+    /// Returns the claim that a publisher signs.
     pub(crate) fn claim(&self) -> ImageClaim<'_> {
         ImageClaim {
             program: self.program.as_str(),
@@ -87,10 +87,10 @@ impl Package {
         }
     }
 
-    /// The packages of a directory, by file name.
+    /// Reads all packages in `dir`, sorted by file name.
     ///
     /// # Errors
-    /// As [`Package::read`]; `not-found` when there are none.
+    /// Same as [`Package::read`], plus `not-found` if there are no packages.
     pub(crate) fn read_all(dir: &Path) -> Result<Vec<Self>> {
         let mut files = Vec::new();
         for entry in fs::read_dir(dir).map_err(|e| file_error(dir, &e))? {
@@ -135,7 +135,7 @@ mod tests {
     const COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
 
     #[test]
-    fn a_package_has_a_component_and_a_manifest_beside_it() {
+    fn reads_a_component_and_its_adjacent_manifest() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("counter.wasm");
         fs::write(&file, COMPONENT).unwrap();

@@ -1,4 +1,4 @@
-//! `query:kv.list.v1`, page by page.
+//! Pagination for `query:kv.list.v1`.
 
 use crate::context::Remote;
 use althing_node::{
@@ -8,10 +8,10 @@ use althing_node::{
 use althing_operations::text::text_or_base64;
 use althing_protocol::{Result, limits};
 
-/// The largest page that the node returns.
+/// Maximum page size supported by the node.
 const PAGE_ITEMS: u64 = limits::SCAN_PAIRS_MAX as u64;
 
-/// The keys that begin with a prefix, in order.
+/// Pages through the keys with a given prefix, in order.
 pub(crate) struct Pages<'a> {
     remote: &'a Remote,
     /// The request for the next page.
@@ -21,7 +21,7 @@ pub(crate) struct Pages<'a> {
 }
 
 impl<'a> Pages<'a> {
-    /// Without their values.
+    /// Like [`Self::new`], but fetches keys without their values.
     pub(crate) fn of_keys(remote: &'a Remote, prefix: &[u8]) -> Self {
         let mut pages = Self::new(remote, prefix);
         pages.input.keys_only = true;
@@ -34,7 +34,7 @@ impl<'a> Pages<'a> {
         Self { remote, input, more: true }
     }
 
-    /// The next page, with at most `limit` items. `None` at the end, or if `limit` is 0.
+    /// Fetches the next page of up to `limit` items. Returns `None` at the end or if `limit` is 0.
     pub(crate) async fn next(&mut self, limit: u64) -> Result<Option<Vec<Item>>> {
         if !self.more || limit == 0 {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! The plugins that we ship, as sources in this binary, and the folder of a machine's plugins.
+//! Embedded sources of the shipped plugins, and management of a machine's plugin directory.
 
 use crate::{
     shipped::sources::PLUGINS,
@@ -11,11 +11,11 @@ use std::{
     time::SystemTime,
 };
 
-/// The project of the interpreter that all plugins in Python share.
+/// Project name of the interpreter shared by all Python plugins.
 pub(crate) const INTERPRETER: &str = "python";
 const INTERPRETER_FILE: &str = "interpreters/python.wasm";
 
-/// A file in the plugin folder, with one plugin name per line.
+/// File in the plugin directory that lists every shipped plugin ever installed, one per line.
 const INSTALLED: &str = "installed-once";
 
 /// The file extensions of plugins.
@@ -25,11 +25,11 @@ pub(crate) const FILE_EXTENSIONS: [&str; 2] = ["py", "wasm"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Shipped {
     pub name: &'static str,
-    /// A program in Python, which needs no build. None for a project that becomes a component.
+    /// Source of a Python plugin, or `None` for a project that must be built into a component.
     pub script: Option<&'static [u8]>,
 }
 
-/// All shipped plugins: scripts first, since the first of them are ready within a moment.
+/// Returns all shipped plugins. Scripts come first because they are ready soonest.
 pub(crate) fn all() -> Vec<Shipped> {
     let scripts = PLUGINS.files().filter_map(|file| {
         let path = file.path();
@@ -47,21 +47,21 @@ pub(crate) fn all() -> Vec<Shipped> {
     all
 }
 
-/// The names of the shipped projects, with the interpreter.
+/// Lists the shipped projects that need building, including the interpreter.
 pub(crate) fn projects() -> Vec<&'static str> {
     let projects = all().into_iter().filter(|plugin| plugin.script.is_none());
     projects.map(|plugin| plugin.name).chain([INTERPRETER]).collect()
 }
 
-/// The folder of the plugins of one machine, `DATA/plugins`.
+/// A machine's plugin directory, `DATA/plugins`.
 #[derive(Clone, Debug)]
 pub(crate) struct Folder(PathBuf);
 
 impl Folder {
-    /// The plugin folder in the data directory `data`.
+    /// Locates the plugin directory inside the data directory `data`.
     ///
     /// # Errors
-    /// `not-found` when no node has its data there.
+    /// Returns `not-found` if `data` is not a node's data directory.
     pub(crate) fn of(data: &Path) -> Result<Self> {
         if data.join("realm").is_dir() {
             return Ok(Self(data.join("plugins")));
@@ -73,26 +73,26 @@ impl Folder {
         )))
     }
 
-    /// Whether it has a plugin called `name`.
+    /// Whether the plugin `name` is installed.
     pub(crate) fn has(&self, name: &str) -> bool {
         FILE_EXTENSIONS.iter().any(|ending| self.0.join(name).with_extension(ending).is_file())
     }
 
-    /// The shipped plugins that were ever installed here.
+    /// Lists the shipped plugins that have ever been installed here.
     pub(crate) fn noted(&self) -> Result<Vec<String>> {
         let path = self.0.join(INSTALLED);
         let names = unless_missing(&path, fs::read_to_string(&path))?.unwrap_or_default();
         Ok(names.lines().map(str::to_owned).collect())
     }
 
-    /// The shipped plugins that this machine never had. One that its owner removed is not among them.
+    /// Lists the shipped plugins that were never installed here, which excludes those that the owner removed.
     pub(crate) fn never_installed(&self) -> Result<Vec<Shipped>> {
         let known = self.noted()?;
         let is_new = |it: &Shipped| !self.has(it.name) && !known.iter().any(|name| name == it.name);
         Ok(all().into_iter().filter(is_new).collect())
     }
 
-    /// Notes that the shipped plugin `name` was installed.
+    /// Records that the shipped plugin `name` was installed.
     pub(crate) fn note(&self, name: &str) -> Result<()> {
         let mut names = self.noted()?;
         if names.iter().any(|noted| noted == name) {
@@ -102,8 +102,8 @@ impl Folder {
         write_with_folders(&self.0.join(INSTALLED), (names.join("\n") + "\n").as_bytes())
     }
 
-    /// Installs the plugin `name` with the file extension `ending`. The node reloads it, even if the bytes are the
-    /// same. A file exists at all times, so the node never unloads the plugin.
+    /// Installs the plugin `name` with the file extension `ending`, triggering a reload even if it is unchanged. The
+    /// file is never absent, so the node never unloads the plugin.
     pub(crate) fn put(&self, name: &str, ending: &str, bytes: &[u8]) -> Result<()> {
         let path = self.0.join(name).with_extension(ending);
         if fs::read(&path).is_ok_and(|old| old == bytes) {
@@ -111,12 +111,12 @@ impl Folder {
             touched.map_err(|error| file_error(&path, &error))?;
         }
         write_with_folders(&path, bytes)?;
-        // Of two files with one name, only one can run.
+        // Remove same-named files with other extensions, since only one can run.
         let mut others = FILE_EXTENSIONS.iter().filter(|other| **other != ending);
         others.try_for_each(|other| remove(&path.with_extension(other)))
     }
 
-    /// Removes the plugin `name`. Its settings and its saved state stay.
+    /// Removes the plugin `name`, keeping its settings and saved state.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         FILE_EXTENSIONS
             .iter()
@@ -125,7 +125,7 @@ impl Folder {
         remove(&self.0.join("saved").join(name).with_extension("running"))
     }
 
-    /// The hash of the interpreter for Python, if it is there.
+    /// Returns the hash of the installed Python interpreter, if any.
     pub(crate) fn interpreter(&self) -> Option<Hash> {
         fs::read(self.0.join(INTERPRETER_FILE)).ok().map(|bytes| Hash::of(&bytes))
     }

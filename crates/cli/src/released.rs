@@ -1,4 +1,4 @@
-//! Commands, flags and arguments of released versions are still there.
+//! Checks that commands, flags and arguments from earlier releases still exist.
 
 use crate::cli::Cli;
 use clap::{Arg, Command, CommandFactory};
@@ -11,7 +11,7 @@ const RELEASED: &str = concat!(
     include_str!("../../../verify/corpus/releases/5662a800/commands.txt"),
 );
 
-/// A line for each command, flag and argument, as the released lists have them.
+/// Collects one line per command, flag and argument, in the format of the release fixtures.
 fn lines(command: &Command, path: &str, found: &mut BTreeSet<String>) {
     found.insert(path.to_owned());
     let shown = command.get_arguments().filter(|argument| !argument.is_hide_set());

@@ -8,13 +8,12 @@ const BOUND_HIDDEN_MIN: f64 = i32::MAX as f64;
 /// The JSON types, in display order.
 const TYPES: [&str; 7] = ["boolean", "integer", "number", "string", "array", "object", "null"];
 
-/// The text under `keyword`; empty if there is none. Authors write schemas and descriptions, so any
-/// keyword may be absent.
+/// Returns the text for `keyword`, or an empty string. Schemas are user-written, so any keyword may be missing.
 pub(crate) fn text(schema: &Value, keyword: &str) -> String {
     inline(&schema[keyword])
 }
 
-/// The list under `keyword`; empty if there is none.
+/// Returns the array for `keyword`, or an empty slice.
 pub(crate) fn list<'a>(schema: &'a Value, keyword: &str) -> &'a [Value] {
     schema[keyword].as_array().map_or(&[], Vec::as_slice)
 }
@@ -68,7 +67,7 @@ fn one(kind: &str, schema: &Value) -> String {
     }
 }
 
-/// The fields that an object may have, if they are known.
+/// Describes an object's properties, if the schema lists any.
 fn fields(schema: &Value) -> Option<String> {
     let fields = schema.get("properties")?.as_object()?.iter();
     let text = fields.map(|(name, rule)| format!("{}: {}", printable(name), words(rule)));

@@ -1,13 +1,13 @@
-//! The node as a service of the machine: the parts of this binary that the Debian package and systemd need.
+//! Support for running the node as a system service, using the Debian package and systemd.
 //!
-//! | module | job |
+//! | module | purpose |
 //! |---|---|
-//! | `machine` | finds the machine's node, and keeps its files with the user `althing` |
-//! | `start` | `althing up` for the machine's node |
-//! | `adopt` | moves a user's data directory to the machine's node |
+//! | `machine` | locates the system-wide node and keeps its files owned by `althing` |
+//! | `start` | `althing up` for the system-wide node |
+//! | `adopt` | moves a user's data directory to the system-wide node |
 //! | `share` | lets the group `althing` reach the node |
-//! | `supervision` | tells systemd that the node is ready and well |
-//! | `resolver` | keeps a static binary from loading the machine's libraries |
+//! | `supervision` | systemd readiness and watchdog notifications |
+//! | `resolver` | stops a static binary from loading the host's NSS modules |
 
 pub(crate) mod adopt;
 pub(crate) mod machine;

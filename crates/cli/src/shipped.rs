@@ -8,16 +8,16 @@ use althing_protocol::{Error, Result, v1};
 use include_dir::Dir;
 use std::path::PathBuf;
 
-/// The extensions for users. The other folders among their sources serve tests.
+/// The user-facing extensions. The others in the source tree are test fixtures.
 pub(crate) const EXTENSIONS: [&str; 3] = ["photos", "receipts", "vault"];
 
-/// The tasks for users.
+/// The user-facing tasks.
 pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];
 
-/// Shipped packages of one kind, which a command installs by their names.
+/// The shipped packages of one kind that can be installed by name.
 pub(crate) struct ShippedPackages {
     pub kind: &'static str,
-    /// The folder of this kind in `packages/`, and in a bundle.
+    /// Subdirectory for this kind, both in `packages/` and in a bundle.
     pub folder: &'static str,
     pub names: &'static [&'static str],
 }
@@ -33,17 +33,17 @@ impl ShippedPackages {
 /// A shipped package.
 #[derive(Clone, Debug)]
 pub(crate) struct Shipped {
-    /// Its folder among the sources, which has the name of the program.
+    /// Name of the program and of its source directory.
     pub name: &'static str,
     pub manifest: v1::Manifest,
 }
 
-/// All shipped programs, by name.
+/// Returns all shipped programs, sorted by name.
 pub(crate) fn all() -> Result<Vec<Shipped>> {
     packages_in(&sources::GUESTS)
 }
 
-/// All shipped transforms, by name.
+/// Returns all shipped transforms, sorted by name.
 pub(crate) fn transforms() -> Result<Vec<Shipped>> {
     packages_in(&sources::TRANSFORMS)
 }
@@ -61,7 +61,7 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
     Ok(packages)
 }
 
-/// The folder among the user's tools in which all packages are built, so that they share their dependencies.
+/// Returns the common build directory, which lets all packages share their dependencies.
 pub(crate) fn build_folder(tools: &Tools) -> PathBuf {
     tools.dir().join("packages")
 }

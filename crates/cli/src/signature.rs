@@ -1,4 +1,4 @@
-//! A publisher's signature of an image, in a file beside the component.
+//! Detached publisher signatures, stored next to the component.
 
 use crate::values::{self, Source};
 use althing_operations::sys::Signature;
@@ -10,9 +10,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The version of the file.
+/// File format version.
 const FORMAT: u32 = 1;
-/// Larger than any signature with its texts.
+/// Size limit for signature files, larger than any valid one.
 const FILE_BYTES_MAX: usize = 64 << 10;
 
 /// The JSON file. Program, image and version are included for readers, and for clear errors if they do not match the
@@ -28,12 +28,12 @@ struct SignatureFile {
     signature: String,
 }
 
-/// Where the signature of the component `file` is looked for.
+/// Returns the default signature path for the component `file`.
 pub(crate) fn beside(file: &Path) -> PathBuf {
     file.with_extension("sig")
 }
 
-/// Reads the signature that is `named`, else the signature beside the component `file`, if there is one.
+/// Reads the signature at `named` if given, otherwise the one next to `file` if it exists.
 pub(crate) fn find(
     file: &Path,
     named: Option<&Path>,
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mismatch_is_refused_and_named() {
+    fn error_identifies_the_mismatched_field() {
         let other = Hash::of(b"other").to_string();
         let own = Hash::of(b"component").to_string();
         for (from, to, words) in [
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn another_key_is_refused() {
+    fn wrong_publisher_key_is_rejected() {
         let own = key(1).public().to_string();
         let other = key(2).public().to_string();
         let error = changed(|text| text.replace(&own, &other)).unwrap_err();

@@ -1,18 +1,18 @@
-//! People guess the verb of a command from other programs, so each group of commands takes all usual ones.
+//! Adds aliases like `ls` and `rm` to subcommands, since users guess verbs from other tools.
 
 use clap::Command;
 
-/// Verbs that mean the same.
+/// Sets of interchangeable verbs.
 const SYNONYMS: [&[&str]; 3] =
     [&["list", "ls"], &["remove", "rm", "delete", "del", "uninstall"], &["show", "stat"]];
 
-/// Adds hidden aliases to subcommands only. The top-level `remove` ends a membership, and must never be reached by a
-/// guess.
+/// Adds hidden aliases to nested subcommands only. The top-level `remove` removes a member, so it must not be run by
+/// accident.
 pub(crate) fn added(althing: Command) -> Command {
     althing.mut_subcommands(add_to_group)
 }
 
-/// If a group has several verbs of one row, they differ in their meaning. The row then adds nothing.
+/// Adds aliases within `group`. Skips a synonym set if the group uses several of its verbs for different commands.
 fn add_to_group(mut group: Command) -> Command {
     for verbs in SYNONYMS {
         let named = || verbs.iter().filter_map(|verb| group.find_subcommand(verb));
@@ -34,7 +34,7 @@ mod tests {
     use crate::cli;
 
     #[test]
-    fn a_guessed_verb_finds_its_command_but_never_ends_a_membership() {
+    fn aliases_apply_to_subcommands_but_not_top_level_remove() {
         let althing = cli::command();
         let found = |line: &str| {
             let command = line.split(' ').try_fold(&althing, |it, word| it.find_subcommand(word));

@@ -1,6 +1,6 @@
-//! The files of a new project. Templates, SDKs and worlds are all embedded in this binary.
+//! Project scaffolding from the templates, SDKs and WIT worlds embedded in this binary.
 //!
-//! A template is a whole project, whose name becomes the name of the new one.
+//! Each template is a complete project whose name is replaced with the new project's.
 
 use crate::{
     commands::word,
@@ -39,12 +39,12 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// Its name, which is that of its folder in `templates/`.
+    /// Returns the kind's name, which is also its directory in `templates/`.
     pub(crate) fn name(self) -> String {
         word(self)
     }
 
-    /// The project name used in this kind's templates.
+    /// Returns the placeholder project name used in this kind's templates.
     fn example(self) -> &'static str {
         match self {
             Self::Contract => "guestbook",
@@ -57,12 +57,12 @@ impl Kind {
         }
     }
 
-    /// Its template in `language`, if there is an SDK for this kind.
+    /// Returns this kind's template for `language`, if supported.
     fn template(self, language: Language) -> Option<&'static Dir<'static>> {
         TEMPLATES.get_dir(format!("{}/{language}", self.name()))
     }
 
-    /// The languages with an SDK for this kind, as words for `--lang`.
+    /// Lists the `--lang` values supported for this kind.
     fn languages(self) -> String {
         let there = Language::ALL.into_iter().filter(|language| self.template(*language).is_some());
         there.map(Language::name).collect::<Vec<_>>().join(" or ")
@@ -76,7 +76,7 @@ pub(crate) struct File {
     pub bytes: Vec<u8>,
 }
 
-/// The files of a new project, by path.
+/// Generates the files for a new project, sorted by path.
 pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Result<Vec<File>> {
     if [SYS, ACTOR].contains(&name.as_str()) {
         return Err(Error::invalid(format!(
@@ -115,7 +115,7 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
     Ok(files)
 }
 
-/// The SDK for `language` and the worlds, as files below `prefix`.
+/// Returns the SDK for `language` and the WIT worlds, as files under `prefix`.
 pub(crate) fn support(prefix: &Path, language: Language) -> Result<Vec<File>> {
     let sdk = SDKS
         .get_dir(language.name())
@@ -160,7 +160,7 @@ pub(crate) fn gather(dir: &Dir<'_>, prefix: &Path, skipped: &[&str], files: &mut
     }
 }
 
-/// A workspace member's manifest, with all inherited values inlined.
+/// Inlines all workspace-inherited values into a member's manifest.
 fn standalone(manifest: &[u8]) -> Result<String> {
     let broken = |what: &str| Error::internal(format!("manifest of the SDK: {what}"));
     let parse = |text: &str| text.parse::<Table>().map_err(|e| broken(&e.to_string()));
@@ -170,7 +170,7 @@ fn standalone(manifest: &[u8]) -> Result<String> {
     let section = |name: &str| workspace.get("workspace").and_then(|all| all.get(name));
     let package = section("package");
     let dependencies = section("dependencies");
-    // These sections serve only the work on the SDK itself.
+    // These sections are only needed for developing the SDK itself.
     manifest.remove("lints");
     manifest.remove("dev-dependencies");
     inherit(manifest.get_mut("package"), package);
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_project_has_all_it_needs_and_its_own_name() {
+    fn new_project_is_complete_and_uses_the_given_name() {
         let [contract, actor] = ["vendor/wit/contract/world.wit", "vendor/wit/actor/world.wit"];
         for (kind, languages, own) in [
             (Kind::Contract, &Language::ALL[..], ["tests/scenario.toml", contract]),
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn the_sdk_for_rust_stands_alone() {
+    fn rust_sdk_does_not_depend_on_the_workspace() {
         let files = files(Kind::Actor, Language::Rust);
         let of = |path: &str| {
             let file = files.iter().find(|file| file.path == Path::new(path)).unwrap();

@@ -1,4 +1,4 @@
-//! Values and args: from the command line, a file, or stdin.
+//! Reads argument values from the command line, a file or stdin.
 
 use crate::context::Remote;
 use althing_node::api::realm::{Nothing, REALM_STATUS};
@@ -15,7 +15,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-/// How arguments of this type are written, for the help texts.
+/// Help text for the [`Source`] argument syntax.
 pub(crate) const HELP: &str = "text, @FILE, or @- for stdin (@@x is the text @x)";
 
 /// Where a value comes from.
@@ -23,7 +23,7 @@ pub(crate) const HELP: &str = "text, @FILE, or @- for stdin (@@x is the text @x)
 pub(crate) enum Source {
     /// The argument itself.
     Text(String),
-    /// The file of this path.
+    /// The contents of the file at this path.
     File(String),
     /// Standard input.
     Stdin,
@@ -44,12 +44,12 @@ impl FromStr for Source {
 }
 
 impl Source {
-    /// The file of this name, or stdin for `-`.
+    /// Interprets `name` as a file path, or as stdin if it is `-`.
     pub(crate) fn file_or_stdin(name: &str) -> Self {
         if name == "-" { Self::Stdin } else { Self::File(name.to_owned()) }
     }
 
-    /// The bytes, at most `bytes_max` of them.
+    /// Reads the value. Fails if it exceeds `bytes_max`.
     pub(crate) fn read(&self, bytes_max: usize) -> Result<Vec<u8>> {
         let bytes = match self {
             Self::Text(text) => text.clone().into_bytes(),
@@ -65,12 +65,12 @@ impl Source {
         Ok(bytes)
     }
 
-    /// The bytes as text.
+    /// Reads the value as text.
     pub(crate) fn read_text(&self, bytes_max: usize) -> Result<String> {
         text_of(&self.name(), self.read(bytes_max)?)
     }
 
-    /// The bytes as a JSON value.
+    /// Reads the value and parses it as JSON.
     pub(crate) fn read_json(&self, bytes_max: usize) -> Result<Value> {
         let text = self.read_text(bytes_max)?;
         serde_json::from_str(&text).map_err(|e| {
@@ -80,7 +80,7 @@ impl Source {
         })
     }
 
-    /// For messages.
+    /// Describes the source for error messages.
     pub(crate) fn name(&self) -> String {
         match self {
             Self::Text(text) => crate::output::preview(text.as_bytes(), 40),
@@ -90,19 +90,19 @@ impl Source {
     }
 }
 
-/// The result of some work on the file at `path`; none if the file is missing.
+/// Maps a not-found error to `None`, and adds `path` to other I/O errors.
 pub(crate) fn unless_missing<T>(path: &Path, done: io::Result<T>) -> Result<Option<T>> {
     if_exists(done).map_err(|error| file_error(path, &error))
 }
 
-/// As [`write_if_changed`], and makes the folders above `path`.
+/// Like [`write_if_changed`], but also creates the parent directories.
 pub(crate) fn write_with_folders(path: &Path, bytes: &[u8]) -> Result<()> {
     let parent = path.parent().unwrap_or(path);
     fs::create_dir_all(parent).map_err(|e| file_error(parent, &e))?;
     write_if_changed(path, bytes)
 }
 
-/// The [`head`] of the file at `path`.
+/// Like [`head`], but reads the file at `path`.
 pub(crate) fn file_head(path: &Path, bytes_max: usize) -> Result<Vec<u8>> {
     File::open(path).and_then(|file| head(file, bytes_max)).map_err(|e| file_error(path, &e))
 }
@@ -114,7 +114,7 @@ fn head(reader: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A parser for `NAME=VALUE`. `form` is the example shown in errors.
+/// Returns a parser for `NAME=VALUE`. `form` is the example shown in errors.
 pub(crate) fn pair(
     form: &'static str,
 ) -> impl Fn(&str) -> Result<(String, String), String> + Clone {
@@ -124,24 +124,24 @@ pub(crate) fn pair(
     }
 }
 
-/// A time on the command line: seconds, minutes, hours or days from now.
+/// Parses a duration such as `90s`, `12h` or `30d`.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(text)
         .map_err(|e| format!("{e}; write a duration like 90s, 12h or 30d"))
 }
 
-/// Microseconds since the Unix epoch. `None` before 1970 or on overflow.
+/// Converts `time` to microseconds since the Unix epoch. Returns `None` before 1970 or on overflow.
 pub(crate) fn time_us(time: SystemTime) -> Option<u64> {
     time.duration_since(UNIX_EPOCH).ok()?.as_micros().try_into().ok()
 }
 
-/// Whole seconds, as the inputs of operations have them.
+/// Converts a duration to whole seconds, saturating at `u32::MAX`.
 pub(crate) fn seconds(duration: Duration) -> u32 {
     duration.as_secs().try_into().unwrap_or(u32::MAX)
 }
 
-/// The time that is `lifetime` from now by the log's clock, in microseconds since the Unix epoch, if there
-/// is one. Grants and invitations end by that clock, which may differ from this machine's.
+/// Returns the log's current time plus `lifetime`, in microseconds since the Unix epoch, or `None` on overflow. Grants
+/// and invitations expire by the log's clock, which may differ from the local one.
 pub(crate) async fn from_now_us(remote: &Remote, lifetime: Duration) -> Result<Option<u64>> {
     let status = remote.send(REALM_STATUS, &Nothing {}).await?;
     // An older node reports only the time of its last entry.
@@ -193,7 +193,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_can_be_given(text: String) {
+        fn any_text_can_be_passed_as_an_argument(text: String) {
             let argument = if text.starts_with('@') { format!("@{text}") } else { text.clone() };
             prop_assume!(argument != "-");
             prop_assert_eq!(source(&argument), Source::Text(text));

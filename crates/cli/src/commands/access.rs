@@ -1,4 +1,4 @@
-//! `althing access`: the readers and writers of a path, or the rights of one person.
+//! `althing access`: shows who can read or write a path, or one person's permissions.
 
 use super::{grant, names::Names, private::slips};
 use crate::prelude::*;
@@ -51,7 +51,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&access, || lines.join("\n"))
 }
 
-/// Everybody who can read `path`, for the person who has just changed that.
+/// Lists who can read `path`, for display after a permission change.
 pub(super) async fn readers(remote: &Remote, names: &Names, path: &str) -> String {
     match remote.send(ACCESS_PATH, &PathInput { path: path.into() }).await {
         Ok(access) => format!("\n{}", of_path(&access, names, path)),
@@ -87,7 +87,7 @@ fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
             printable(private)
         );
     }
-    // The first detour of a grant is its widest one.
+    // Show only the first form of indirect access per grant, which is the broadest.
     let by_grant = detours.chunk_by(|a, b| (&a.subject, a.grant.id) == (&b.subject, b.grant.id));
     let mut rows = Vec::from_iter(by_grant.map(|rights| {
         let right = rights[0];

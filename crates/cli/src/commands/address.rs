@@ -1,4 +1,4 @@
-//! `althing address`: the one address of the realm.
+//! `althing address`: manages the address shared by all members.
 
 use crate::prelude::*;
 use althing_node::api::address::{
@@ -35,9 +35,9 @@ enum Command {
     },
     /// Forget the name from the router's DNS
     Unset,
-    /// Print the certificate that vouches for all members
+    /// Print the CA certificate for all members
     Certificate,
-    /// Replace that certificate after a theft; every phone must install the new one
+    /// Replace a stolen CA certificate; every phone must install the new one
     NewAuthority,
 }
 
@@ -71,7 +71,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-/// What a new name means for the people who use the old one.
+/// Explains how a name change affects users of the old name.
 fn consequence(before: &AddressShown, after: &AddressShown) -> Option<String> {
     if after.name != before.name {
         let new = &after.name;

@@ -12,7 +12,7 @@ use althing_ai::{
 };
 use althing_protocol::without_subject;
 
-/// A file in UTF-16, or with indentation, is larger than the text or JSON in it.
+/// Multiplier for the input size limit, to allow for UTF-16 files and indented JSON.
 const FILE_FACTOR: usize = 4;
 
 /// Classify a text, ask a language model about it, and index files for `althing search`
@@ -125,7 +125,7 @@ async fn ask(remote: &Remote, text: String, args: Ask) -> Outcome {
         true => confirm(args.yes, &format!("Send the text to {}?", place(&providers)))?,
         false => remote.out.note(&format!("asking {}", place(&providers))),
     }
-    // If the person was told that the text stays, no other member may send it away.
+    // If the user was told that the text stays local, no other member may send it to a remote endpoint.
     let input = ClassifyInput {
         text,
         labels: None,

@@ -1,4 +1,4 @@
-//! `althing alarm`: notifications when a reading leaves its limits or stops, or when there is a problem.
+//! `althing alarm`: notifications for out-of-range readings, missing readings and problems.
 
 use super::{packages, readings, word};
 use crate::{prelude::*, values};
@@ -7,7 +7,7 @@ use althing_alarms::{
     api::{ALARM_LIST, ALARM_REMOVE, ALARM_SET, ALARM_SHOW, ALARM_TRY, Limit, NameInput, SetInput},
 };
 
-/// Get notified when a reading leaves its limits or stops, or when there is a problem
+/// Get notified about out-of-range readings, missing readings or problems
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 An active alarm is shown on the first page and in `althing status`. Webhooks and the MQTT broker
@@ -37,7 +37,7 @@ pub(crate) enum Command {
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("condition").required(true).multiple(true))]
 pub(crate) struct Set {
-    /// The alarm's name, of a-z 0-9 - _
+    /// The alarm's name (a-z 0-9 - _)
     name: String,
     /// The series, as `althing readings list` shows it
     #[arg(value_name = "NODE/PLUGIN/NAME", required_unless_present = "needs")]
@@ -75,7 +75,7 @@ pub(crate) struct Named {
 }
 
 pub(super) fn seconds(text: &str) -> Result<u64, String> {
-    // `10M` would be ten months.
+    // Lowercase first, because `10M` would parse as ten months.
     let duration = values::duration(&text.to_lowercase().replace(',', "."))?;
     let is_whole = duration.subsec_nanos() == 0;
     is_whole
@@ -124,8 +124,8 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     })
 }
 
-/// Warns about a stale series: an alarm on an imported file or a dead sensor only seems to monitor something. The alarm
-/// is already set, so a failed read is ignored.
+/// Warns if the series is stale, because an alarm on imported data or a dead sensor monitors nothing. Read errors are
+/// ignored, since the alarm is already set.
 async fn note_stale(remote: &Remote, series: &str) {
     if let Ok(known) = readings::read(remote, Some(series)).await
         && let Some(last) = known.readings.iter().find(|it| it.series == series && it.stale)
@@ -137,7 +137,8 @@ async fn note_stale(remote: &Remote, series: &str) {
     }
 }
 
-/// The node checks the rule first, so nobody waits for a build only to learn of a typo.
+/// Sets the alarm, installing its program if needed. The rule is validated first, so typos are reported before the
+/// build.
 async fn set_with_program(remote: &Remote, input: &SetInput) -> Result<Answer<AlarmShown>> {
     let refusal = match remote.answer(ALARM_SET, input).await {
         Err(error) if error.kind == Kind::Conflict => error,

@@ -1,4 +1,4 @@
-//! Calls and queries are compared with the description of their program, before anything is signed.
+//! Validates calls and queries against the program's description before signing.
 //!
 //! The program has the final say: arguments that cannot be checked are sent unchanged.
 
@@ -10,7 +10,7 @@ use althing_sdk::schema;
 use serde_json::Map;
 use std::time::Duration;
 
-/// How long a node may take to describe a program, which it does from memory.
+/// Timeout for fetching a program's description, which the node serves from memory.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(2);
 
 /// How a method is invoked.
@@ -24,11 +24,11 @@ pub(super) enum By {
 const CALL: (&str, &str, &str) = ("call", "calls", "a call");
 const QUERY: (&str, &str, &str) = ("query", "queries", "a query");
 
-/// Checks `input`, which names `program`, `method` and perhaps `args`.
+/// Validates the method and arguments of `call` against the program's description.
 pub(super) async fn check(remote: &Remote, by: By, call: &CallInput) -> Result<()> {
     let wanted = DescribeInput { program: call.program.clone() };
     let asked = remote.send(PROGRAM_DESCRIBE, &wanted);
-    // An old node does not know the operation, and not everybody may see programs.
+    // Ignore failures: older nodes lack this operation, and the caller may not have permission to use it.
     match tokio::time::timeout(DESCRIPTION_WAIT, asked).await {
         Ok(Ok(program)) => {
             compare(&program.description.unwrap_or_default(), by, &PROGRAM_CALL.encode(call)?)
@@ -73,7 +73,7 @@ pub(super) fn compare_args(schema: &Value, input: &Value) -> Result<(), String> 
         // Rust contracts also accept fields as a list, and raw bytes cannot be checked.
         _ => return Ok(()),
     };
-    // A schema that refers to parts of itself could keep us busy for ever.
+    // Skip schemas with `$ref`, because a recursive one could loop forever.
     if schema.to_string().contains("\"$ref\"") || schema::check_schema(schema).is_err() {
         return Ok(());
     }
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_argument_is_named() {
+    fn error_identifies_the_invalid_argument() {
         for (args, why) in [
             (json!({"by": -1, "rule": 1}), "`by`: -1, wants at least 0"),
             (json!({"by": "1"}), "`by`: \"1\", wants integer"),
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_and_queries_are_told_apart() {
+    fn mixing_up_calls_and_queries_is_rejected() {
         let told = |by, method| refusal(by, method, json!({})).unwrap();
         assert_eq!(told(By::Call, "today"), "`today` is a query: `althing query doorlog today`");
         assert_eq!(told(By::Query, "add"), "`add` is a call: `althing call doorlog add`");

@@ -16,7 +16,7 @@ use std::{
 
 /// Records per request.
 const PAGE_RECORDS: usize = 1_000;
-/// A [`Listing`] ends after the page that reaches this many records.
+/// Soft limit on records in a [`Listing`], checked after each page.
 const LISTING_RECORDS_MAX: usize = 1_000;
 
 /// Show which key did what, when, and under which grant
@@ -33,10 +33,10 @@ pub(crate) struct Args {
     /// Only instructions of this key: a name (of your keystore, a token or a machine), or HEX
     #[arg(long, value_name = "KEY")]
     by: Option<String>,
-    /// Only instructions that name this path, or a path below it
+    /// Only instructions for this path, or a path below it
     #[arg(long, value_name = "PATH")]
     path: Option<String>,
-    /// Only instructions that ran under this grant, also after it was revoked
+    /// Only instructions that ran under this grant, even if it is now revoked
     #[arg(long, value_name = "ID")]
     grant: Option<u64>,
     /// Show everything since this point, instead of the last instructions
@@ -62,7 +62,7 @@ pub(crate) struct Args {
 enum When {
     Entry(u64),
     Ago(Duration),
-    /// Since the Unix epoch.
+    /// An absolute time, measured from the Unix epoch.
     At(Duration),
 }
 
@@ -82,7 +82,7 @@ impl FromStr for When {
 }
 
 impl When {
-    /// The index of an entry, or else a time in microseconds.
+    /// Converts `when` to either an entry index or a timestamp in microseconds.
     async fn resolve(when: Option<Self>, remote: &Remote) -> Result<(Option<u64>, Option<u64>)> {
         let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
         Ok(match when {
@@ -115,7 +115,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     (input.since, input.since_us) = When::resolve(args.since, &remote).await?;
     (input.before, input.before_us) = When::resolve(args.before, &remote).await?;
-    // `unknown` counts the records whose grants the node does not know.
+    // `unknown` counts records for which the node has no grant information.
     let mut printed = 0;
     let mut unknown = 0;
     let mut print = |records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>| -> Outcome {
@@ -123,7 +123,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             if printed == 0 {
                 context.out.say(titles())?;
             }
-            // A line of JSON stands alone, so it has its grants in full.
+            // Inline the grants so that each JSON line is self-contained.
             let under: Vec<_> = grant_ids(record).filter_map(|id| grants.get(id)).collect();
             let mut item = json!(record);
             item["under"] = json!(under);
@@ -162,12 +162,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 /// A paginated search.
 struct Pages<'a> {
     remote: &'a Remote,
-    /// None after the last page.
+    /// The next request, or `None` after the last page.
     input: Option<AuditInput>,
     /// The first entry that the user asked for.
     since: u64,
     first_kept: u64,
-    /// The grants that the pages have named so far.
+    /// Grants referenced by the pages fetched so far.
     grants: BTreeMap<u64, AuditGrant>,
 }
 
@@ -186,7 +186,7 @@ impl<'a> Pages<'a> {
         self.first_kept = page.first_kept;
         self.grants.extend(page.grants.into_iter().map(|named| (named.grant.id, named)));
         if let Some(next) = page.next {
-            // A busy log must not keep the search going.
+            // Pin the upper bound so that the search terminates even if the log keeps growing.
             input.before.get_or_insert(page.last + 1);
             let end =
                 if input.backwards == Some(true) { &mut input.before } else { &mut input.since };
@@ -196,7 +196,7 @@ impl<'a> Pages<'a> {
         Ok(Some(page.records))
     }
 
-    /// The last `count` records of a search that goes backwards, oldest first.
+    /// Returns the last `count` records of a reverse search, oldest first.
     async fn last(&mut self, count: usize) -> Result<Vec<AuditRecord>> {
         let mut records = Vec::new();
         while records.len() < count
@@ -220,7 +220,7 @@ fn changes_rights(record: &AuditRecord) -> bool {
     record.program == SYS && matches!(&*record.method, "grant" | "role_add" | "role_remove")
 }
 
-/// The node's summary says "a key" for the receiver of a grant or a role. An audit needs the key itself.
+/// Replaces the placeholder "a key" in summaries with the key that received the grant or role.
 async fn name_receivers(remote: &Remote, records: &mut [AuditRecord]) -> Result<()> {
     for of_entry in records.chunk_by_mut(|a, b| a.index == b.index) {
         let Some(first) = of_entry.iter().find(|record| changes_rights(record)) else { continue };
@@ -258,7 +258,7 @@ pub(super) struct Listing {
     key: PublicKey,
 }
 
-/// The instructions of `key` that succeeded, from entry `since` on. Readings count, sessions do not.
+/// Lists successful instructions by `key`, starting at entry `since`. Includes readings but not sessions.
 pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> Result<Listing> {
     let input = AuditInput {
         key: Some(key.to_string()),
@@ -299,7 +299,7 @@ impl Listing {
 
 const NOTHING: &str = "no instructions were found";
 
-/// Fixed widths, because lines are printed before the last page is there.
+/// Formats a row with fixed column widths, because output starts before all pages are fetched.
 fn row([entry, time, key, grant, did]: [&str; 5]) -> String {
     format!("{entry:>8}  {time:24}  {:12}  {grant:>9}  {}", printable(key), printable(did))
 }
@@ -320,7 +320,7 @@ fn line(record: &AuditRecord, names: &Names) -> String {
     row([&index, &time, &names.or_short(&record.key), &grants, &did])
 }
 
-/// The summary with names for keys, a path if the summary has none, and the failure.
+/// Formats a record's summary, resolving key names and appending any missing path or error.
 fn did(record: &AuditRecord, names: &Names) -> String {
     let mut did = record.summary.clone();
     if changes_rights(record) {
@@ -339,7 +339,7 @@ fn did(record: &AuditRecord, names: &Names) -> String {
     }
 }
 
-/// An empty line, then a line for each grant.
+/// Formats the legend: a blank line, then one line per grant.
 fn legend<'a>(grants: impl IntoIterator<Item = &'a AuditGrant>, names: &Names) -> String {
     let line = |AuditGrant { grant, revoked }: &AuditGrant| {
         let prefix = grant::prefix(grant).unwrap_or_default();
@@ -358,7 +358,7 @@ fn legend<'a>(grants: impl IntoIterator<Item = &'a AuditGrant>, names: &Names) -
     grants.into_iter().map(line).collect()
 }
 
-/// A warning if the node no longer has all entries from `since` on.
+/// Returns a warning if the node's log no longer reaches back to `since`.
 fn gap(first_kept: u64, since: u64) -> Option<String> {
     (first_kept > since.max(1)).then(|| {
         format!("this node's log begins at entry {first_kept}; earlier instructions are not listed")
@@ -370,7 +370,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn when_is_an_entry_a_time_ago_or_a_time_in_utc() {
+    fn parses_entry_indexes_relative_times_and_utc_times() {
         assert_eq!("0".parse(), Ok(When::Entry(0)));
         assert_eq!("90m".parse(), Ok(When::Ago(Duration::from_secs(5_400))));
         assert_eq!("1970-01-02T00:00:00Z".parse(), Ok(When::At(Duration::from_secs(86_400))));

@@ -1,4 +1,4 @@
-//! `althing automation`: switch things by a series, a time of day, or a need of the house.
+//! `althing automation`: switches devices based on a series, the time of day or a problem.
 
 mod action;
 pub(super) mod authors;
@@ -39,7 +39,7 @@ pub(crate) enum Command {
     List,
     /// Show an automation with its history
     Show(Named),
-    /// Show when a stored rule, or the rule of the flags, would have switched
+    /// Show when a stored rule, or one given by flags, would have switched
     #[command(mut_arg("name", |name| name.required(false).default_value("trial")))]
     Try {
         #[command(flatten)]
@@ -48,20 +48,20 @@ pub(crate) enum Command {
         #[arg(long)]
         days: Option<u64>,
     },
-    /// Pause an automation; its device stays as it is, unless other rules want otherwise
+    /// Pause an automation; its device stays as it is, unless other rules switch it
     Pause(Named),
     /// Resume an automation that was paused, or stopped because of a loop
     Resume(Named),
-    /// Give an automation a name in any script; its id stays
+    /// Set an automation's display name; keeps its id
     Rename {
         /// The automation's id or name
         name: String,
-        /// The new name; the empty text removes it
+        /// The new name; pass "" to remove it
         title: String,
     },
-    /// Take an automation over, so that it runs with your rights in place of its author's
+    /// Take over an automation, so it runs with your permissions instead of its author's
     Adopt(Named),
-    /// Remove an automation; its device stays as it is, unless other rules want otherwise
+    /// Remove an automation; its device stays as it is, unless other rules switch it
     #[command(alias = "remove")]
     Rm(Named),
 }
@@ -110,7 +110,7 @@ async fn known(remote: &Remote) -> Result<Vec<Known>> {
     Ok(all.map(|one| Known { title: titles.remove(&one.rule.name), id: one.rule.name }).collect())
 }
 
-/// The id of the automation that a person has typed.
+/// Resolves a user-supplied id or title to an automation id.
 async fn id_of(remote: &Remote, typed: String) -> Result<String> {
     if !titles::is_title(&typed) {
         return Ok(typed);
@@ -164,7 +164,7 @@ async fn list(remote: &Remote) -> Outcome {
     remote.out.show(&list, || table(&["AUTOMATION", "STATE", "RULE"], rows, "no automations"))
 }
 
-/// Like `Lüfter Keller (lufter-keller)`.
+/// Formats an automation's title and id, e.g. `Lüfter Keller (lufter-keller)`.
 fn name(automation: &AutomationShown, titles: &Titles) -> String {
     let id = &automation.rule.name;
     titles.automations.get(id).map_or_else(|| id.clone(), |title| format!("{title} ({id})"))

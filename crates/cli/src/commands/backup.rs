@@ -1,4 +1,4 @@
-//! `althing backup`: takes a backup, lists the backups of a place, or reads them back.
+//! `althing backup`: creates, lists and verifies backups.
 
 use super::build::blocking;
 use crate::{prelude::*, values};
@@ -27,7 +27,7 @@ Examples:
   althing backup s3://house/althing
   althing backup /mnt/usb/althing/ --check")]
 pub(crate) struct Args {
-    /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: backup.to of the settings]
+    /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: the backup.to setting]
     place: Option<String>,
     /// Leave out the contents of files
     #[arg(long, conflicts_with_all = ["list", "check"])]
@@ -77,7 +77,7 @@ async fn take(context: &Context, args: Args) -> Outcome {
         TakeInput { to: None, s3: None, no_capsules: args.no_capsules, secrets: args.secrets };
     match args.place.as_deref() {
         Some(bucket) if is_bucket(bucket) => {
-            // Without an endpoint here, the node takes its own settings.
+            // If no S3 endpoint is configured locally, the node uses its own settings.
             let s3 = settings(context).map(|settings| settings.backup.s3()).ok();
             input.s3 = s3.filter(|s3| !s3.endpoint.is_empty());
             input.to = Some(bucket.into());
@@ -116,7 +116,8 @@ async fn list(context: &Context, place: Place) -> Outcome {
     })
 }
 
-/// The backups, and a message for each one with known damage. The list matters most when a backup is damaged.
+/// Lists the backups in `place`. Damaged ones yield messages instead of an error, since that is when the list is needed
+/// most.
 fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
     let archive = Archive::open(place)?;
     let mut backups = Vec::new();
@@ -129,7 +130,7 @@ fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
                 backups.push(backup);
             }
             Err(error) if error.kind == Kind::Invalid => damaged.push(error.message),
-            // Retention has deleted it meanwhile.
+            // Deleted concurrently by the retention policy.
             Err(error) if error.kind == Kind::NotFound => {}
             Err(error) => return Err(error),
         }
@@ -159,8 +160,8 @@ async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
     verdict(backup.gaps == 0)
 }
 
-/// If the damage at `place` hits the realm's last good backup, reports it as a problem.
-/// A check runs without a node too, so a failure here is only logged.
+/// Reports a problem to the realm if its last successful backup is among the damaged ones at `place`. Errors are only
+/// logged, because checks must work without a node.
 pub(super) async fn report_damage(context: &Context, place: &Place) {
     let report = async {
         let remote = context.remote().await?;
@@ -186,7 +187,7 @@ pub(super) async fn report_damage(context: &Context, place: &Place) {
     }
 }
 
-/// The lines that all commands print about a backup.
+/// Returns the label and value pairs used to display a backup.
 pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, String)> {
     let capsules = if backup.header.capsules { "with" } else { "without" };
     let key = backup.recipient.as_deref().map(printable);
@@ -205,7 +206,7 @@ pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, Strin
     lines
 }
 
-/// The location given by the user, or else the configured one.
+/// Returns the backup location from the command line, falling back to the settings.
 pub(super) fn place(context: &Context, named: Option<&str>) -> Result<Place> {
     if let Some(path) = named.filter(|named| !is_bucket(named)) {
         return Place::parse(path, &S3::default());
@@ -222,7 +223,7 @@ fn is_bucket(place: &str) -> bool {
     place.contains("://")
 }
 
-/// On a new machine, all settings come from the environment.
+/// Loads the settings. On a new machine they all come from environment variables.
 fn settings(context: &Context) -> Result<Settings> {
     Ok(Config::load(context.data()?, &super::up::overrides(context))?.settings)
 }

@@ -1,4 +1,4 @@
-//! `althing board`: the board of this machine, and faults of a simulated one.
+//! `althing board`: shows this machine's board and injects faults into a simulated one.
 
 use crate::prelude::*;
 use althing_node::{

@@ -65,7 +65,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     verdict(inspected.is_accepted())
 }
 
-/// Builds a plugin in Python, which has no component to inspect.
+/// Builds a Python plugin, which has no component to inspect.
 async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
     let permission = driver::permission(project)?;
     let file = driver::script(project, out).await?;
@@ -79,9 +79,10 @@ async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
     })
 }
 
-/// The component that `source` names: a shipped package, a project or a file. Sources are built first.
+/// Resolves `source` (a shipped package, project or file) to a component, building it if needed.
 ///
-/// A shipped name comes first: a folder `receipts` likely holds pictures, and a build runs the code of a project.
+/// Shipped names take precedence: a local `receipts` folder probably holds pictures, and building a project runs its
+/// code.
 pub(super) async fn component(
     out: Output,
     collection: ShippedPackages,
@@ -107,7 +108,7 @@ pub(super) async fn component(
     Ok(source.to_owned())
 }
 
-/// The component of a shipped package, with its manifest beside it. Without a bundle, builds the package.
+/// Returns the path to a shipped component, next to its manifest. Builds it if the binary has no bundle.
 pub(super) async fn shipped_package(out: Output, folder: &str, name: &str) -> Result<PathBuf> {
     if let Some(component) = bundle::unpack(folder, name, &shipped::build_folder(&tools()?))? {
         return Ok(component);
@@ -116,7 +117,7 @@ pub(super) async fn shipped_package(out: Output, folder: &str, name: &str) -> Re
     build_shipped(folder, name).await
 }
 
-/// The bytes of a shipped plugin or transform. Without a bundle, builds it.
+/// Reads a shipped plugin or transform. Builds it if the binary has no bundle.
 pub(super) async fn shipped_image(folder: &'static str, name: &'static str) -> Result<Vec<u8>> {
     if let Some(image) = blocking(move || bundle::component(folder, name)).await? {
         return Ok(image);
@@ -133,7 +134,7 @@ pub(super) async fn build_shipped(folder: &str, name: &str) -> Result<PathBuf> {
     blocking(move || shipped::build(&folder, &name, &tools)).await
 }
 
-/// Builds `project` into its own directory for packages.
+/// Builds `project` into its default output directory.
 pub(super) async fn build(project: &Project) -> Result<Built> {
     build_into(project, tools()?, out(project)).await
 }
@@ -142,7 +143,7 @@ pub(super) async fn build(project: &Project) -> Result<Built> {
 pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) -> Result<Built> {
     let project = project.clone();
     blocking(move || {
-        // Report manifest errors before a slow build. But the manifest does not always reveal the project's kind.
+        // Report manifest errors before the slow build, if the project kind is evident from the manifest.
         if project.manifest().extension_key.is_some() {
             check_extension(&project)?;
         }
@@ -155,12 +156,12 @@ pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) ->
     .await
 }
 
-/// Checks the manifest as a node does, except for the names of operations.
+/// Validates an extension manifest like a node would, except for operation names.
 fn check_extension(project: &Project) -> Result<()> {
     read_manifest::<althing_extensions::Manifest>(&project.dir().join("althing.toml"))?.check()
 }
 
-/// Runs `work`, which takes long and may wait for other processes.
+/// Runs `work` on the blocking thread pool.
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
@@ -168,12 +169,12 @@ pub(super) async fn blocking<T: Send + 'static>(
     done.unwrap_or_else(|e| Err(Error::internal(format!("a thread of this command: {e}"))))
 }
 
-/// Where the package of `project` goes.
+/// Returns the default output directory for `project`.
 pub(super) fn out(project: &Project) -> PathBuf {
     project.dir().join("build")
 }
 
-/// The user's build tools. Progress goes to stderr.
+/// Returns the user's build tools, set up to report progress on stderr.
 pub(super) fn tools() -> Result<Tools> {
     Tools::of_user(checkout::tools(), |text| eprintln!("{text}"))
 }

@@ -1,4 +1,4 @@
-//! `althing command`: the buzzer, the fan and the LEDs of a member or a spoke.
+//! `althing command`: controls the buzzer, fan and LEDs of a member or spoke.
 
 use crate::{commands::poll, prelude::*, values};
 use althing_node::{
@@ -12,9 +12,9 @@ use std::time::Duration;
 
 /// How often to poll for the result.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// A healthy realm has a result within this time after a command's deadline.
+/// How long to keep waiting for a result after the command's deadline. Sufficient for a healthy realm.
 const GRACE: Duration = Duration::from_secs(45);
-/// Gives a device back to the plugins.
+/// Keyword that returns control of a device to the plugins.
 const AUTO: &str = "auto";
 
 /// Sound the buzzer, or set the fan or an LED, of a member or a spoke
@@ -50,9 +50,9 @@ pub(crate) enum Command {
     Fan {
         #[command(flatten)]
         to: To,
-        /// Like 60% or 0.6; off; or auto, which gives the fan back to the plugins
+        /// Like 60% or 0.6; off; or auto to let the plugins control the fan
         #[arg(value_parser = speed)]
-        // With the whole path, clap takes `None` for a value, and requires the argument.
+        // The fully qualified `Option` makes clap require the argument and treat `None` as a parsed value.
         speed: std::option::Option<f64>,
     },
     /// Set one LED
@@ -61,14 +61,14 @@ pub(crate) enum Command {
         to: To,
         /// The position of the LED in its row, from 0
         index: u8,
-        /// Like ff8000; off; or auto, which gives the LED back to the plugins
+        /// Like ff8000; off; or auto to let the plugins control the LED
         colour: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct To {
-    /// The machine, by the name that its series start with
+    /// The machine's name, as used in its series
     node: String,
     /// The machine drops the command if it arrives later than this; up to 1h
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = values::duration)]
@@ -117,7 +117,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     verdict(shown.state == CommandState::Done)
 }
 
-/// A command for a mistyped name would just time out. The check is skipped if the caller may not list machines.
+/// Rejects an unknown machine name, which would otherwise just time out. Skipped if the caller may not list machines.
 async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
     let Ok(Commands { machines, .. }) = remote.send(COMMAND_LIST, &ListInput::default()).await
     else {
@@ -157,20 +157,20 @@ fn state(shown: &CommandShown) -> String {
 }
 
 impl To {
-    /// Returns the machine and the timeout, which every input needs.
+    /// Validates the machine name and returns it with the timeout in milliseconds.
     async fn checked(&self, remote: &Remote) -> Result<(String, Option<u64>)> {
         check_machine(remote, &self.node).await?;
         Ok((self.node.clone(), Some(self.within.as_millis().try_into().unwrap_or(u64::MAX))))
     }
 }
 
-/// Null for `auto`.
+/// Parses a colour. Returns `None` for `auto`.
 pub(super) fn colour(text: &str) -> Option<String> {
     let colour = if text.eq_ignore_ascii_case("off") { "#000000" } else { text };
     (!text.eq_ignore_ascii_case(AUTO)).then(|| colour.into())
 }
 
-/// A share from 0 to 1, or null for `auto`.
+/// Parses a fan speed as a fraction from 0 to 1. Returns `None` for `auto`.
 pub(super) fn speed(text: &str) -> Result<Option<f64>, String> {
     let text = text.trim().to_lowercase();
     let number = |digits: &str| digits.trim().replace(',', ".").parse::<f64>().ok();

@@ -1,4 +1,4 @@
-//! `althing config`: the settings of a node, without an editor.
+//! `althing config`: reads and changes node settings.
 
 use crate::{context::Globals, prelude::*};
 use althing_client::Endpoint;
@@ -8,7 +8,7 @@ use althing_node::api::{CONFIG_GET, CONFIG_SET, ConfigGetInput, ConfigSetInput, 
 /// Show and change a setting of this machine's node, whether or not it is running
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Print a setting. A secret stays hidden
+    /// Print a setting; secrets are hidden
     Get {
         /// SECTION.KEY, like backup.to
         key: String,
@@ -30,11 +30,11 @@ pub(crate) enum Command {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let Globals { url, token_file, config, .. } = &context.globals;
     let runs = || context.find_data().is_ok_and(|data| Endpoint::discover(&data).is_ok());
-    // Only a running node knows its flags. But it may read another file than the one of --config.
+    // Prefer the running node, which also accounts for its flags, unless --config may refer to a different file.
     let asks_node = url.is_some() || token_file.is_some() || (config.is_none() && runs());
     let file = || Config::load(context.data()?, &super::up::overrides(context));
     let set = async |input: ConfigSetInput| {
-        // With --url, never edit the local file. The node explains why it refuses.
+        // With --url, never edit the local file. Let the node reject the change with an explanation.
         match asks_node && (url.is_some() || !input.names_program()) {
             true => context.remote().await?.send(CONFIG_SET, &input).await,
             false => file()?.set(input),

@@ -60,14 +60,14 @@ struct Files {
     /// A publisher's signature [default: FILE with the extension .sig, if it exists]
     #[arg(long, value_name = "FILE")]
     signature: Option<PathBuf>,
-    /// Deploy it as this program, whatever name the manifest gives
+    /// Deploy under this name, overriding the manifest
     #[arg(long = "as", value_name = "PROGRAM")]
     program: Option<String>,
     #[command(flatten)]
     how: How,
 }
 
-/// How far a deployment goes.
+/// Options shared by `deploy` and `upgrade`.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 struct How {
     /// Only check the package, and say what would happen
@@ -167,7 +167,7 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
     })
 }
 
-/// A version and its image, for `--json`.
+/// Returns a version and its image hash as JSON.
 pub(super) fn version_json(info: &Image) -> Value {
     json!({ "image": info.image, "version": info.manifest.version })
 }
@@ -199,7 +199,7 @@ async fn find(remote: &Remote, package: &Package, dry_run: bool) -> Result<Optio
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let program = package.program.as_str();
     let own = programs.programs.iter().find(|row| row.program == program);
-    // A caller that may not upload can still be told that the package is already active.
+    // If the package is already active, report that even if the caller lacks permission to upload.
     let is_active =
         own.and_then(|own| own.active.as_ref()).is_some_and(|info| is_of(info, package));
     if !is_active {
@@ -266,7 +266,7 @@ async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Re
     remote.send(PROGRAM_STAGE, &input).await.map(drop)
 }
 
-/// Whether the realm has this component with this manifest.
+/// Whether `info` has the same component and manifest as `package`.
 fn is_of(info: &Image, package: &Package) -> bool {
     info.image == package.hash.to_string() && info.manifest == package.manifest
 }

@@ -27,7 +27,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     if args.of.ends_with(".wasm") {
         let (kind, description) = in_file(Path::new(&args.of))?;
         let document = json!({ "kind": kind, "description": description });
-        // A file has no program yet.
+        // An undeployed file has no program id, so use a placeholder.
         return context.out.show(&document, || shown(&args.of, "PROGRAM", &kind, description));
     }
     let input = DescribeInput { program: args.of.clone() };
@@ -36,7 +36,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&answer.json, || shown(&args.of, &program, &kind, description))
 }
 
-/// The kind and the description of the component `file`.
+/// Reads the kind and description from a component file.
 fn in_file(file: &Path) -> Result<(String, Option<Value>)> {
     let image = inspect::image(file)?;
     let kind = althing_sandbox::inspect(&image)?.kind;
@@ -104,7 +104,7 @@ fn method(method: &Value) -> String {
     lines.join("\n")
 }
 
-/// The type of an argument, whether it may be left out, and the author's text.
+/// Formats an argument's type, optionality and description.
 fn argument(rule: &Value, is_required: bool) -> String {
     let mut text = schema::words(rule);
     match rule.get("default") {
@@ -116,7 +116,7 @@ fn argument(rule: &Value, is_required: bool) -> String {
     if about.is_empty() { text } else { format!("{text}. {}", about.replace('\n', " ")) }
 }
 
-/// The author's description of `of`, one paragraph per line.
+/// Formats the `about` field of `of`, one paragraph per line.
 fn paragraphs(of: &Value, indent: &str) -> Option<String> {
     let about = schema::text(of, "about");
     let lines = about.lines().filter(|line| !line.is_empty());

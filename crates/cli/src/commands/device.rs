@@ -1,4 +1,4 @@
-//! `althing device`: why a device is on or off, its safe state, and changes by hand.
+//! `althing device`: explains a device's state, and manages its safe state and manual overrides.
 
 use super::{
     alarm::seconds,
@@ -17,7 +17,7 @@ use std::io::{IsTerminal as _, Write as _, stderr, stdin};
 const CHOICES: &str =
     "off for a heater or a water valve, on for a freezer, none for a lamp or a lock";
 
-/// Show why a device is on or off, name its safe state, or switch it by hand
+/// Show why a device is on or off, set its safe state, or switch it manually
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without a command, lists the devices. `althing mqtt add` records a new one.
@@ -36,27 +36,27 @@ pub(crate) struct Args {
 enum Command {
     /// List the devices and their states
     List,
-    /// Show why a device is on or off, and what each of its rules wants
+    /// Show why a device is on or off, and what each rule demands
     #[command(visible_alias = "why")]
     Show(Named),
-    /// Name the state in which a device can do no harm; the node then controls it
+    /// Set the state in which a device can do no harm; the node then controls it
     Safe {
         #[command(flatten)]
         device: Named,
         /// off for a heater or a water valve, on for a freezer, none for a lamp [default: ask]
         state: Option<String>,
-        /// How long a change by hand stands [default: as before, at first 1h]
+        /// How long a manual override lasts [default: unchanged, or 1h]
         #[arg(long, value_name = "DURATION", value_parser = seconds)]
         by_hand: Option<u64>,
     },
     Switch(switch::Args),
-    /// End a change by hand, so that the device's rules take over
+    /// End a manual override, so the device's rules take over
     Release(Named),
 }
 
 #[derive(Debug, clap::Args)]
 struct Named {
-    /// The switch, or a device that has only one; by its id or its name
+    /// Id or name of the switch, or of a device with a single switch
     #[arg(value_name = "DEVICE[/NAME]")]
     device: String,
 }
@@ -99,7 +99,7 @@ async fn find(remote: &Remote, typed: &str) -> Result<Switch> {
     .await
 }
 
-/// Without a `state`, asks for it in a terminal.
+/// Sets a device's safe state. Prompts for it on a terminal if `state` is `None`.
 pub(super) async fn name_safe_state(
     remote: &Remote,
     typed: &str,
@@ -163,7 +163,7 @@ fn name(device: &DeviceShown, titles: &Titles) -> String {
     title.map_or_else(|| device.name.clone(), |title| format!("{title} ({})", device.name))
 }
 
-/// Like `off`, or `off (CLOSE)` for a device with its own words.
+/// Formats a position as `off`, or e.g. `off (CLOSE)` if the device uses custom payloads.
 fn position(position: Position, command: &althing_mqtt::Command) -> String {
     let payload = command.payload(position.is_on());
     let is_own_word =
@@ -180,7 +180,7 @@ fn safe_state(device: &DeviceShown) -> String {
     }
 }
 
-/// When a change by hand ends, and what happens then.
+/// Describes when a manual override expires and what happens then.
 pub(super) fn end_by_hand(device: &DeviceShown) -> Option<String> {
     Some(format!(
         "until {}. {}",

@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     verdict(diagnosis.findings.is_empty())
 }
 
-/// The data directory, if the command targets the local node and that node is down.
+/// Returns the data directory if the command targets the local node and that node is down.
 fn stopped_here(context: &Context) -> Result<Option<PathBuf>> {
     let is_down = context.endpoints().is_err_and(|error| error.kind == Kind::Unavailable);
     if !is_down || context.globals.url.is_some() {
@@ -66,8 +66,8 @@ fn stopped_here(context: &Context) -> Result<Option<PathBuf>> {
     check_owner(&data).map(|()| Some(data))
 }
 
-/// Opening the state and the log may make files, and the node could not read the files of another user. In the
-/// machine's directory, root's files go to the node's user when the command ends.
+/// Rejects users who do not own `data`: opening the state and log may create files that the node could not read. Root
+/// is allowed in the system-wide directory, where files are chowned to the node's user on exit.
 fn check_owner(data: &Path) -> Result<()> {
     let user = rustix::process::geteuid();
     let owner = fs::metadata(data).map_or(user.as_raw(), |found| found.uid());
@@ -82,7 +82,8 @@ fn check_owner(data: &Path) -> Result<()> {
     )))
 }
 
-/// A stuck job becomes a finding only after a minute, and a pause never does, so both are listed among the facts.
+/// Requests a diagnosis from the running node. Also lists stuck and paused jobs, since the former only become findings
+/// after a minute and the latter never do.
 async fn ask(context: &Context) -> Result<Diagnosis> {
     let remote = context.unflushed_remote().await?;
     let mut diagnosis = remote.send(DOCTOR_CHECK, &Nothing {}).await?;
@@ -96,7 +97,7 @@ async fn ask(context: &Context) -> Result<Diagnosis> {
     Ok(diagnosis)
 }
 
-/// Turns a node's failure to examine itself into a finding. A permission error stays an error.
+/// Converts a failed diagnosis request into a finding. Permission errors are propagated.
 fn unanswered(error: Error) -> Result<Diagnosis> {
     let (id, finding, remedy) = match error.kind {
         Kind::NotFound if error.is(Cause::UnknownOperation) => (
@@ -159,15 +160,15 @@ fn task_line(TaskStatus { feature, name, state, last_error, .. }: &TaskStatus) -
     format!("  {feature:16}  {name:36}  {state}{}", error.unwrap_or_default())
 }
 
-/// A line for each check and each task, then a paragraph for each finding.
+/// Formats one line per check and task, then one paragraph per finding.
 fn shown(diagnosis: &Diagnosis) -> String {
     let Diagnosis { checks, findings, tasks, .. } = diagnosis;
     let width = checks.iter().map(|checked| checked.check.len()).max().unwrap_or(0);
     let line = |Checked { check, seen }: &Checked| {
         let own = findings.iter().filter(|it| it.check == *check);
-        // A check can have a finding even if all its facts look good.
+        // A check can have a finding even if the values it displays look healthy.
         match Vec::from_iter(own.map(|it| it.id.as_str())).join(", ").as_str() {
-            // This line has the verdict on the whole house.
+            // The `house` line shows the overall result.
             "" if check == "house" && !findings.is_empty() => {
                 format!("{check:width$}  PROBLEM  {seen}")
             }
@@ -197,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_without_an_answer_is_a_finding_and_a_refusal_is_an_error() {
+    fn unresponsive_node_is_a_finding_but_denied_access_is_an_error() {
         let diagnosis = unanswered(Error::unavailable("it\u{1b}[2J waits")).unwrap();
         let text = shown(&diagnosis);
         let start = "node  PROBLEM  See no-answer below. No check has run.\n\nno-answer: ";

@@ -6,7 +6,7 @@ use althing_operations::presets::{self, ON_KEYS};
 use althing_operations::{Nothing, api::OPERATION_LIST};
 use althing_protocol::SYS;
 
-/// A name in the keystore shadows a token or a machine of the same name.
+/// Warns if a keystore name shadows a token or machine of the same name.
 pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     let name = subject.strip_prefix("key:").unwrap_or(subject);
     let other = names.namesake(name)?;
@@ -16,7 +16,7 @@ pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     ))
 }
 
-/// Commands for files add a missing slash to a path, but a grant compares bytes.
+/// Warns about a missing leading slash. File commands add it implicitly, but grants match paths byte for byte.
 pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<String> {
     let is_on_keys = program == SYS && methods.split('|').any(|method| ON_KEYS.contains(&method));
     (is_on_keys && !prefix.is_empty() && !prefix.starts_with('/')).then(|| {
@@ -24,12 +24,12 @@ pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<St
     })
 }
 
-/// A listing treats `*` literally, because a name may contain it.
+/// Returns a hint if `prefix` contains `*`, which listings treat literally because it is valid in names.
 pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
     prefix.contains('*').then_some("a * is not a wildcard in a list; name the folder without it")
 }
 
-/// The realm accepts any role name.
+/// Warns if `role` has no grants, since the realm accepts any role name.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     let rights = Rights::of(remote).await.ok()?;
     let lacks_grants = rights.granted_to(format!("role:{role}")).next().is_none();
@@ -41,7 +41,7 @@ pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     })
 }
 
-/// Readings are stored under several paths, and the nodes write them.
+/// Warns, when readings are made private, that they span several paths and that nodes need write access.
 pub(super) fn of_private_readings(path: &str) -> Option<String> {
     let node = path.strip_prefix("/readings/")?.split('/').next()?;
     Some(format!(
@@ -50,7 +50,7 @@ pub(super) fn of_private_readings(path: &str) -> Option<String> {
     ))
 }
 
-/// The operations do not list every method, so only a near match counts as a typo.
+/// Warns about misspelt methods. Only near matches are reported, because the list of known methods is incomplete.
 pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) -> Option<String> {
     let is_usual = |method: &str| method == "*" || (program == SYS && ON_KEYS.contains(&method));
     if ![SYS, "node"].contains(&program) || methods.split('|').all(is_usual) {

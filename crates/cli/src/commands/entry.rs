@@ -1,4 +1,4 @@
-//! `althing entry`: a key or a capsule, with the facts that extensions attach to it.
+//! `althing entry`: shows a key or capsule with its metadata and sidecars.
 
 use super::sidecar;
 use crate::prelude::*;

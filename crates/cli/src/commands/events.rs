@@ -1,4 +1,4 @@
-//! `althing events`: messages at topics, for extensions and programs.
+//! `althing events`: topic-based publish and subscribe for extensions and programs.
 
 use crate::{
     prelude::*,
@@ -11,9 +11,9 @@ use althing_extensions::{
 use althing_protocol::limits::VALUE_BYTES_MAX;
 use std::time::Duration;
 
-/// How long one call waits for an event. The client's timeout is longer.
+/// Long-poll timeout. Shorter than the client's request timeout.
 const WAIT_MS: u64 = 5_000;
-/// The pause after a call that may succeed later.
+/// Retry delay after a transient error.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Publish events to topics, and wait for them
@@ -41,7 +41,7 @@ pub(crate) enum Command {
 pub(crate) struct Subscribe {
     /// The topic [default: all topics]
     topic: Option<String>,
-    /// Begin after this entry of the log [default: now]
+    /// Start after this log entry [default: now]
     #[arg(long, value_name = "INDEX")]
     after: Option<u64>,
     /// Exit after the events that are already in the log
@@ -67,7 +67,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// The client holds the cursor, so the subscription survives restarts and elections.
+/// Prints events as they arrive. The cursor is client-side, so the subscription survives restarts and elections.
 async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
     let mut input = SubscribeInput { topic: args.topic.clone(), ..SubscribeInput::default() };
     let start = remote.send(EVENTS_SUBSCRIBE, &input).await?;
@@ -101,7 +101,7 @@ async fn subscribe(remote: &Remote, args: &Subscribe) -> Outcome {
 
 fn print(out: Output, page: &EventPage) -> Outcome {
     if page.gap {
-        // Scripts do not see notes, but need to know about this too.
+        // Log a warning instead of a note, which scripts would not see.
         tracing::warn!("the log has lost entries before {}; events may be missing", page.next + 1);
     }
     page.events.iter().try_for_each(|event| {

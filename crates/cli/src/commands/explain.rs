@@ -1,4 +1,4 @@
-//! `althing explain`: an entry, run again and shown step by step.
+//! `althing explain`: replays a log entry and shows each step.
 
 use super::inline;
 use crate::prelude::*;

@@ -1,4 +1,4 @@
-//! `althing grant`, `revoke`, `grants`: who may do what, and where.
+//! `althing grant`, `revoke` and `grants`: permission management.
 
 use super::{
     automation::authors, doubts, names::Names, private, programs, rights::Rights, token::lifetime,
@@ -39,7 +39,7 @@ pub(crate) struct Grant {
     expires: Option<Duration>,
 }
 
-/// Take a grant away
+/// Revoke a grant
 #[derive(Debug, clap::Args)]
 pub(crate) struct Revoke {
     /// Number of the grant, as `althing grants` shows it
@@ -110,18 +110,18 @@ fn show_with_notes(out: Output, mut answer: Value, done: String, notes: Vec<Stri
     out.show(&answer, || [vec![done], notes].concat().join("\n"))
 }
 
-/// The prefix of a new grant. A folder loses its final slash, because `/kid/` does not cover `/kid`.
+/// Normalises the prefix for a new grant. Strips a trailing slash, because `/kid/` does not cover `/kid`.
 pub(super) async fn new_prefix(remote: &Remote, typed: Option<&str>) -> Result<String> {
     let prefix = prefix::read(typed.unwrap_or_default())?;
     let folder = prefix.strip_suffix('/').filter(|it| it.starts_with('/') && !it.ends_with('/'));
     let Some(folder) = folder.map(str::to_owned) else { return Ok(prefix) };
-    // If the folder is reserved with its slash, a shorter grant does not count there.
+    // Keep the slash if the folder was reserved with it, since a shorter prefix would not apply there.
     let grants = Rights::if_shown(remote).await?.grants;
     let is_reserved = grants.iter().any(|(_, it)| it.exclusive && it.prefix == prefix.as_bytes());
     Ok(if is_reserved { prefix } else { folder })
 }
 
-/// A new, unsaved grant with no path or expiry.
+/// Creates an unsaved grant with no path or expiry.
 pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant {
     let subject = subject.into();
     let program = program.into();
@@ -138,7 +138,7 @@ pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<Answer<
     remote.answer(GRANT_ADD, &input).await
 }
 
-/// The id of the realm's copy of `grant`. None also if the caller may not see the grants.
+/// Looks up the id of an identical grant. Returns `None` if there is none or the caller may not list grants.
 pub(super) async fn id_of(remote: &Remote, grant: &admin::Grant) -> Result<Option<u64>> {
     let list = remote.send_if_offered(GRANT_LIST).await?;
     let is_it = |it: &admin::Grant| json!(it) == json!(admin::Grant { id: it.id, ..grant.clone() });
@@ -151,7 +151,7 @@ pub(super) async fn take_back(remote: &Remote, grant: &admin::Grant) -> Result<(
     remote.send(GRANT_REVOKE, &RevokeInput { id }).await.map(drop)
 }
 
-/// The path of `grant`; empty if the grant holds everywhere.
+/// Returns the grant's path prefix, which is empty if it applies everywhere.
 pub(super) fn prefix(grant: &admin::Grant) -> Result<Vec<u8>> {
     let prefix = optional_bytes("prefix", grant.prefix.clone(), grant.prefix_base64.clone())?;
     Ok(prefix.unwrap_or_default())
@@ -214,7 +214,7 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }
 
-/// Revokes the grants `ids`. Returns notes on their private paths, which stay closed.
+/// Revokes the grants `ids`. Returns notes about affected private folders, which remain private.
 pub(super) async fn revoke_all(
     remote: &Remote,
     rights: &Rights,
@@ -227,7 +227,7 @@ pub(super) async fn revoke_all(
     Ok(notes)
 }
 
-/// Describes the remaining grants of keys whose owner is gone. With `revokes`, also revokes them.
+/// Describes the grants still held by the removed `keys`, and revokes them if `revokes` is set.
 ///
 /// # Errors
 /// Fails if a grant cannot be revoked.
@@ -236,7 +236,7 @@ pub(super) async fn left(
     keys: &[String],
     revokes: bool,
 ) -> Result<Option<String>> {
-    // The caller may lack the grant, or may just have removed its own node.
+    // This can fail if the caller lacks permission or has just removed its own node.
     let Ok(rights) = Rights::of(remote).await else { return Ok(None) };
     let grants = keys.iter().flat_map(|key| rights.granted_to(format!("key:{key}")));
     let left: Vec<u64> = grants.map(|(id, _)| *id).collect();

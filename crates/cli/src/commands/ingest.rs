@@ -53,7 +53,7 @@ signs the records and streams them to the node.
 pub(crate) struct Args {
     /// The directory
     dir: PathBuf,
-    /// Path in the realm under which the records go
+    /// Path in the realm for the records
     #[arg(long, default_value = "/files", value_name = "PATH")]
     prefix: String,
     /// Keep the records up to date until Ctrl-C
@@ -65,20 +65,20 @@ pub(crate) struct Args {
     /// Do not send the files to tagger
     #[arg(long, conflicts_with = "retag")]
     no_tag: bool,
-    /// Send tagger all files, also unchanged ones; needed after a deployment or new rules of tagger
+    /// Send all files to tagger, even unchanged ones; needed after deploying it or changing its rules
     #[arg(long)]
     retag: bool,
-    /// Put the files themselves, not just their metadata; a file that is gone stays in the realm
+    /// Upload file contents, not just metadata; locally deleted files stay in the realm
     #[arg(long, conflicts_with = "retag")]
     contents: bool,
-    /// With --contents: if a file is gone, delete the capsule that it put, with the sidecars
+    /// With --contents: also delete the capsules and sidecars of locally deleted files
     #[arg(long, requires = "contents")]
     delete: bool,
-    /// With --contents: overwrite and take over capsules that this directory has not put, as after a
-    /// move of the directory. Changed files need no flag
+    /// With --contents: overwrite and take over capsules not uploaded from this directory, e.g. after moving it. Not
+    /// needed for changed files
     #[arg(long, requires = "contents")]
     replace: bool,
-    /// Delete and replace even if most files are gone, or another folder has replaced theirs
+    /// Delete and replace even if most files are missing, or their folder was replaced
     #[arg(long)]
     allow_mass_delete: bool,
 }
@@ -102,7 +102,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         allows_mass_delete: args.allow_mass_delete,
         root,
     };
-    // The watch begins before the walk, so that nothing is missed in between.
+    // Start watching before the initial scan so that no change is missed.
     let watch =
         args.watch.then(|| Watch::start(&options.root, options.without.clone())).transpose()?;
     if args.contents {
@@ -131,7 +131,7 @@ impl CapsuleWriter for Remote {
     }
 }
 
-/// Whether to send batches to tagger: only if it is running. Tells the user what it will miss.
+/// Whether to send batches to tagger. If it is not running, tells the user what will go untagged.
 async fn tags(args: &Args, remote: &Remote) -> Result<bool> {
     if args.no_tag || args.contents {
         return Ok(false);
@@ -153,7 +153,7 @@ async fn tags(args: &Args, remote: &Remote) -> Result<bool> {
     Ok(runs)
 }
 
-/// Runs `pass` over the whole tree. With a watch, also over each later change.
+/// Runs `pass` over the whole tree, then on each change if `watch` is set.
 async fn drive(
     context: &Context,
     args: &Args,
@@ -172,7 +172,7 @@ async fn drive(
     let first = pass(Touched::Everything).await?;
     let Some(mut watch) = watch else {
         context.out.show(&first, || text(&first))?;
-        // After a success, a script may delete the files.
+        // Fail if any upload failed, because a script may delete the files on success.
         return verdict(!args.contents || first.errors == 0);
     };
     let mut signals = Signals::new()?;
@@ -202,14 +202,14 @@ async fn drive(
     }
 }
 
-/// Always prints problems. Prints changes only on request.
+/// Reports an ingest event. Problems are always printed, changes only in verbose mode.
 fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
     match event {
         Event::Progress(files) => bar.set_position(files),
         Event::Skipped(path, reason) if !context.out.json() => {
             bar.suspend(|| eprintln!("skipped {path}: {reason}"))
         }
-        // A closed pipe ends the listing, not the ingest.
+        // Ignore output errors, so that a closed pipe does not abort the ingest.
         Event::Changed(sign, path) if context.verbose() => {
             _ = bar.suspend(|| context.out.say(format!("{sign} {path}")))
         }

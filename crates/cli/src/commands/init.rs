@@ -10,7 +10,7 @@ use althing_node::InitOptions;
 use althing_protocol::{PublicKey, SEMANTICS, SEMANTICS_FIRST};
 use std::path::Path;
 
-/// Name that the founder's key gets in the keystore.
+/// Keystore name of the founder's key.
 const FOUNDER: &str = "founder";
 const NO_WORDS: &str = "the new realm has no recovery key, because there is no terminal to show \
                         its words on; `althing key recovery` creates one";
@@ -75,7 +75,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }
 
-/// Makes the realm for the first `up`. On a terminal, the realm gets a recovery key.
+/// Creates the realm on the first `althing up`. Also creates a recovery key if run on a terminal.
 pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Settings) -> Outcome {
     let dir = data.to_owned();
     let name = name.to_owned();
@@ -83,7 +83,7 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     let options = InitOptions { dir, name, founder: founder()?, settings };
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
-    // After a typo in --data, an empty realm looks as if all files were lost.
+    // Warn, because after a typo in --data the empty realm would look like data loss.
     tracing::warn!(
         "made a NEW, empty realm in {}, because that folder held none; if you meant an existing realm, \
          nothing is lost: stop this node, and name that realm's folder with --data",
@@ -97,7 +97,7 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }
 
-/// The user's founder key, created if missing.
+/// Returns the user's founder key, creating it if needed.
 pub(crate) fn founder() -> Result<PublicKey> {
     let keys = Context::keystore()?;
     match keys.create(FOUNDER) {

@@ -8,7 +8,7 @@ use althing_sandbox::{Import, Report};
 use althing_wasi::Foreign;
 use std::path::{Path, PathBuf};
 
-/// A component has the same magic bytes, followed by a different version.
+/// Header of a core Wasm module. Components have the same magic bytes but a different version.
 const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
 
 /// Show what kind of program a .wasm file is, and how to run it or why it would be refused
@@ -77,14 +77,14 @@ impl Inspected {
         self.plugin.is_some()
     }
 
-    /// For an extension or a task, the command that installs it.
+    /// Returns the install subcommand if this is an extension or task.
     fn installer(&self) -> Option<&'static str> {
         let plugin = self.plugin.as_ref()?;
         let extension = plugin.is_extension().then_some("extension install");
         if plugin.is_task() { Some("job install") } else { extension }
     }
 
-    /// The commands that run `file`. Empty if it would be refused.
+    /// Suggests commands for running `file`. Empty if it would be rejected.
     pub(super) fn next(&self, file: &str) -> Vec<(&'static str, String)> {
         const TRANSFORM: &str = "transform FILE --image";
         let commands = match self.installer() {
@@ -105,14 +105,14 @@ impl Inspected {
         self.plugin.as_ref().is_some_and(|plugin| plugin.kind == "transform")
     }
 
-    /// Whether it is foreign, a transform, or an extension with the raw ABI. The report counts no parts of these.
+    /// Whether the report lacks structural details, as for foreign Wasm, transforms and raw-ABI extensions.
     fn is_plain(&self) -> bool {
         self.foreign.is_some()
             || self.is_transform()
             || (self.installer().is_some() && self.report.modules == 0)
     }
 
-    /// The output for `--json`.
+    /// Builds the `--json` output.
     pub(super) fn document(&self) -> Value {
         let Self { report, hash, plugin, .. } = self;
         if self.is_plain() {
@@ -126,7 +126,7 @@ impl Inspected {
         let imports = imports.map(|i| json!({ "name": i.name, "offered": i.offered }));
         let kind =
             self.installer().map(|_| self.kind()).or(report.kind.map(|kind| kind.to_string()));
-        // The report counts the memory of programs only.
+        // The report has no memory figure for plugins.
         let memory = (!self.is_plugin()).then_some(report.memory_bytes_min);
         json!({
             "kind": kind.or_else(|| plugin.is_some().then(|| "plugin".to_owned())),
@@ -162,7 +162,7 @@ impl Inspected {
         }
     }
 
-    /// The human-readable output.
+    /// Builds the human-readable summary.
     pub(super) fn summary(&self) -> Vec<(&'static str, String)> {
         let report = &self.report;
         let mut pairs = vec![
@@ -193,7 +193,7 @@ impl Inspected {
         pairs
     }
 
-    /// The reasons for a refusal, shown below the summary.
+    /// Formats the rejection reasons shown below the summary.
     pub(super) fn refusals(&self) -> String {
         if self.is_accepted() {
             return String::new();
@@ -207,7 +207,7 @@ impl Inspected {
 }
 
 fn imports(imports: &[Import]) -> String {
-    // The WASI imports that every runtime has share one line, unless they are a problem.
+    // Collapse the supported WASI imports into one line, since every language runtime has them.
     let is_wasi = |import: &&Import| import.offered && import.name.starts_with("wasi:");
     let (wasi, own): (Vec<_>, Vec<_>) = imports.iter().partition(is_wasi);
     let refused = |import: &Import| if import.offered { "" } else { " (refused)" };

@@ -1,4 +1,4 @@
-//! Installs the packages that this binary ships, for the node's installer.
+//! Installs shipped packages on behalf of the node.
 
 use super::{extension, job::install as task, models, packages, rights};
 use crate::{bundle, prelude::*, shipped};
@@ -11,7 +11,7 @@ use althing_operations::{api::ROLE_ADD, sys::RoleInput};
 use althing_protocol::{SYS, sys, v1::Grant};
 use std::convert::Infallible;
 
-/// This node's worker, with the grants that the task `photo-thumbnails` needs for its usual folders.
+/// Catalogue item that enables this node's worker and grants it access to the default `photo-thumbnails` folders.
 const PHOTO_WORKER: &str = "photo-worker";
 
 pub(super) fn catalog() -> Result<Catalog> {
@@ -46,7 +46,7 @@ async fn install(context: &Context, node: &Node, name: &str) -> Result<()> {
 }
 
 async fn start_photo_worker(remote: &Remote, node: &Node) -> Result<()> {
-    // Any key of the section makes the worker start with the node from now on.
+    // Setting any key in `[worker]` makes the worker start with the node.
     let setting = ConfigSetInput { key: "worker.tasks".into(), value: Some("true".into()) };
     remote.send(CONFIG_SET, &setting).await?;
     let key = node.start_worker()?;

@@ -1,4 +1,4 @@
-//! `althing invite` and `uninvite`: who may join.
+//! `althing invite` and `uninvite`: create and withdraw invitations.
 
 use super::{
     members,
@@ -18,7 +18,7 @@ use althing_operations::{
 use althing_protocol::{Contact, JoinToken, sys::grant, v1};
 use std::{str::FromStr, time::Duration};
 
-/// Let one machine join the realm, and print the token that it joins with
+/// Invite one machine to the realm, and print its join token
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The token is a secret: the first machine that joins with it becomes a member. The token names the
@@ -55,7 +55,7 @@ const TTL: Duration = Duration::from_secs(3_600);
 /// The default address on which a node listens for peers.
 pub(super) const PEERS_LISTEN: &str = "0.0.0.0:3001";
 
-/// The role of a machine that is invited.
+/// The role offered by an invitation.
 #[derive(Clone, Copy, Debug)]
 enum Role {
     Member(sys::Role),
@@ -75,14 +75,14 @@ impl FromStr for Role {
     }
 }
 
-/// Withdraw an invitation that no machine has used
+/// Withdraw an unused invitation
 #[derive(Debug, clap::Args)]
 pub(crate) struct Uninvite {
-    /// The invitation, as `althing members` shows it, or the beginning of it
+    /// The invitation id from `althing members`, or a prefix of it
     invite: String,
 }
 
-/// The key is made here, so its secret half is in the token and nowhere else.
+/// Creates an invitation. Its key is generated locally, so the secret exists only in the token.
 pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let remote = context.remote().await?;
     let role = match args.role {
@@ -104,7 +104,7 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     let input = InviteInput { invite: invite.clone(), role, expires_us };
     let output = remote.send(MEMBER_INVITE, &input).await?;
     if args.owner {
-        // With this grant, the machine that joins makes itself an owner. Then it revokes the grant.
+        // The joining machine uses this grant to become an owner, then revokes it.
         let subject = format!("key:{invite}");
         let program = "*".into();
         let method = "*".into();
@@ -129,14 +129,15 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
     })
 }
 
-/// The members that the machine can ask. If there is none, the node begins to listen.
+/// Returns the members that a joining machine can contact. If there are none, enables this node's peer listener.
 async fn contacts(remote: &Remote) -> Result<Vec<Contact>> {
     let list = members::list(remote, false).await?;
     if list.members.iter().any(|member| member.address.is_some()) {
         return join_contacts(&list.members);
     }
     let input = ConfigSetInput { key: "peers.listen".into(), value: Some(PEERS_LISTEN.into()) };
-    // Only `local` may change a setting, and an older node refuses this one. The error below has the remedy.
+    // Only `local` may change settings, and older nodes reject this one. In both cases the error below explains the
+    // fix.
     let refusals = [Kind::Denied, Kind::NotFound, Kind::Invalid];
     if none_if(&refusals, remote.send(CONFIG_SET, &input).await)?.is_some() {
         remote.out.note(&format!(
@@ -152,7 +153,7 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let invite = find(&list.invites, &args.invite)?;
     let output = remote.send(MEMBER_UNINVITE, &UninviteInput { invite: invite.clone() }).await?;
     let key = invite.parse()?;
-    // The node does this, unless it is older or cannot sign for the caller.
+    // Revoke leftover grants. The node normally does this, unless it is older or cannot sign for the caller.
     if Rights::if_shown(&remote).await?.names(&key) {
         rights::take(&remote, &key).await?;
     }
@@ -160,7 +161,7 @@ pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
 }
 
-/// The one invitation that begins with `prefix`.
+/// Finds the unique invitation that starts with `prefix`.
 fn find(invites: &[InviteShown], prefix: &str) -> Result<String> {
     let keys = invites.iter().map(|invite| invite.invite.clone());
     let mut found = keys.filter(|key| prefix.len() >= 6 && key.starts_with(prefix));
@@ -192,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn reachable_voters_are_asked_first() {
+    fn reachable_voters_are_contacted_first() {
         let members = [
             member(1, "voter", None),
             member(2, "learner", Some("pi:1")),

@@ -22,7 +22,7 @@ const PEERS_KEY: &str = "peers.listen";
 const CLIENTS_KEY: &str = "http.listen";
 /// How often to poll the node's progress.
 const POLL: Duration = Duration::from_millis(100);
-/// A newly joined machine may contact a member that does not know it yet.
+/// How long to tolerate rejections, since some members may not have seen the join yet.
 const REFUSED_FOR: Duration = Duration::from_secs(5);
 
 /// Make this machine a member of a realm, bring it up to date, and run its node
@@ -100,8 +100,8 @@ fn is_given(key: &str, settings: &[(String, String)], overrides: &Overrides) -> 
         || overrides.environment.iter().any(|(name, _)| *name == variable)
 }
 
-/// The address on which this node should listen to stand in for the other members. Only the realm's state shows whether
-/// they accept phones, so the node must catch up first. `None` if they do not, or if their port is in use here.
+/// Returns a client listen address matching the other members', for failover. Catches up first, because only the
+/// realm's state shows whether they serve the LAN. Returns `None` if they do not, or if the port is in use here.
 async fn listen_of_members(
     context: &Context,
     node: &Node,
@@ -120,7 +120,7 @@ async fn listen_of_members(
     Ok(listen.filter(|it| it.port() == node.address().port() || TcpListener::bind(it).is_ok()))
 }
 
-/// A realm that listens only on loopback stays there.
+/// Returns the default peer listen address, which is loopback if all contacts are.
 fn usual_listen(token: &JoinToken) -> &'static str {
     let is_loopback =
         |address: &str| address.parse::<SocketAddr>().is_ok_and(|it| it.ip().is_loopback());
@@ -133,7 +133,7 @@ fn usual_listen(token: &JoinToken) -> &'static str {
     }
 }
 
-/// If the key of the invitation has grants, it makes `local` an owner, and gives its own grants up.
+/// If the invitation key has grants, uses them to make `local` an owner and then revokes them.
 async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Result<()> {
     let realm = node.realm();
     let subject = format!("key:{}", token.invite());
@@ -146,7 +146,7 @@ async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Resu
     let grants = own::lacking(local, &present);
     let instructions = grants.iter().map(sys::grant).chain(revokes).collect();
     for outcome in realm.submit_as(&token.secret, instructions).await? {
-        // The leader answers before this node has applied the entry.
+        // The leader responds before this node has applied the entry, so wait for it.
         realm.view(Freshness::AtLeast(outcome.index)).await?;
         outcome.into_output()?;
     }
@@ -154,7 +154,7 @@ async fn become_owner(node: &Node, token: &JoinToken, local: &PublicKey) -> Resu
 }
 
 fn token(source: &Source) -> Result<JoinToken> {
-    // Saved by PowerShell, each character takes two bytes.
+    // Allow for UTF-16 files, as written by PowerShell.
     let text = source.read_text(2 * limits::JOIN_TOKEN_BYTES_MAX)?;
     // Accept the whole output of `althing invite`, which is a command containing the token.
     let text = text.trim_start().strip_prefix("althing join").unwrap_or(&text);
@@ -202,7 +202,7 @@ async fn catch_up(context: &Context, node: &Node) -> Result<()> {
     Ok(())
 }
 
-/// Prints the machine's new identity, its node's location, and its callers' rights.
+/// Prints the machine's new identity, its node's location and its callers' permissions.
 fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: bool) -> Outcome {
     let status = node.realm().status()?;
     let address = format!("http://{}", node.address());

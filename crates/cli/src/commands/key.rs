@@ -1,4 +1,4 @@
-//! `althing key`: the keys of this user, and their rights in a realm.
+//! `althing key`: manages the user's signing keys and their permissions.
 
 mod founders;
 pub(super) mod recovery;
@@ -30,7 +30,7 @@ pub(crate) enum Command {
     },
     /// List the keys
     List,
-    /// Print the public half of a key
+    /// Print a public key
     Show {
         /// Name of the key
         name: String,
@@ -57,7 +57,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Show { name } => show(&name, Context::keystore()?.show(&name)?),
         Command::Import { name, words } => {
             let keys = Context::keystore()?;
-            // A bad name is refused before a person types 24 words.
+            // Validate the name before the user has to type 24 words.
             keys.path(&name)?;
             let key = words::read(words.as_deref())?;
             keys.import(&name, &key)?;

@@ -23,7 +23,7 @@ Examples:
   althing realm-keys rotate
   althing realm-keys import /media/stick/house.keys")]
 pub(crate) enum Command {
-    /// Make a new key for later puts, which former members do not get; no data is rewritten
+    /// Make a key for new files, hidden from former members; no data is rewritten
     Rotate,
     /// Write the keys in the clear to a new file that only you can read
     Export {
@@ -60,8 +60,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     })
 }
 
-/// If the node signs a rotation, it also moves the extensions' grants. With `--key`, the client must request that.
-/// Returns a note if some grants were not moved.
+/// Moves the extensions' grants after a rotation signed with `--key` (otherwise the node does so itself). Returns a
+/// note if some were not moved.
 async fn rekey(remote: &Remote) -> Option<String> {
     if !remote.signs() {
         return None;
@@ -69,7 +69,7 @@ async fn rekey(remote: &Remote) -> Option<String> {
     let error = remote.send(EXTENSION_REKEY, &Nothing {}).await.err()?;
     let list = remote.send(EXTENSION_LIST, &ListInput::default()).await;
     let is_needless = list.is_ok_and(|list| !list.extensions.iter().any(|each| each.needs_rekey));
-    // An older node does not know the operation, and has no extensions.
+    // Older nodes lack this operation, but have no extensions either.
     (error.kind != Kind::NotFound && !is_needless).then(|| {
         let remedy = "If the realm has extensions, its owner must run: althing extension rekey";
         format!("grants of extensions: not moved ({})\n{remedy}", error.message)
@@ -81,7 +81,7 @@ fn changed(done: &str, index: u64, failure: Option<String>) -> String {
     format!("realm keys: {done}, by entry {index}\n{EXPORT_IS_DUE}{failure}")
 }
 
-/// Whether the node has rotated the keys after a removal, and a note for the user.
+/// Returns whether the node rotated the keys after a member's removal, and a note for the user.
 pub(super) async fn rotation_after_removal(remote: &Remote) -> (bool, Option<String>) {
     let status = remote.send(CAPSULE_STATUS, &Nothing {}).await.ok();
     let reports = status.into_iter().flat_map(|all| all.members).filter_map(|it| it.answer);
@@ -118,7 +118,7 @@ async fn export(remote: &Remote, file: &Path) -> Outcome {
 
 fn read(file: &str) -> Result<Export> {
     let source = Source::file_or_stdin(file);
-    // The parser's message could repeat a key.
+    // Omit the parser's message, which could leak a key.
     serde_json::from_str(&source.read_text(EXPORT_BYTES_MAX)?).map_err(|error| {
         Error::invalid(format!(
             "{file}: is not an export of realm keys (line {}, column {}); use a file from \

@@ -1,4 +1,4 @@
-//! `althing kv`: keys and values of `sys`.
+//! `althing kv`: reads and writes the `sys` key-value store.
 
 mod lease;
 mod watch;
@@ -66,7 +66,7 @@ pub(crate) struct Put {
     /// Write only if the key has this value
     #[arg(long, group = "expected", value_name = "VALUE")]
     if_value: Option<Source>,
-    /// Write only if the entry with this index was the last to change the key
+    /// Write only if the key was last changed at this log index
     #[arg(long, group = "expected", value_name = "INDEX")]
     if_modify: Option<u64>,
     #[command(flatten)]
@@ -82,7 +82,7 @@ pub(crate) struct Put {
 /// Delete a key, or all keys with a prefix
 #[derive(Debug, clap::Args)]
 pub(crate) struct Del {
-    /// The key; with --prefix, the start of the keys
+    /// The key or, with --prefix, a key prefix
     key: String,
     /// Delete all keys that start with KEY; asks first. /.althing stays unless KEY names it
     #[arg(long)]
@@ -186,7 +186,7 @@ async fn put(context: &Context, args: Put) -> Outcome {
     })
 }
 
-/// The fields `key` and `key_base64` of an input.
+/// Returns the request's `key` and `key_base64` fields.
 fn named(key: &str, is_base64: bool) -> (Option<String>, Option<String>) {
     if is_base64 { (None, Some(key.into())) } else { (Some(key.into()), None) }
 }
@@ -197,7 +197,7 @@ async fn get(context: &Context, typed: &str, is_base64: bool) -> Outcome {
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
-    // Redirected to a file, the record could be mistaken for a copy of the capsule.
+    // If output is redirected, a capsule's record could be mistaken for its content.
     if let Some(bytes) = output.capsule_bytes {
         let key = shell_word(typed);
         let size = output::size(bytes);
@@ -266,7 +266,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     context.out.show(&json!({ "deleted": deleted }), || format!("deleted {keys}"))
 }
 
-/// Policies and realm keys are deleted only if `start` names their path. Without the keys, all capsules are lost.
+/// Returns the keys to delete. Policies and realm keys are skipped unless `start` targets them, since losing the realm
+/// keys loses all capsules.
 fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
     let is_reserved = |key: &[u8]| is_prefix(RESERVED.as_bytes(), key);
     let mut keys = page.iter().map(Item::key_bytes).collect::<Result<Vec<_>>>()?;
@@ -274,12 +275,12 @@ fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
     Ok(keys)
 }
 
-/// The placeholder shown for a capsule.
+/// Formats the placeholder shown instead of a capsule's record.
 fn capsule(bytes: u64) -> String {
     format!("(capsule, {})", output::size(bytes))
 }
 
-/// The step of a transaction that deletes `key`.
+/// Builds a transaction step that deletes `key`.
 fn deletion(key: &[u8]) -> Step {
     let (key, key_base64) = text_or_base64(key.to_vec());
     Step::Delete(KeyInput { key, key_base64 })
@@ -329,7 +330,7 @@ async fn list(context: &Context, args: List) -> Outcome {
 
 async fn txn(context: &Context, args: Txn) -> Outcome {
     let document = args.document.read_json(4 * limits::INSTRUCTION_BYTES_MAX)?;
-    // The operation validates the user's document and reports its errors.
+    // Send the document untyped and let the operation validate it.
     let op = Op::<Value, TxnOutput>::new(KV_TXN.name());
     let output = context.perform(op, &args.lease.add_to(document)?).await?;
     context.out.show(&output, || {

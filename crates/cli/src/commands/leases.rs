@@ -1,4 +1,4 @@
-//! `althing leases`: the names that are held.
+//! `althing leases`: lists active leases.
 
 use super::names::Names;
 use crate::prelude::*;
@@ -7,7 +7,7 @@ use althing_operations::sys::ShownLease;
 
 const PAGE_LEASES: u64 = 500;
 
-/// List the names that are held, with their holders and fences
+/// List active leases, with their holders and fences
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// List only names that start with this

@@ -18,7 +18,7 @@ use althing_operations::{
 };
 use serde::Serialize;
 
-/// Go back to an earlier version of a program
+/// Roll a program back to an earlier version
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without --to, the program goes back to the version before the current one. The current version is
@@ -32,7 +32,7 @@ Examples:
 pub(crate) struct Rollback {
     /// The program
     program: String,
-    /// A kept version, or the start of its image's hash
+    /// An earlier version, or its image hash prefix
     #[arg(long, value_name = "IMAGE|VERSION")]
     to: Option<String>,
     /// Only say what would happen
@@ -78,7 +78,7 @@ pub(crate) struct RemoveProgram {
     dry_run: bool,
 }
 
-/// The older name of `program remove` and of `member remove`
+/// Legacy alias for `program remove` and `member remove`
 #[derive(Debug, clap::Args)]
 pub(crate) struct Remove {
     /// A program, or the number of a member as `althing members` shows it
@@ -117,7 +117,7 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     if !args.dry_run {
         match prepare(&remote, &target.image).await {
             Err(error) if error.kind == Kind::Unavailable => return Err(error.into()),
-            // A rollback needs neither the grant to prepare, nor the image on this node.
+            // Ignore other errors: a rollback requires neither permission to prepare nor a local copy of the image.
             _ => {}
         }
         let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
@@ -190,7 +190,7 @@ async fn switch(
     does: &str,
 ) -> Outcome {
     let input = ProgramInput { program: program.into() };
-    // The leader compiles a program before it enables it.
+    // Use a long timeout, because the leader compiles a program before enabling it.
     let output = context.patient_remote().await?.answer(op, &input).await?;
     context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
@@ -202,7 +202,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// A program's id begins with a letter, so a number is a member.
+/// Removes a member if the argument is numeric, otherwise a program. Program ids always start with a letter.
 pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
     let Remove { what, yes, dry_run, grants } = args;
     match what.parse::<u64>() {
@@ -255,7 +255,7 @@ async fn remove_program(context: &Context, args: RemoveProgram) -> Outcome {
     context.out.show(&document, || format!("{name}: deleted, with {} keys", output::number(keys)))
 }
 
-/// Each instruction deletes some of the keys. If interrupted, running the command again resumes.
+/// Deletes the program's keys in batches. If interrupted, rerunning the command resumes.
 async fn remove_all(remote: &Remote, program: &str, shown: &Shown) -> Result<(u64, u64)> {
     let bar = remote.out.bar("{msg} {bar:30} {human_pos} keys");
     bar.set_length(shown.keys.unwrap_or(0));

@@ -1,4 +1,4 @@
-//! `althing log`: the log of the realm.
+//! `althing log`: reads and verifies the realm's log.
 
 use super::{inline, names::Names};
 use crate::prelude::*;
@@ -25,10 +25,10 @@ pub(crate) enum Command {
         /// How many entries
         #[arg(short = 'n', long, default_value_t = 10, value_name = "ENTRIES")]
         lines: u64,
-        /// Start with the entry of this index instead
+        /// Start at this index instead
         #[arg(long, value_name = "INDEX")]
         from: Option<u64>,
-        /// Wait for more
+        /// Follow output
         #[arg(short, long)]
         follow: bool,
     },
@@ -105,7 +105,7 @@ async fn show(context: &Context, index: u64) -> Outcome {
     context.out.show(&entry, || page(&entry, &names))
 }
 
-/// An entry on one line.
+/// Formats an entry as one line.
 fn line(entry: &ShownEntry, names: &Names) -> String {
     let instructions = entry.instructions.as_slice();
     let author = names.or_short(entry.author.as_deref().unwrap_or_default());
@@ -126,13 +126,13 @@ fn line(entry: &ShownEntry, names: &Names) -> String {
     format!("{:>8}  {:24}  {said}", entry.index, or_blank(entry.timestamp_us.map(time)))
 }
 
-/// Such a tick may have hundreds of events, so its line shows the node's summary instead.
+/// Whether `entry` has job or lease events. There can be hundreds, so the node's summary is shown instead.
 fn is_about_jobs_or_leases(entry: &ShownEntry) -> bool {
     let mut events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
     events.any(|event| event.topic.starts_with("jobs.") || event.topic.starts_with("leases."))
 }
 
-/// The event topics of an entry without instructions, such as the tick that ends an upgrade.
+/// Lists the event topics of an entry without instructions, such as the tick that completes an upgrade.
 fn emitted(entry: &ShownEntry) -> String {
     let topic = |event: &ShownEvent| format!("{}/{}", event.program, event.topic);
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
@@ -205,7 +205,7 @@ fn called(instruction: &ShownInstruction) -> String {
 
 async fn verify(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    // Not `answer`: a response that cannot be decoded says nothing about the log.
+    // Decode separately, so that a malformed response is not reported as a corrupt log.
     match remote.send_undecoded(LOG_VERIFY, &Nothing {}).await {
         Ok(json) => {
             let mut verdict = Answer { output: LOG_VERIFY.decode(&json)?, json };

@@ -1,4 +1,4 @@
-//! `althing mail`: mailboxes whose messages become capsules.
+//! `althing mail`: imports messages from IMAP mailboxes as capsules.
 
 use super::{grant, poll, word};
 use crate::{
@@ -17,11 +17,11 @@ use althing_node::outputs::admin::Grant;
 use althing_protocol::{NODE_ROLE, SYS};
 use std::time::Duration;
 
-/// `connect` waits this long for the first answer of the server.
+/// How long `connect` waits for the server's first response.
 const CONNECT_WAIT: Duration = Duration::from_secs(40);
 const POLL: Duration = Duration::from_millis(200);
 
-/// Store the messages of IMAP mailboxes as files, each once
+/// Import IMAP messages as files, without duplicates
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without a command, shows the accounts, their states, and when mail was last seen.
@@ -37,7 +37,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Let a node follow a mailbox from now on; replaces an account of that name
+    /// Keep fetching new mail from a mailbox; replaces an account of that name
     Connect {
         #[command(flatten)]
         mailbox: Mailbox,
@@ -187,7 +187,7 @@ async fn fetch(remote: &Remote, mailbox: &Mailbox, wait: Option<Duration>) -> Ou
     })
 }
 
-/// The accounts, if the caller may see them.
+/// Lists the accounts, or returns `None` if they are not available to the caller.
 async fn accounts(remote: &Remote) -> Result<Option<Vec<Account>>> {
     Ok(remote.send_if_offered(MAIL_ACCOUNTS).await?.map(|list| list.accounts))
 }
@@ -196,18 +196,18 @@ async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
     Ok(accounts(remote).await?.into_iter().flatten().find(|account| account.name == name))
 }
 
-/// The grant that lets the nodes write mails at `path`.
+/// Builds the grant that lets nodes store mail under `path`.
 fn writer(path: &str) -> Grant {
     let draft = grant::draft(&format!("role:{NODE_ROLE}"), SYS, WRITER_METHODS);
     Grant { prefix: Some(path.into()), ..draft }
 }
 
-/// Stores the account, and lets the nodes write at `path`. If the caller may not grant, the account's state names
-/// the command.
+/// Saves the account and grants the nodes write access to its folder. If the caller may not grant, the account's status
+/// shows the command to run.
 async fn set(remote: &Remote, input: &ConnectInput) -> Result<Option<u64>> {
     let path = &input.source.path;
     let writer = writer(path);
-    // The grant comes first, because a node begins to fetch at once.
+    // Add the grant first, because fetching starts immediately.
     let is_new =
         grant::id_of(remote, &writer).await?.is_none() && grant::add(remote, &writer).await.is_ok();
     let set = remote.transact(MAIL_CONNECT, input).await;
@@ -267,13 +267,13 @@ fn last_seen(us: Option<u64>) -> String {
     us.map_or_else(|| "never".to_owned(), time)
 }
 
-/// The lines for `althing status`. Empty on failure, since the node then has bigger problems to report.
+/// Returns the mail lines for `althing status`, or nothing on error, since the node then has bigger problems to report.
 pub(super) async fn status_lines(remote: &Remote) -> Vec<(&'static str, String)> {
     let line = |it: Account| {
         let seen = last_seen(it.last_mail_us);
         ("mail", format!("{}: {}; mail last seen: {seen}", it.name, state(&it)))
     };
-    // Without a majority, a fresher read would hold the status up when it matters most.
+    // Read locally, so that `status` does not block when quorum is lost.
     let list =
         remote.client.send(MAIL_ACCOUNTS, &Nothing {}, althing_operations::Freshness::Local).await;
     list.into_iter().flat_map(|list| list.accounts).map(line).collect()

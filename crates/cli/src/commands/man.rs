@@ -33,7 +33,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
 /// Writes the pages of `command` and its subcommands. Returns how many.
 fn write(command: &Command, dir: &Path) -> io::Result<u64> {
     let notes = command.get_after_long_help().or(command.get_after_help());
-    // clap_mangen would join the lines of the examples.
+    // Render the after-help text ourselves, because clap_mangen would reflow the examples.
     let bare = command.clone().after_help(None::<&str>).after_long_help(None::<&str>);
     let man = Man::new(bare).source(concat!("althing ", env!("CARGO_PKG_VERSION")));
     let mut page = Vec::new();
@@ -46,7 +46,7 @@ fn write(command: &Command, dir: &Path) -> io::Result<u64> {
     Ok(1 + below.map(|below| write(below, dir)).sum::<io::Result<u64>>()?)
 }
 
-/// Prose is filled to the reader's width. An indented line stays as it is.
+/// Converts help text to roff. Prose is reflowed, and indented lines are kept verbatim.
 fn roff(text: &str) -> String {
     let line = |line: &str| {
         let escaped = line.replace('\\', r"\e").replace('-', r"\-");

@@ -1,4 +1,4 @@
-//! `althing mcp`: operations as tools for assistants.
+//! `althing mcp`: exposes operations as MCP tools for AI assistants.
 
 use crate::prelude::*;
 use althing_mcp::{
@@ -37,7 +37,7 @@ enum Command {
         /// Names like kv_get, or patterns like 'vdfs_*' and '*'
         #[arg(value_name = "TOOL", group = "picks")]
         tools: Vec<String>,
-        /// Pick the tools of a new realm
+        /// Reset to the default tools
         #[arg(long, group = "picks")]
         default: bool,
         /// Offer no tool

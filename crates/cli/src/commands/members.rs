@@ -1,4 +1,4 @@
-//! `althing members`, `promote`, `demote`, and `remove` of a member.
+//! `althing members`, `promote`, `demote` and `member remove`.
 
 use super::{
     capsule::hand_over,
@@ -22,7 +22,7 @@ use althing_operations::{
 use althing_protocol::{Build, Cause, v1};
 use std::io::{IsTerminal as _, stdout};
 
-/// List the members of the realm and the invitations that are open
+/// List the realm's members and open invitations
 #[derive(Debug, clap::Args)]
 #[command(after_help = "In a terminal, the table has the labels of each member only with -v.")]
 pub(crate) struct Members {
@@ -31,13 +31,13 @@ pub(crate) struct Members {
     removed: bool,
 }
 
-/// End the membership of a machine
+/// Remove a member of the realm
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     Remove(Remove),
 }
 
-/// End the membership of a machine
+/// Remove a member of the realm
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Its node gets no more entries, and its key can never join again. The machine can come back as a new
@@ -90,12 +90,12 @@ pub(crate) struct Demote {
     member: String,
 }
 
-/// Members and open invitations, as the realm has them.
+/// Fetches the members and open invitations.
 pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<MemberList>> {
     remote.answer(MEMBER_LIST, &MemberListInput { removed }).await
 }
 
-/// The number of the member that `wanted` names.
+/// Resolves a member name or number to its id.
 async fn number(remote: &Remote, wanted: &str) -> Result<u64> {
     if let Ok(id) = wanted.parse() {
         return Ok(id);
@@ -161,7 +161,7 @@ fn listed(members: &[MemberShown], names: &Names, has_labels: bool) -> String {
     if unfit.is_empty() { text } else { format!("{text}\n\n{}", unfit.join("\n")) }
 }
 
-/// A member's current state, which may differ from its assigned role.
+/// Describes a member's live state, which may differ from its assigned role.
 fn state(live: &MemberNow) -> String {
     if live.fork.is_some() {
         return "split off".to_owned();
@@ -220,7 +220,7 @@ pub(crate) async fn promote(context: &Context, args: Promote) -> Outcome {
 pub(crate) async fn demote(context: &Context, args: Demote) -> Outcome {
     let remote = context.remote().await?;
     let id = number(&remote, &args.member).await?;
-    // A machine is usually demoted because it will be off at times.
+    // Machines are usually demoted because they will be offline at times, so report what that would affect.
     let effects = lasting_effects(&remote, id).await.ok().flatten().unwrap_or_default();
     change(&remote, id, Role::Learner, None).await?;
     if !effects.is_empty() {
@@ -288,7 +288,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         let then = consequence(voters);
         confirm(args.yes, &format!("{warning}Remove {}? Then {then}.", named(member)))?;
         if args.yes {
-            // No prompt has shown these effects. The node takes care of the files.
+            // No prompt was shown, so print the effects here. Skip files, which the node handles.
             let is_shown =
                 |it: &&Effect| it.part != Effect::FILES && it.kind != EffectKind::Unknown;
             for effect in effects.iter().filter(is_shown) {
@@ -298,7 +298,7 @@ pub(crate) async fn remove(context: &Context, args: &Remove) -> Outcome {
         if args.lose_files && is_away {
             remove(true).await
         } else {
-            // A running machine still hands over all that it can.
+            // If the machine is online, still hand over as many files as possible.
             match hand_over(&remote, Some(id), async || remove(false).await).await {
                 Err(error) if args.lose_files && error.is(Cause::WouldLoseFiles) => {
                     remove(true).await
@@ -340,7 +340,7 @@ async fn report_removal(
     with_grants: bool,
 ) -> Outcome {
     let id = member.id;
-    // Callers on that machine sign with a key of their own.
+    // Include the machine's `local` key, which its local callers sign with.
     let local = member.labels.get("local").cloned();
     let keys: Vec<String> = [Some(member.key.clone()), local].into_iter().flatten().collect();
     let left = grant::left(remote, &keys, with_grants).await;
@@ -406,7 +406,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn members_and_labels_in_a_table() {
+    fn table_lists_members_and_labels() {
         let voter = |id, priority, live: serde_json::Value| MemberShown {
             priority,
             live: serde_json::from_value(live).ok(),

@@ -13,11 +13,11 @@ const POLL: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(super) enum Activation {
-    /// The contract runs from entry `index`.
+    /// The contract is active as of entry `index`.
     Contract { index: u64 },
     /// The actor upgrade began in entry `index`, and is still running.
     Migrating { index: u64, migrated: u64, actors: u64 },
-    /// The upgrade of the actors began in entry `begun`, and ended in entry `index`.
+    /// The actor upgrade started in entry `begun` and finished in entry `index`.
     Migrated { begun: u64, index: u64, migrated: u64 },
 }
 
@@ -70,7 +70,7 @@ pub(super) async fn follow(
     }
 }
 
-/// An error if the version was discarded.
+/// Derives the activation progress from `status`. Fails if the version was discarded.
 fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
     if let Some(upgrade) = status.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
         let migrated = upgrade.migrated;

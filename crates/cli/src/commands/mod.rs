@@ -108,7 +108,7 @@ pub(crate) fn inline(value: &Value) -> String {
     }
 }
 
-/// The name of an enum variant in JSON and policy files.
+/// Returns an enum variant's serialised name, as used in JSON and policy files.
 pub(crate) fn word(choice: impl serde::Serialize) -> String {
     shown(&json!(choice))
 }
@@ -138,7 +138,7 @@ async fn poll<T>(
     }
 }
 
-/// Asks on the terminal, unless the user has answered with `--yes`.
+/// Asks for confirmation on the terminal, unless `--yes` was given.
 pub(super) fn confirm(yes: bool, question: &str) -> Outcome {
     if yes {
         return Ok(());

@@ -1,4 +1,4 @@
-//! `althing models`: the models that the realm keeps for its nodes.
+//! `althing models`: manages the ML models stored in the realm.
 
 use super::{capsule::upload, grant};
 use crate::{models_program, prelude::*};
@@ -82,7 +82,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     context.out.show(&document, || format!("model {name}: {state}"))
 }
 
-/// Gives or revokes the grants with which the leader indexes new files.
+/// Grants or revokes the permissions that the leader needs to index new files.
 pub(super) async fn let_nodes_index(remote: &Remote, model: &str, may: bool) -> Result<()> {
     if model != EMBEDDINGS.name {
         return Ok(());
@@ -113,7 +113,8 @@ fn list(all: &Models) -> String {
     }
 }
 
-/// The realm stores a model even if no member can run it yet, so a program that is still missing only causes a note.
+/// Finds or builds `althing-models`. Failure only prints a note, since a model can be stored before any member can run
+/// it.
 pub(super) async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
     let is_here =
         context.globals.url.is_none() && Endpoint::discover(&context.find_data()?).is_ok();
@@ -134,7 +135,7 @@ pub(super) async fn install(remote: &Remote, model: &Model, from: &Origin) -> Re
         bar.set_length(file.size);
         fetched.push((model.path(file), from.fetch(model, file, |bytes| bar.inc(bytes)).await?));
     }
-    // An upload would expire during a slow download. So all downloads come first.
+    // Upload only after all downloads finish, because an open upload could expire during a slow download.
     let mut uploads = Vec::new();
     for (path, bytes) in fetched {
         uploads.push(upload(&remote.client, &path, bytes).await?);

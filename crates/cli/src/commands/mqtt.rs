@@ -1,4 +1,4 @@
-//! `althing mqtt`: the broker of the realm, and the topics that become series.
+//! `althing mqtt`: configures the MQTT broker and the topics recorded as series.
 
 mod add;
 pub(super) mod switch;
@@ -22,7 +22,7 @@ use althing_node::{
 };
 use std::time::Duration;
 
-/// `set` waits this long for the first answer of the broker.
+/// How long `set` waits for the broker's first response.
 const CONNECT_WAIT: Duration = Duration::from_secs(15);
 const POLL: Duration = Duration::from_millis(200);
 
@@ -48,13 +48,13 @@ pub(crate) struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     Set(Set),
-    /// End the connection and forget the broker; the inputs stay
+    /// Disconnect and forget the broker; keeps the inputs
     Off,
     /// List the devices that announce themselves at the broker
     Discover,
     Add(add::Args),
     Switch(switch::Args),
-    /// Remove an input; the history of its series stays
+    /// Remove an input, but keep its history
     #[command(visible_alias = "rm")]
     Remove {
         /// The input, as `althing mqtt` shows it
@@ -65,7 +65,7 @@ enum Command {
     Publish {
         /// One topic, without wildcards
         topic: String,
-        /// The text of the message; it goes out unchanged
+        /// The message text, sent unchanged
         #[arg(allow_negative_numbers = true)]
         payload: String,
         /// Let the broker keep the message for later subscribers
@@ -79,7 +79,7 @@ enum Command {
 struct Set {
     /// mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS. Each member must reach it
     address: String,
-    /// The name of the user at the broker
+    /// The user name for the broker
     #[arg(long)]
     user: Option<String>,
     /// The credential with the user's password; see `althing credentials`
@@ -88,7 +88,7 @@ struct Set {
     /// Trust only the servers and issuers in this PEM file [default: those of each machine]
     #[arg(long, value_name = "FILE")]
     ca: Option<String>,
-    /// Publish below this topic [default: althing/ and the beginning of the realm's id]
+    /// Publish below this topic [default: althing/ plus a prefix of the realm id]
     #[arg(long)]
     topic: Option<String>,
     /// The topic below which Home Assistant looks for sensors [default: homeassistant]
@@ -130,7 +130,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&json!({ "index": changed? }), || done)
 }
 
-/// Names the automations that watch or switch the input `name`.
+/// Prints a note for each automation that watches or switches the input `name`.
 async fn note_dependants(remote: &Remote, name: &str) -> Result<()> {
     let name = name.trim_start_matches(&format!("{NODE}/"));
     let series = format!("{NODE}/{name}");
@@ -150,12 +150,12 @@ async fn note_dependants(remote: &Remote, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// The inputs. There are none for a caller who may not see them.
+/// Fetches the MQTT inputs. Returns none if the caller lacks permission.
 pub(super) async fn inputs(remote: &Remote) -> Result<Inputs> {
     Ok(remote.send_if_offered(MQTT_SHOW).await?.map(|status| status.inputs).unwrap_or_default())
 }
 
-/// `on`, `off` or `moving`, if `reading` is of an input that has only these states.
+/// Returns `on`, `off` or `moving` if `reading` comes from a state input.
 pub(super) fn position(inputs: &Inputs, reading: &Reading) -> Option<&'static str> {
     let input = inputs.get(&format!("{}/{}", reading.plugin, reading.name))?;
     match reading.value.filter(|_| reading.node == NODE && input.kind == InputKind::State)? {
@@ -187,7 +187,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     let input = SetInput { address, user, credential, ca, topic, discovery, lease_s, sign: false };
     let index = remote.transact(MQTT_SET, &input).await?;
     let ask = async || remote.answer(MQTT_SHOW, &Nothing {}).await;
-    // The broker is set in any case, also for a caller who may not see its state.
+    // The broker is already set, so don't fail if the caller may not read its status.
     match poll(POLL, CONNECT_WAIT, ask, |status| status.state != State::Connecting).await {
         Ok(status) => show(remote, status).await,
         Err(_) => remote.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
@@ -204,7 +204,7 @@ async fn show(remote: &Remote, status: Answer<Status>) -> Outcome {
     remote.out.show(&status, || in_words(&status, holder, readings.as_deref()))
 }
 
-/// `readings` are those of the inputs, if the caller may see them.
+/// Formats the broker status. `readings` holds the inputs' values, if the caller may see them.
 fn in_words(status: &Status, holder: Option<String>, readings: Option<&Readings>) -> String {
     if status.state == State::Off {
         return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned();
@@ -229,7 +229,7 @@ fn in_words(status: &Status, holder: Option<String>, readings: Option<&Readings>
 }
 
 fn input_table(status: &Status, readings: Option<&Readings>) -> String {
-    // A mistyped topic shows only here.
+    // Show what each input has received, which is the only way to spot a mistyped topic.
     let heard = |name: &str| {
         let series = format!("{NODE}/{name}");
         let newest = readings?.readings.iter().find(|reading| reading.series == series);
@@ -269,7 +269,7 @@ fn input_table(status: &Status, readings: Option<&Readings>) -> String {
     table(&titles, status.inputs.iter().map(row), "")
 }
 
-/// The usual form would turn 31 days into a month and some hours.
+/// Formats an interval, using whole days where possible. The default format would show 31 days as a month plus hours.
 fn interval(seconds: u32) -> String {
     const DAY_S: u32 = 86_400;
     if seconds.is_multiple_of(DAY_S) {

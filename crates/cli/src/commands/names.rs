@@ -1,4 +1,4 @@
-//! Key names from the user's keystore, and from the node, which knows tokens and machines.
+//! Maps keys to names, using the user's keystore and the node's list of tokens and machines.
 
 use crate::prelude::*;
 use althing_node::{
@@ -7,7 +7,7 @@ use althing_node::{
 };
 use althing_protocol::PublicKey;
 
-/// Key names, keystore entries first. Their `is` field is `key`.
+/// Known key names. Keystore entries come first and have `is` set to `key`.
 #[derive(Debug, Default)]
 pub(super) struct Names(Vec<Named>);
 
@@ -15,14 +15,14 @@ impl Names {
     /// Collects all available names. Best effort: commands also work without them.
     pub(super) async fn of(remote: &Remote) -> Self {
         let mut names = keystore();
-        // A node of an older version does not know the operation, and a caller may lack the grant.
+        // Ignore failures: older nodes lack this operation, and the caller may lack permission.
         if let Ok(list) = remote.send(NAME_LIST, &Nothing {}).await {
             names.extend(list.names);
         }
         Self(names)
     }
 
-    /// The name of a key, with a key prefix added if the name is ambiguous.
+    /// Returns the key's name, followed by a key prefix if the name is ambiguous.
     pub(super) fn find(&self, key: &str) -> Option<String> {
         let found = self.0.iter().find(|named| named.key == key)?;
         let is_shared = self.0.iter().any(|other| other.name == found.name && other.key != key);
@@ -32,27 +32,27 @@ impl Names {
         })
     }
 
-    /// The name of a key, or the key as it is.
+    /// Returns the key's name, falling back to the full key.
     pub(super) fn or_key(&self, key: &str) -> String {
         self.find(key).unwrap_or_else(|| key.to_owned())
     }
 
-    /// The name of a key, or the beginning of the key.
+    /// Returns the key's name, falling back to the abbreviated key.
     pub(super) fn or_short(&self, key: &str) -> String {
         self.find(key).unwrap_or_else(|| short(key).to_owned())
     }
 
-    /// The name and the key.
+    /// Formats `key` together with its name, if it has one.
     pub(super) fn with_key(&self, key: &str) -> String {
         self.find(key).map_or_else(|| key.to_owned(), |name| format!("{name}, key {key}"))
     }
 
-    /// The key that a user means: 64 hexadecimal digits, or a name.
+    /// Resolves a name or 64 hex digits to a public key.
     ///
     /// # Errors
     /// `not-found`; `invalid` when the node knows several keys of that name.
     pub(super) fn key(&self, wanted: &str) -> Result<PublicKey> {
-        // `althing grants` prints a key as a subject.
+        // Accept the `key:` prefix, as printed by `althing grants`.
         let digits = wanted.strip_prefix("key:").unwrap_or(wanted);
         if digits.len() == 64 && digits.bytes().all(|b| b.is_ascii_hexdigit()) {
             return digits.parse();
@@ -65,7 +65,7 @@ impl Names {
                  members`, or give 64 hexadecimal digits"
             ))
         })?;
-        // The names in the keystore are this user's own choice. A machine chooses its name itself.
+        // Keystore names take precedence, because the user chose them, whereas machines name themselves.
         let other = found.find(|other| other.key != first.key).filter(|_| first.is != "key");
         match other {
             None => first.key.parse(),
@@ -76,14 +76,14 @@ impl Names {
         }
     }
 
-    /// A key named `wanted` other than the one that [`Self::key`] returns.
+    /// Returns another key named `wanted` that is shadowed by the result of [`Self::key`].
     pub(super) fn namesake(&self, wanted: &str) -> Option<&Named> {
         let mut found = self.0.iter().filter(|named| named.name == wanted);
         let first = found.next()?;
         found.find(|other| other.key != first.key)
     }
 
-    /// Like [`Self::key`], but also accepts the prefix that listings print, for a key with a name or a grant.
+    /// Like [`Self::key`], but also accepts the abbreviated form of any key that has a name or a grant.
     pub(super) async fn printed_key(&self, remote: &Remote, wanted: &str) -> Result<PublicKey> {
         let unknown = match self.key(wanted) {
             Err(error) if error.kind == Kind::NotFound => error,

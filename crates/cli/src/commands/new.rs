@@ -144,12 +144,12 @@ pub(crate) fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// `althing actor new` is `althing new actor`.
+/// Runs `althing actor new`, an alias for `althing new actor`.
 pub(crate) fn actor(context: &Context, args: Actor) -> Outcome {
     make(context, Kind::Actor, args.project)
 }
 
-/// `althing extension new` is `althing new extension`.
+/// Runs `althing extension new`, an alias for `althing new extension`.
 pub(crate) fn extension(context: &Context, args: Extension) -> Outcome {
     let Extension { name, language, dir } = args;
     make(context, Kind::Extension, Project { name, language, dir })

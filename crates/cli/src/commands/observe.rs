@@ -29,7 +29,7 @@ Examples:
 pub(crate) struct Args {
     /// The token, @FILE, or - for stdin
     token: Source,
-    /// Execute no entries, and keep only the log and some keys: for small machines
+    /// For small machines: keep only the log and some keys, and skip execution
     #[arg(long)]
     light: bool,
     /// Keys that a light observer keeps; may be repeated [default: those of sensors and the page]

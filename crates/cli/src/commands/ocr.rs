@@ -1,4 +1,4 @@
-//! `althing ocr`: the text of a picture or PDF.
+//! `althing ocr`: extracts text from an image or PDF.
 
 use super::capsule::upload;
 use crate::{prelude::*, values::Source};

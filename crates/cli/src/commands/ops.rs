@@ -1,4 +1,4 @@
-//! `althing ops`: everything that the node can do.
+//! `althing ops`: lists, describes and calls the node's operations.
 
 use super::{outbox, shown};
 use crate::{

@@ -1,4 +1,4 @@
-//! `althing own`, and the grants of an owner.
+//! `althing own`: grants owner permissions to this machine.
 
 use super::{
     key::words,
@@ -40,7 +40,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     };
     let signer = context.remote_signing_with(signer).await?;
 
-    // The other grants depend on those of the realm, which `local` may list only with the first one.
+    // Grant `*/*` first. `local` needs it to list the realm's grants, which determine the remaining ones.
     let mut first = lacking(&key, &Rights::if_shown(&local).await?.grants);
     first.retain(|grant| grant.program == "*");
     give(&signer, &first).await?;
@@ -60,7 +60,7 @@ async fn give(signer: &Remote, grants: &[v1::Grant]) -> Result<()> {
     })
 }
 
-/// The grants of an owner that `key` lacks, in a realm with the grants `present`. `*/*` alone does not cover the
+/// Returns the owner grants that `key` still lacks, given the existing grants `present`. `*/*` alone does not cover the
 /// reserved path.
 pub(super) fn lacking(key: &PublicKey, present: &[(u64, v1::Grant)]) -> Vec<v1::Grant> {
     let mut grants = recovery::grants(key, present);

@@ -43,7 +43,7 @@ enum Command {
     List,
     Install(Install),
     Build(Build),
-    /// Put the built samples, plugins, transforms, extensions and tasks into a binary of althing
+    /// Bundle the built samples, plugins, transforms, extensions and tasks into an althing binary
     #[command(after_help = "\
 `cargo xtask dist` runs this command. The binary then installs its packages without build tools.
 Strip the binary first: `strip` removes a bundle.
@@ -56,7 +56,7 @@ Examples:
         /// The directory in which `cargo xtask guests` has built the packages
         #[arg(long, value_name = "DIR", default_value = "target")]
         from: PathBuf,
-        /// The interpreter for Python, as that binary has compiled it
+        /// The Python interpreter, precompiled by that binary
         #[arg(long, value_name = "FILE")]
         image: Option<PathBuf>,
     },
@@ -189,7 +189,7 @@ async fn build(context: &Context, args: Build) -> Outcome {
     context.out.show(&json!({ "built": built }), String::new)
 }
 
-/// Copies the manifest beside `component` into the folder `out`. A transform from a single file has none.
+/// Copies the manifest next to `component` into `out`, if there is one. Single-file transforms have none.
 fn copy_manifest(component: &Path, out: &Path) -> Result<()> {
     let manifest = component.with_extension("toml");
     let Some(text) = unless_missing(&manifest, fs::read(&manifest))? else { return Ok(()) };
@@ -225,7 +225,7 @@ fn names(packages: &[Shipped]) -> Vec<&'static str> {
     packages.iter().map(|package| package.name).collect()
 }
 
-/// A program of the realm may be the user's own, whatever its name.
+/// Formats the note for a sample that was skipped because a program of that name exists and may be the user's own.
 fn stays(name: &str, version: &str) -> String {
     let version = if version.is_empty() { "no version" } else { version };
     format!(
@@ -234,13 +234,13 @@ fn stays(name: &str, version: &str) -> String {
     )
 }
 
-/// The samples whose names no program of the realm has.
+/// Lists the samples for which no program of the same name is deployed.
 pub(super) async fn missing(remote: &Remote) -> Result<Vec<&'static str>> {
     let active = active(remote).await?;
     Ok(names(&shipped::all()?).into_iter().filter(|name| !active.contains_key(*name)).collect())
 }
 
-/// Deploys the sample `name`, unless a program of the realm has this name.
+/// Deploys the sample `name`, unless a program of that name exists.
 pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()> {
     if !active(remote).await?.contains_key(name) {
         bring(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
@@ -248,14 +248,14 @@ pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()
     Ok(())
 }
 
-/// Deploys a sample. Without a bundle, builds the sample in the directory of the user's tools.
+/// Deploys a sample, building it in the user's tools directory if there is no bundle.
 async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let component = shipped_package(remote.out, "guests", package.name).await?;
     let package = Package::unsigned(&component, None, None)?;
     deploy_package(remote, &package).await
 }
 
-/// The realm's active programs and their versions.
+/// Maps each active program to its version.
 async fn active(remote: &Remote) -> Result<BTreeMap<String, String>> {
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let named = |row: Program| {

@@ -33,13 +33,13 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     };
     let mut endpoint =
         answering.map_or_else(|| endpoints.remove(0), |it| it.client.endpoint().clone());
-    // The node reports if its page is disabled. The address is useful even while the node is offline.
+    // Fail only if the page is disabled. The URL is still useful while the node is offline.
     if let Err(error) = endpoint.get_range("/", None, PAGE_WAIT).await
         && error.kind == Kind::NotFound
     {
         return Err(error.into());
     }
-    // A token that every node accepts may be meant for another machine.
+    // A realm-wide token may be intended for use on another machine.
     let is_for_others = endpoint.token.read()?.realm().is_some();
     if is_for_others
         && context.globals.url.is_none()
@@ -60,28 +60,27 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&json!({ "address": address }), || code + &address)
 }
 
-/// The address at which other machines reach the realm, if any.
+/// Returns the realm's URL for other machines, if it has one.
 async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
     let body = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
     let identity: Identity = serde_json::from_slice(&body).unwrap_or_default();
     Ok(identity.realm_url.or(identity.url))
 }
 
-/// `text` as a QR code for a dark or a light terminal.
+/// Renders `text` as a QR code that works on dark and light terminals.
 pub(super) fn qr(text: &str) -> Result<String> {
     let code = qrcode::QrCode::with_error_correction_level(text, qrcode::EcLevel::L);
     let code = code.map_err(|error| Error::internal(format!("QR code: {error}")))?;
     Ok(code.render::<qrcode::render::unicode::Dense1x2>().build())
 }
 
-/// The address that a starting node prints. The address holds a token, so the journal gets none.
+/// Returns the page URL to print at startup. Omitted when logging to the journal, because it contains a token.
 pub(super) fn for_welcome(node: &Node, endpoint: &Endpoint) -> Result<Option<String>> {
     let is_shown = node.has_page() && !crate::service::supervision::prints_to_journal();
     is_shown.then(|| address(endpoint)).transpose()
 }
 
-/// The URL of the page of the node at `endpoint`. The token is in the fragment, so a browser never sends it as part of
-/// a URL.
+/// Builds the page URL for `endpoint`. The token goes in the fragment, which browsers do not send.
 pub(crate) fn address(endpoint: &Endpoint) -> Result<String> {
     let token = endpoint.token.expose();
     if token.is_empty() || !token.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') {

@@ -17,7 +17,7 @@ use althing_protocol::{Hash, ProgramId, v1::Manifest};
 use althing_sandbox::Kind;
 use std::{collections::BTreeMap, path::PathBuf};
 
-/// Capsules that get a row of their own. The summary counts all.
+/// Maximum number of capsules listed individually. The summary counts them all.
 const ROWS_MAX: usize = 20;
 
 /// Try programs that decide where files are stored
@@ -99,7 +99,7 @@ async fn forecasts(remote: &Remote, package: &Package, test: &Test) -> Result<Fo
     }
 }
 
-/// The first capsules. Those with a warning come before all others, then those that would move.
+/// Formats the first few forecasts: warnings first, then capsules that would move.
 fn rows(all: &[Forecast]) -> String {
     let mut sorted: Vec<_> = all.iter().collect();
     sorted.sort_by_key(|capsule| (capsule.warning.is_none(), !moves(capsule)));
@@ -122,7 +122,7 @@ fn with_members(layout: &Layout) -> String {
     format!("{layout} on members {}", members.join(", "))
 }
 
-/// The capsules that would move, by their schemes.
+/// Summarises the capsules that would move, grouped by old and new scheme.
 fn changes(all: &[Forecast]) -> String {
     let mut sums = BTreeMap::<_, (u64, u64)>::new();
     for capsule in all.iter().filter(|capsule| moves(capsule)) {
@@ -133,7 +133,7 @@ fn changes(all: &[Forecast]) -> String {
     table(&["FROM", "TO", "FILES", "SIZE"], sums.into_iter().map(row), "No file would move.")
 }
 
-/// If the program fails, data that exists stays where it is.
+/// Whether the capsule would move. Existing data is not moved if the program fails.
 fn moves(capsule: &Forecast) -> bool {
     capsule.warning.is_none() && capsule.before != capsule.after
 }
@@ -154,7 +154,7 @@ fn summary(Forecasts { capsules, next }: &Forecasts) -> String {
     )
 }
 
-/// The bytes on all disks together.
+/// Returns the total disk usage across all members.
 fn space(size: u64, layout: &Layout) -> u64 {
     size * layout.members.len() as u64 / layout.stripe.map_or(1, |stripe| stripe.data.max(1).into())
 }

@@ -22,7 +22,7 @@ use tokio::sync::OnceCell;
 
 /// How often to check whether the node has noticed the removed plugins.
 const PAUSE: Duration = Duration::from_millis(500);
-/// A plugin ends after a poll and a `save`, each of a minute at most.
+/// Timeout for a plugin to stop. Its final poll and `save` can each take up to a minute.
 const PATIENCE: Duration = Duration::from_secs(130);
 pub(super) const NO_BOARD: &str = "no plugin runs here, because the node has no board; set board.kind, such as \
                         with `althing up --board linux`, when you start it again";
@@ -116,7 +116,7 @@ async fn list(context: &Context) -> Outcome {
     })
 }
 
-/// The problems that the machine's owner must fix, a paragraph each.
+/// Describes the problems that the machine's owner must fix, one paragraph each.
 pub(super) fn problems(devices: &Devices) -> Vec<String> {
     let mut problems = Vec::from_iter(devices.permission_error.clone());
     for PluginShown { name, reload_error, denials, .. } in &devices.plugins {
@@ -136,11 +136,11 @@ fn denied(denials: &[Denial]) -> Option<String> {
 }
 
 async fn allow(context: &Context, name: &str) -> Outcome {
-    // The file is that of this machine, so the denials must come from its node, whatever --url says.
+    // We edit this machine's permission file, so query the local node regardless of --url.
     let data = context.data()?;
     let remote = Remote::connect(&Endpoint::discover(&data)?, context.out).await?;
     let devices = remote.send(DEVICE_LIST, &Nothing {}).await?;
-    // The lines of denials keep only the permissions that are in force.
+    // The suggested lines include only the active permissions, so stop if the file failed to load.
     devices.permission_error.map_or(Ok(()), |error| Err(Error::invalid(error)))?;
     let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
     let PluginShown { denials, state, .. } = plugin.ok_or_else(|| absent(name))?;
@@ -159,7 +159,7 @@ async fn install(context: &Context, named: Vec<String>, takes_all: bool) -> Outc
     let mut installed = Vec::new();
     let all = || shipped.iter().map(|plugin| plugin.name.to_owned()).collect();
     let names = if takes_all { all() } else { named };
-    // Only a running node knows its board: a flag or another file may set it.
+    // Ask the running node for its board, since a flag or another config file may have set it.
     let devices = async { context.remote().await?.send(DEVICE_LIST, &Nothing {}).await };
     let lacks_board = devices.await.is_ok_and(|devices| devices.board.is_none());
     for name in names {
@@ -213,11 +213,11 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
     if let Some(name) = names.iter().find(|name| !folder.has(name)) {
         return Err(absent(name).into());
     }
-    // A stopped node measures nothing, and its readings can be deleted later.
+    // The node may be stopped. Its readings can then be deleted later.
     let remote = context.remote().await.ok();
     let mut gone = names.to_vec();
     if let Some(remote) = &remote {
-        // Sections that name the file with `plugin` end too.
+        // Also include instances whose `plugin` setting refers to a removed file.
         let devices = remote.send(DEVICE_LIST, &Nothing {}).await;
         let is_gone = |plugin: &PluginShown| {
             let file = plugin.file.as_ref().and_then(|file| file.rsplit_once('.'));
@@ -236,11 +236,11 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
     context.out.show(&json!({ "removed": names }), String::new)
 }
 
-/// Deletes the newest readings of plugins that are gone, or people would look for a sensor that is silent.
+/// Deletes the latest readings of removed plugins, so that they do not appear as silent sensors.
 async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     let are_gone = |devices: &Devices| devices.plugins.iter().all(|it| !names.contains(&it.name));
     let ask = async || remote.send(DEVICE_LIST, &Nothing {}).await;
-    // The node lets the current poll finish, and writes their readings until then.
+    // Wait for the plugins to stop, since they keep writing readings until the current poll finishes.
     let devices = poll(PAUSE, PATIENCE, ask, are_gone).await?;
     if !are_gone(&devices) {
         return Err(Error::unavailable(
@@ -268,12 +268,12 @@ pub(super) async fn bring(folder: &Folder, plugin: Shipped, python: &OnceCell<()
     folder.note(plugin.name)
 }
 
-/// Puts the plugin `file` on this machine.
+/// Installs the plugin `file` on this machine.
 pub(super) async fn install_file(context: &Context, file: &Path) -> Result<()> {
     take(&Folder::of(&context.data()?)?, file, &OnceCell::new()).await.map(drop)
 }
 
-/// Installs the user's own file. The plugin is named after it.
+/// Installs a user-supplied plugin, named after its file.
 async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
@@ -311,8 +311,8 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
     Ok(name.to_owned())
 }
 
-/// After an upgrade, replaces the interpreter with the one that this binary has compiled. A small board could not
-/// compile the old one.
+/// After an upgrade, switches to this binary's precompiled interpreter, since a small board could not recompile the old
+/// one.
 pub(super) async fn renew_interpreter(data: &Path) -> Result<()> {
     let Some(compiled) = bundle::compiled_interpreter()? else { return Ok(()) };
     let folder = Folder::of(data)?;

@@ -42,13 +42,12 @@ pub(super) async fn prepare(remote: &Remote, image: &str) -> Result<()> {
         }
         bar.set_message(words);
         tokio::time::sleep(POLL).await;
-        // A refusal or a failure ends the wait. The next `IMAGE_PREPARE` would begin a new attempt.
+        // Stop on a rejection or failure, since another `IMAGE_PREPARE` would restart the compilation.
         is_ready(image, &remote.send(IMAGE_STATUS, &input).await?)?;
     }
 }
 
-/// The reports seen during one wait. Only a new report counts as progress, so a flapping member does not extend the
-/// wait.
+/// Stall detector. Only previously unseen reports count as progress, so a flapping member cannot extend the wait.
 #[derive(Default)]
 struct Progress {
     reports: HashSet<String>,
@@ -72,7 +71,7 @@ impl Progress {
     }
 }
 
-/// Whether the node that was asked has compiled the image.
+/// Whether the contacted node has compiled the image.
 fn is_ready(image: &str, status: &ImageStatus) -> Result<bool> {
     match (status.state, status.reason.clone()) {
         (ImageState::Ready, _) => Ok(true),

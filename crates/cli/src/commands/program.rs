@@ -80,10 +80,10 @@ pub(crate) struct Logs {
     /// A program, or the id of an actor
     #[arg(value_name = "PROGRAM|ACTOR")]
     of: String,
-    /// Wait for more
+    /// Follow output
     #[arg(short, long)]
     follow: bool,
-    /// The number of last lines to show
+    /// Number of recent lines to show
     #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
     lines: usize,
 }
@@ -130,7 +130,7 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     Ok(())
 }
 
-/// The operation that builds the instruction for `method` from JSON. `sys` itself reads only protocol buffers.
+/// Maps a `sys` method to the equivalent JSON operation, since `sys` itself only accepts protobuf.
 fn operation_of_sys(method: &str) -> Result<&'static str> {
     match method {
         "put" => Ok(KV_PUT.name()),
@@ -145,7 +145,7 @@ fn operation_of_sys(method: &str) -> Result<&'static str> {
     }
 }
 
-/// All panics have the same outcome, so the panic message is only in the log.
+/// Adds a pointer to the program's log if `error` is a panic, since outcomes omit the panic message.
 fn with_log(error: Error, program: &str) -> Error {
     if !released::is_panic(&error) {
         return error;
@@ -156,7 +156,7 @@ fn with_log(error: Error, program: &str) -> Error {
     ))
 }
 
-/// As in the other commands, a path may lack its first slash.
+/// Normalises a capsule id or path, adding a missing leading slash as other commands do.
 fn capsule(text: String) -> String {
     let is_whole = text.starts_with('/') || text.parse::<Hash>().is_ok();
     if is_whole { text } else { format!("/{text}") }
@@ -198,11 +198,11 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     }
 }
 
-/// Reads the lines of a program or an actor, each line once.
+/// Follows a program's or actor's log without repeating lines.
 pub(super) struct Tail {
     of: String,
     is_actor: bool,
-    /// The number of the last line that was read.
+    /// Number of the last line read.
     after: u64,
 }
 
@@ -211,9 +211,9 @@ impl Tail {
         Self { of: program.to_owned(), is_actor: false, after: 0 }
     }
 
-    /// Prints the last `wanted` of the lines since the last call.
+    /// Prints new log lines, limited to the last `wanted`.
     pub(super) async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
-        /// As many as a node keeps.
+        /// Number of log lines that a node retains.
         const LINES_MAX: u64 = 1_000;
         let id = self.of.clone();
         let after = self.after;
@@ -238,8 +238,8 @@ impl Tail {
     }
 }
 
-/// Whether `name` means an actor. If a program has the name too, it means the program.
+/// Whether `name` refers to an actor. A program with the same name takes precedence.
 async fn is_actor(remote: &Remote, name: &str) -> bool {
-    // A reader of a program's log may lack the grant to see the programs.
+    // Assume a program unless it is known to be missing, since the caller may not be allowed to list programs.
     ProgramId::new(name).is_err() || programs::is_missing(remote, name).await
 }

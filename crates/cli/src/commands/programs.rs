@@ -1,4 +1,4 @@
-//! `althing programs` and `rules`: which programs there are, and who manages them.
+//! `althing programs` and `rules`: lists programs and controls who may manage them.
 
 use super::{deploy::named, names::Names};
 use crate::prelude::*;
@@ -40,7 +40,7 @@ Examples:
 pub(crate) struct Rules {
     /// The program
     program: String,
-    /// Give it to this key
+    /// The new owner's key
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     /// Let members of this role manage it as well
@@ -63,23 +63,23 @@ pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
     Ok(remote.send(PROGRAM_SHOW, &input).await?.program)
 }
 
-/// Whether the node says that the realm has no such program.
+/// Whether the node reports `program` as not found.
 pub(super) async fn is_missing(remote: &Remote, program: &str) -> bool {
     find(remote, program).await.is_err_and(|error| error.kind == Kind::NotFound)
 }
 
-/// The program, and how many keys it has.
+/// Looks up a program, including its key count.
 pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Answer<Shown>> {
     let input = ProgramShowInput { program: program.into(), count_keys: true };
     remote.answer(PROGRAM_SHOW, &input).await
 }
 
-/// The number of the program's actors, and their upgrades.
+/// Fetches the program's actor count and upgrade status.
 pub(super) async fn upgrades(remote: &Remote, program: &str) -> Result<Answer<UpgradeOutput>> {
     remote.answer(ACTOR_UPGRADE, &ActorProgramInput { program: program.into() }).await
 }
 
-/// The active image, or else the staged one.
+/// Returns the active image, falling back to the staged one.
 fn current(program: &Program) -> Option<&Image> {
     program.active.as_ref().or(program.staged.as_ref())
 }
@@ -113,7 +113,7 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
     })
 }
 
-/// One word for whether a program accepts calls.
+/// Returns the program's state as a single word.
 pub(super) fn state(program: &Program) -> &'static str {
     match (&program.disabled, &program.active) {
         (Some(disabled), _) if disabled.removing => "removing",
@@ -123,7 +123,7 @@ pub(super) fn state(program: &Program) -> &'static str {
     }
 }
 
-/// How many keys a program has, as far as they were counted.
+/// Formats a program's key count, which may be a lower bound.
 pub(super) fn keys(program: &Shown) -> String {
     let keys = number(program.keys.unwrap_or(0));
     if program.keys_more == Some(true) { format!("more than {keys}") } else { keys }
@@ -161,7 +161,7 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
     format!("{}\n\n{}", fields(&pairs), images.or("no images"))
 }
 
-/// The number of actors, and their upgrade status.
+/// Returns display rows for the actor count and upgrade status.
 fn actors(status: &ShownUpgrade) -> Vec<(&'static str, String)> {
     let all = output::number(status.actors);
     let mut pairs = vec![("actors", all.clone())];

@@ -16,7 +16,7 @@ mod import;
 /// How often `watch` polls.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
 
-/// Read the measurements of sensors, and their history
+/// Show sensor readings and their history
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -44,12 +44,12 @@ pub(crate) enum Command {
         /// Only readings of this NODE or NODE/PLUGIN
         prefix: Option<String>,
     },
-    /// Give a series or a device a name in any script; its id stays
+    /// Set the display name of a series or device; keeps its id
     Rename {
         /// The series, or NODE/PLUGIN for the whole device
         #[arg(value_name = "NODE/PLUGIN[/NAME]")]
         id: String,
-        /// The name; the empty text removes it
+        /// The new name; pass "" to remove it
         title: String,
     },
     Export(export::Args),
@@ -57,7 +57,7 @@ pub(crate) enum Command {
     Keep(Keep),
 }
 
-/// Show for how many days the history is kept, or change it
+/// Show or change how many days of history are kept
 #[derive(Debug, clap::Args)]
 pub(crate) struct Keep {
     /// Days to keep measured values, or forever
@@ -66,7 +66,7 @@ pub(crate) struct Keep {
     /// Days to keep the mean, minimum and maximum of each minute, or forever
     #[arg(long, value_name = "DAYS", value_parser = days)]
     minutes: Option<Days>,
-    /// Days to keep those of each hour, or forever
+    /// Days to keep hourly summaries, or forever
     #[arg(long, value_name = "DAYS", value_parser = days)]
     hours: Option<Days>,
 }
@@ -132,7 +132,7 @@ async fn rename(remote: &Remote, id: &str, title: &str) -> Outcome {
     let mut inputs = mqtt::inputs(remote).await?.into_keys();
     let exists = !read(remote, Some(id)).await?.readings.is_empty()
         || inputs.any(|name| is_below(format!("{}/{name}", althing_mqtt::NODE)));
-    // The title of a series that is gone can still be removed.
+    // Allow removing the title of a series that no longer exists.
     if !exists && !title.is_empty() {
         let message =
             format!("{}: does not exist; `althing readings list` shows all series", printable(id));
@@ -169,7 +169,7 @@ async fn watch(remote: &Remote, prefix: Option<&str>) -> Outcome {
     }
 }
 
-/// Value, time and notes of a reading on one line.
+/// Formats a reading's value, time and notes as one line.
 fn line(reading: &Reading) -> String {
     let time = output::time(reading.time_us);
     format!("{}  {time}  {}", value(reading), output::printable(&notes(reading))).trim_end().into()
@@ -182,7 +182,7 @@ fn value(reading: &Reading) -> String {
     }
 }
 
-/// Caveats to show beside the value.
+/// Returns the caveats to show next to a reading's value.
 fn notes(reading: &Reading) -> String {
     let quality = (reading.quality != QualityShown::Good).then(|| {
         let reason = reading.reason.as_ref().filter(|reason| !reason.is_empty());
@@ -193,7 +193,7 @@ fn notes(reading: &Reading) -> String {
     [stale, quality, simulated].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The answer of `query:readings.keep.v1`.
+/// The response to `query:readings.keep.v1`.
 #[derive(Deserialize)]
 struct Retention(#[serde(deserialize_with = "known_fields")] readings::Keep);
 
@@ -206,7 +206,7 @@ async fn keep(remote: &Remote, args: Keep) -> Outcome {
         hour_days: args.hours.map_or(before.hour_days, |Days(days)| days),
     };
     if args.raw.or(args.minutes).or(args.hours).is_some() {
-        // The fields of a newer node go back unchanged, or the node would reset them.
+        // Preserve unknown fields from a newer node, which would otherwise reset them.
         for (name, days) in json!(keep).as_object().into_iter().flatten() {
             json[name] = days.clone();
         }

@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// Continue without all other members
     #[arg(long, required = true)]
     alone: bool,
-    /// Only name the data that may be lost; change nothing
+    /// Only list the data that may be lost; change nothing
     #[arg(long)]
     dry_run: bool,
     /// Do not ask
@@ -105,7 +105,7 @@ fn losses(recovery: &Recovery) -> String {
     text + &paragraph(programs, &recovered.disabled)
 }
 
-/// Empty if there are no items.
+/// Formats a heading and a truncated list. Returns an empty string if there are no items.
 pub(super) fn paragraph(head: &str, items: &[String]) -> String {
     if items.is_empty() {
         return String::new();

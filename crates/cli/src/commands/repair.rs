@@ -19,8 +19,8 @@ Examples:
   althing repair
   althing repair --from 5be0...c1a9@192.168.1.8:3001")]
 pub(crate) struct Args {
-    /// A member to take the state from; needed if this node's own state names no member. On another
-    /// node, `althing members --json` shows key and address. May be repeated
+    /// A member to copy the state from; needed if this node's state lists none. On another node, `althing members
+    /// --json` shows key and address. May be repeated
     #[arg(long, value_name = "KEY@HOST:PORT", value_parser = contact)]
     from: Vec<Contact>,
     /// Only say what would be done

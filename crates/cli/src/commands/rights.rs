@@ -1,4 +1,4 @@
-//! The grants and roles of a realm, and the instructions that copy or remove the rights of one key.
+//! Reads a realm's grants and roles, and builds instructions to copy or revoke a key's permissions.
 
 use super::{grant, private};
 use crate::prelude::*;
@@ -18,9 +18,9 @@ use althing_protocol::{PublicKey, RequiredGrant, SYS, limits, sys, v1};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A stolen key that may grant can give itself new rights while it loses the old ones.
+/// Maximum revocation passes. Several may be needed, because a stolen key can re-grant itself permissions concurrently.
 const ROUNDS_MAX: usize = 8;
-/// Instructions with the longest paths still fit into one request.
+/// Batch size, chosen so that a batch fits in one request even with maximum-length paths.
 const INSTRUCTIONS_PER_ENTRY: usize = limits::BATCH_PAYLOADS_MAX / 2;
 
 /// All grants and roles of a realm.
@@ -30,17 +30,17 @@ pub(super) struct Rights {
     pub roles: BTreeMap<PublicKey, BTreeSet<String>>,
 }
 
-/// The rights that a key has lost.
+/// The permissions revoked from a key.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct RemovedRights {
     /// The ids of the grants.
     pub grants: Vec<u64>,
     pub roles: BTreeSet<String>,
-    /// The programs whose rules named the key.
+    /// Programs whose rules referenced the key.
     pub programs: Vec<String>,
-    /// The last entry that removed a right.
+    /// Log index of the last revocation.
     pub index: Option<u64>,
-    /// The private paths that the key held.
+    /// Notes about the private folders that the key held.
     #[serde(skip)]
     pub notes: Vec<String>,
 }
@@ -79,7 +79,7 @@ impl Rights {
         Ok(rights)
     }
 
-    /// No rights, if the caller may not see them. A caller that may give or revoke grants need not see them.
+    /// Like [`Self::of`], but empty if listing is denied. Callers may be allowed to change grants without listing them.
     pub(super) async fn if_shown(remote: &Remote) -> Result<Self> {
         Ok(none_if(&[Kind::Denied], Self::of(remote).await)?.unwrap_or_default())
     }
@@ -88,7 +88,7 @@ impl Rights {
         recovery::among(&self.grants)
     }
 
-    /// The grants whose subject is `subject`, with their ids.
+    /// Iterates over the grants for `subject`, with their ids.
     pub(super) fn granted_to(&self, subject: String) -> impl Iterator<Item = &(u64, v1::Grant)> {
         self.grants.iter().filter(move |(_, grant)| grant.subject == subject)
     }
@@ -101,23 +101,23 @@ impl Rights {
         self.roles.get(key).into_iter().flatten()
     }
 
-    /// Whether a grant or a role names `key`.
+    /// Whether `key` has any grant or role.
     pub(super) fn names(&self, key: &PublicKey) -> bool {
         self.roles.contains_key(key) || self.grants_of(key).next().is_some()
     }
 
-    /// Whether `key` has a permanent right to grant. Such a key can give itself every other right.
+    /// Whether `key` has a non-expiring permission to grant, and can therefore give itself any other.
     pub(super) fn is_founder(&self, key: &PublicKey) -> bool {
         self.with_roles(key).any(|grant| grant.expires_us == 0 && allows(grant, "grant"))
     }
 
-    /// The grants of `key` and of its roles.
+    /// Iterates over the grants that `key` holds directly or through roles.
     pub(super) fn with_roles(&self, key: &PublicKey) -> impl Iterator<Item = &v1::Grant> {
         let of_roles = self.roles_of(key).flat_map(|role| self.granted_to(format!("role:{role}")));
         self.grants_of(key).chain(of_roles).map(|(_, grant)| grant)
     }
 
-    /// The instructions that give `to` each grant and role of `from` that it lacks.
+    /// Builds instructions that copy missing grants and roles from `from` to `to`.
     pub(super) fn copies(&self, from: &PublicKey, to: &PublicKey) -> Vec<v1::Instruction> {
         let present = Vec::from_iter(self.grants_of(to).map(|(_, grant)| grant));
         let grants = self
@@ -128,8 +128,8 @@ impl Rights {
         grants.map(|copy| sys::grant(&copy)).chain(roles).collect()
     }
 
-    /// The instructions that take all grants and roles from `key`. The key may be the signer, so the rights that
-    /// these instructions need go last.
+    /// Builds instructions that revoke all grants and roles of `key`. The permissions needed for revoking are removed
+    /// last, since `key` may be the signer.
     fn removals(&self, key: &PublicKey) -> Vec<v1::Instruction> {
         let rank = |grant: &v1::Grant| (allows(grant, "revoke"), allows(grant, "role_remove"));
         let grants = self.grants_of(key).map(|(id, grant)| (rank(grant), sys::revoke(*id)));
@@ -145,7 +145,7 @@ impl Rights {
 
 /// Gives `role` its preset grants, if it has a preset and no grants yet. Returns a note if it did.
 pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<String>> {
-    // `sys/role_add` alone is enough for `role add`, whatever the role is called.
+    // Skip the preset if listing is denied: `role add` must work with only `sys/role_add`.
     let Some(rights) = none_if(&[Kind::Denied], Rights::of(remote).await)? else { return Ok(None) };
     let grants = presets::lacking(&rights.grants, role);
     let required =
@@ -178,7 +178,7 @@ pub(super) async fn submit(
     Ok(index)
 }
 
-/// Takes all grants and roles from `key`, until the realm lists none.
+/// Revokes all grants and roles of `key`, repeating until none remain.
 pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<RemovedRights> {
     let mut taken = RemovedRights::default();
     for _ in 0..ROUNDS_MAX {
@@ -198,7 +198,7 @@ pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<RemovedRigh
     )))
 }
 
-/// The programs whose owner or publisher is `key`.
+/// Lists the programs whose owner or publisher is `key`.
 pub(super) async fn programs_of(remote: &Remote, key: &PublicKey) -> Result<Vec<Program>> {
     let mut all = remote.send(PROGRAM_LIST, &Nothing {}).await?.programs;
     let key = key.to_string();
@@ -206,8 +206,8 @@ pub(super) async fn programs_of(remote: &Remote, key: &PublicKey) -> Result<Vec<
     Ok(all)
 }
 
-/// The instruction that replaces `from` with `to` in the rules of `program`. Without `keeps_publishing`, `to` becomes a
-/// publisher only if no other is left: a program without publishers would accept any image.
+/// Builds an instruction that replaces `from` with `to` in the rules of `program`. Without `keeps_publishing`, `to`
+/// becomes a publisher only if no other remains, since a program without publishers accepts any image.
 pub(super) fn hand_over(
     program: &Program,
     from: &PublicKey,
@@ -230,8 +230,8 @@ pub(super) fn hand_over(
     }))
 }
 
-/// A note if the realm trusts `key` as a publisher of transforms. Policies that run its images would stop
-/// without the trust, so a person decides.
+/// Returns a note if `key` is a trusted transform publisher. Removing the trust is left to the user, because it breaks
+/// policies that use the key's images.
 pub(super) async fn trust_note(remote: &Remote, key: &PublicKey) -> Option<String> {
     let trusted = remote.send(TRUST_LIST, &Nothing {}).await.ok()?;
     trusted.publishers.iter().any(|publisher| publisher.key == key.to_string()).then(|| {

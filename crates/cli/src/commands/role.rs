@@ -8,7 +8,7 @@ use althing_operations::{
     sys::RoleInput,
 };
 
-/// Give roles to keys: each key of a role holds the grants of the role
+/// Assign roles to keys; a key holds all grants of its roles
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 These roles are ready to use. The realm gets their grants when somebody first has the role.

@@ -57,7 +57,7 @@ pub(crate) struct Args {
     /// Delete those last writes instead
     #[arg(long, requires = "last_writes", conflicts_with_all = ["dir", "dry_run"])]
     discard: bool,
-    /// The last entry that both sides share [default: the one that the node has found]
+    /// The last entry that both sides share [default: detected by the node]
     #[arg(long, value_name = "INDEX")]
     after: Option<u64>,
     /// Also copy what was in private folders. Check first that `althing private list` still shows them
@@ -68,17 +68,17 @@ pub(crate) struct Args {
     dry_run: bool,
 }
 
-/// The paths, by what became of them.
+/// Salvaged paths, grouped by outcome.
 #[derive(Default, Serialize)]
 struct Summary {
     after: u64,
     dry_run: bool,
     copied: Vec<String>,
-    /// The new paths of the versions that conflict with the realm's.
+    /// Paths under which conflicting versions were saved.
     conflicts: Vec<String>,
-    /// The number of paths that have the same content already.
+    /// Number of paths whose content already matched.
     unchanged: u64,
-    /// Each with its reason.
+    /// Paths that could not be copied, each with the reason.
     failures: Vec<String>,
 }
 
@@ -91,7 +91,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         summary.failures.push(format!("entries {first} to {last}: cannot run, because {why}"));
     }
     let reminder = Salvage::reminder_key(salvage.replayed.member);
-    // With a later `--after`, or from an older image, some writes stay behind.
+    // A later `--after` or an older image covers only some of the diverged writes.
     let is_whole_side = salvage.replayed.forked_after.is_some_and(|shared| after <= shared);
     let (found, mut stranded) = mpsc::channel(1);
     let read = blocking(move || {
@@ -105,7 +105,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             let path = text(&it.path);
             if let Err(error) = copier.copy(it, &mut summary).await {
                 summary.failures.push(format!("{path}: {}", error.message));
-                // The rest would fail in the same way, each after a wait.
+                // Abort, since each remaining path would wait and then fail the same way.
                 if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) {
                     summary.failures.push("any later paths: run the command again".to_owned());
                     break;
@@ -118,7 +118,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&summary, || shown(&summary))?;
     if is_whole_side && summary.failures.is_empty() && !args.dry_run {
         let input = DeleteInput { key: Some(reminder), ..DeleteInput::default() };
-        // If the caller is no owner, the reminder stays, and says how to end it.
+        // Only owners can clear the reminder. Otherwise it remains and explains how to dismiss it.
         none_if(&[Kind::NotFound, Kind::Denied], remote.send(KV_DELETE, &input).await)?;
     }
     verdict(summary.failures.is_empty())
@@ -143,7 +143,7 @@ async fn last_writes(context: &Context, args: &Args) -> Outcome {
     }
     let failures = others.iter().map(|step| format!("{step}: repeat it if you need it")).collect();
     let mut summary = Summary { dry_run: args.dry_run, failures, ..Summary::default() };
-    // Nobody knows whether their conditions held, so they replace nothing.
+    // Never overwrite existing data, because it is unknown whether these writes' preconditions held.
     let copier = Copier { remote: &remote, args, after: 0 };
     for it in stranded {
         let path = text(&it.path);
@@ -164,7 +164,7 @@ async fn last_writes(context: &Context, args: &Args) -> Outcome {
     verdict(summary.failures.is_empty())
 }
 
-/// Also gives the last shared entry.
+/// Opens the diverged data directory. Also returns the index of the last shared entry.
 async fn open(remote: &Remote, typed: &Path, after: Option<u64>) -> Result<(Salvage, u64)> {
     let dir = typed.canonicalize().map_err(|error| file_error(typed, &error))?;
     let refusal = |why: &str| Error::conflict(format!("{}: {why}", typed.display()));
@@ -181,7 +181,7 @@ async fn open(remote: &Remote, typed: &Path, after: Option<u64>) -> Result<(Salv
     Ok((salvage, after))
 }
 
-/// What the realm has at a path, compared with the stranded content.
+/// How the realm's content at a path compares with the salvaged content.
 enum Present {
     Nothing,
     Same,
@@ -196,7 +196,7 @@ struct Copier<'a> {
 
 impl Copier<'_> {
     async fn copy(&self, stranded: Stranded, summary: &mut Summary) -> Result<()> {
-        // The folder may have been made private only on that side.
+        // The folder may be private only on the other side of the split.
         if stranded.is_private && !self.args.private {
             return Err(Error::denied(
                 "was private; add --private, with a token that may write there",
@@ -273,7 +273,7 @@ impl Copier<'_> {
     }
 }
 
-/// A path in the same folder, with the same extension.
+/// Returns the path for a conflict copy, keeping the folder and file extension.
 fn beside(path: &[u8]) -> Vec<u8> {
     let name = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
     let extension = path.iter().rposition(|byte| *byte == b'.').filter(|dot| *dot > name);
@@ -308,7 +308,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_version_keeps_its_folder_and_its_extension() {
+    fn conflict_copy_keeps_the_folder_and_extension() {
         for (path, second) in [
             ("/photos/a.b.jpg", "/photos/a.b.salvaged.jpg"),
             ("/v1.2/notes", "/v1.2/notes.salvaged"),

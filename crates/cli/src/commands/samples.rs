@@ -1,4 +1,4 @@
-//! The sample files and rules of `althing up --samples`. The page removes them, in `samples.ts`.
+//! Sample files and rules for `althing up --samples`. Removal is implemented in the web UI (`samples.ts`).
 
 use super::{capsule::upload, packages, poll, readings};
 use crate::{plugins::Folder, prelude::*};
@@ -10,15 +10,17 @@ use std::{path::Path, time::Duration};
 
 static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/samples");
 
-/// Each processed part has a marker key under this one. It outlives the samples, so they are added only once.
+/// Prefix of the marker keys that record which samples were handled. Markers outlive the samples, so each is added only
+/// once.
 const MARKS: &str = "/page/samples";
-/// The plugin whose readings the rules use.
+/// The plugin that the sample rules monitor.
 const PLUGIN: &str = "dht22";
 const SENSOR: &str = "/dht22/humidity";
-/// The time for the sensor's first reading. A first start compiles the plugins.
+/// Timeout for the sensor's first reading, including plugin compilation on first start.
 const WAIT: Duration = Duration::from_secs(180);
 
-/// Fills `/photos` and `/receipts`, if they are empty: invented receipts would spoil real totals.
+/// Adds samples to `/photos` and `/receipts`, but only if they are empty, since sample receipts would distort real
+/// totals.
 pub(super) async fn add_files(remote: &Remote) -> Result<()> {
     let mut result = Ok(());
     for folder in FILES.dirs() {
@@ -38,7 +40,7 @@ pub(super) async fn add_files(remote: &Remote) -> Result<()> {
             }
             Ok(true)
         };
-        // One folder that refuses its samples must not hold back the other.
+        // Continue with the other folder if this one fails.
         result = result.and(once(remote, &part, add).await);
     }
     result

@@ -1,4 +1,4 @@
-//! `althing search`: the entries that are nearest in meaning, or the pictures of a day.
+//! `althing search`: semantic search, and photo lookup by date.
 
 use super::media;
 use crate::prelude::*;
@@ -20,7 +20,7 @@ pub(crate) struct Args {
     /// Find the entries that resemble this one: its path or UUID
     #[arg(long, value_name = "ENTRY", conflicts_with = "words")]
     like: Option<String>,
-    /// Search only this folder, with all folders in it
+    /// Search only this folder and its subfolders
     #[arg(long = "in", value_name = "FOLDER", default_value = "/")]
     folder: String,
     /// The maximum number of entries to show, up to 100
@@ -32,14 +32,14 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Args { words, like, folder, limit } = args;
     let text = like.is_none().then(|| words.join(" "));
     let remote = context.patient_remote().await?;
-    // Programs expect scores in the JSON. They have `althing media list --taken` for dates.
+    // Skip date search for JSON output, where scripts expect scores. They can use `althing media list --taken`.
     let period = text.as_deref().and_then(|text| text.parse::<Period>().ok());
     let period = period.filter(|_| !context.out.json());
-    // An older node knows no dates.
+    // Older nodes do not support date search.
     let pictures =
         async || none_if(&[Kind::NotFound], media::find(&remote, &folder, text.clone()).await);
     let mut has_pictures = false;
-    // The pictures of a whole month would bury the files that are about it.
+    // List photos first only for a single day. A whole month's would bury the text matches.
     if period.is_some_and(Period::is_day)
         && let Some(items) = pictures().await?.filter(|items| !items.is_empty())
     {
@@ -50,7 +50,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let limit = Some(limit);
     let input = SearchInput { path, text: text.clone(), embedding: None, like, limit };
     let similar = match remote.send(VDFS_SEARCH_SIMILAR, &input).await {
-        // Dates need neither the model nor its grant.
+        // Date search still works without the model or permission to use it.
         Err(error) if period.is_some() && matches!(error.kind, Kind::Conflict | Kind::Denied) => {
             if !has_pictures {
                 context.out.say(media::timeline(&pictures().await?.ok_or(error)?))?;

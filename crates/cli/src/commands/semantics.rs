@@ -1,4 +1,4 @@
-//! `althing semantics`: shows and raises the number of the realm's semantics.
+//! `althing semantics`: shows or raises the realm's semantics version.
 
 use crate::prelude::*;
 use althing_node::{
@@ -9,7 +9,7 @@ use althing_operations::{api::SEMANTICS_RAISE, sys::SwitchInput};
 use althing_protocol::{Cause, SEMANTICS_FIRST};
 use serde::Serialize;
 
-/// Show the number of the realm's semantics, or raise it
+/// Show or raise the realm's semantics number
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The semantics are the rules by which nodes run the log. A binary runs every number up to its own.
@@ -39,12 +39,12 @@ struct Switched {
     #[serde(flatten)]
     checked: SwitchChecked,
     dry_run: bool,
-    /// The entry of the switch.
+    /// Log index of the switch.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u64>,
 }
 
-/// For a command that deploys many packages. If `package` needs a later number, reports that and returns None.
+/// Turns a "semantics too old" error into a warning and `None`, so that bulk deployments can skip `package`.
 pub(super) fn unless_too_new<T>(package: &str, deployed: Result<T>) -> Result<Option<T>> {
     match deployed {
         Err(error) if error.is(Cause::SemanticsTooOld) => {
@@ -57,7 +57,7 @@ pub(super) fn unless_too_new<T>(package: &str, deployed: Result<T>) -> Result<Op
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let Some(to) = args.number else { return show(context).await };
-    // The leader writes the whole state to a file first.
+    // Use a long timeout, because the leader writes a full snapshot first.
     let remote = context.patient_remote().await?;
     let input = SwitchInput { to, anyway: args.anyway };
     let checked = remote.send(SEMANTICS_CHECK, &input).await.map_err(name_old_node)?;
@@ -79,7 +79,7 @@ async fn show(context: &Context) -> Outcome {
     })
 }
 
-/// The queries answer `not-found` only if the node does not have them.
+/// Rewrites `not-found` as an outdated-node error, since that is its only cause for these queries.
 fn name_old_node(error: Error) -> Error {
     if error.kind != Kind::NotFound {
         return error;

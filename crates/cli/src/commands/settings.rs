@@ -1,4 +1,4 @@
-//! Flags that stand for keys of a node's configuration.
+//! Command-line flags that map to node configuration keys.
 
 use crate::values;
 use std::net::SocketAddr;
@@ -19,14 +19,14 @@ pub(crate) struct Settings {
     /// pins) or simulated [default: none]
     #[arg(long, value_name = "KIND")]
     board: Option<String>,
-    /// Set a key of the configuration, like node.labels.name=kitchen; may be repeated
+    /// Set a configuration key, like node.labels.name=kitchen; may be repeated
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE")]
     #[arg(value_parser = values::pair("SECTION.KEY=VALUE"))]
     set: Vec<(String, String)>,
 }
 
 impl Settings {
-    /// As keys and values.
+    /// Returns the given flags as configuration key and value pairs.
     pub(crate) fn pairs(&self) -> Vec<(String, String)> {
         let listen = self.listen.map(|address| ("http.listen", address.to_string()));
         let peers = self.peers.map(|address| ("peers.listen", address.to_string()));

@@ -105,7 +105,7 @@ async fn find(remote: &Remote, named: &Named, writer: Option<String>) -> Result<
     })
 }
 
-/// With `--json`, each piece is a line.
+/// Prints a sidecar. With `--json`, prints one line per piece.
 async fn get(remote: &Remote, named: &Named, writer: Option<String>) -> Outcome {
     let Sidecar { name, writer, .. } = find(remote, named, writer).await?;
     let mut next = Some(0);

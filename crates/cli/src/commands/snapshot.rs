@@ -28,7 +28,7 @@ Examples:
   althing snapshot save before-upgrade
   althing snapshot restore --dry-run DATA/realm/snapshots/before-upgrade.snapshot")]
 pub(crate) enum Command {
-    /// Write the state of the running node to its directory of snapshots
+    /// Save the running node's state to its snapshot directory
     Save {
         /// Name of the snapshot [default: at-INDEX]
         name: Option<String>,
@@ -135,7 +135,7 @@ fn about_members(restored: &Restored) -> &'static str {
      machines, and let them join with empty data directories."
 }
 
-/// The paragraphs about capsules that cannot be read yet.
+/// Describes the capsules that are not yet readable after the restore.
 fn about_capsules(restored: &Restored, data: &Path) -> String {
     let capsules = counted(restored.incomplete.len() as u64, "file");
     let mut text =

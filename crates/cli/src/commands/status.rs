@@ -31,10 +31,10 @@ pub(crate) struct Args {
     without: Vec<String>,
 }
 
-/// The answers of a node at one moment.
+/// A point-in-time status report from a node.
 struct Report {
     status: Answer<Status>,
-    /// A node of an older version does not know the operation.
+    /// Cluster overview, or `None` if the node is too old to provide it.
     house: Option<Result<House>>,
 }
 
@@ -63,7 +63,7 @@ async fn fetch(remote: &Remote) -> Result<Report> {
     Ok(Report { status, house })
 }
 
-/// The verdict, the problems, the machines, and then this node.
+/// Formats the overall health, problems, machines and this node's details, in that order.
 fn overview(status: &Status, whole: Option<&House>, mail: Vec<(&str, String)>) -> String {
     let Some(whole) = whole else { return shown(status, None, mail) };
     [house(whole), machines(whole), shown(status, whole.reads.as_ref(), mail)].join("\n\n")
@@ -148,7 +148,7 @@ fn hashes(status: &Status) -> String {
     ])
 }
 
-/// The log's clock. Timers, grants and invitations follow it.
+/// Formats the log's clock, which drives timers and the expiry of grants and invitations.
 fn clock(status: &Status) -> String {
     // An older node reports only the time of its last entry.
     let now_us = status.clock_us.max(status.timestamp_us);
@@ -163,7 +163,7 @@ fn clock(status: &Status) -> String {
     )
 }
 
-/// Describes this node's role, and names the leader.
+/// Describes this node's role and the current leader.
 fn member(status: &Status, reads: Option<&Reads>) -> String {
     if status.role == "observer" {
         return format!(

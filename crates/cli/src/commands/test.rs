@@ -10,7 +10,7 @@ use althing_packaging::{Built, Patience, Project};
 use althing_scenario::{Deployment, Report, Scenario, actors};
 use std::path::{Path, PathBuf};
 
-/// Test a project: its unit tests, and its scenarios in a realm of their own
+/// Run a project's unit tests, and its scenarios in a temporary realm
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Runs the unit tests of the project's language, builds the package, and runs each scenario, a file
@@ -112,7 +112,8 @@ async fn deploy(
     Ok(())
 }
 
-/// The component to run scenarios against, or an error if `built` cannot run them. A Python plugin has no `built`.
+/// Returns the component to run scenarios against, or an error if its kind does not support them. `built` is `None` for
+/// Python plugins.
 fn program(built: Option<Built>) -> Result<PathBuf> {
     let (kind, mock) = match built {
         Some(built) if built.is_task => ("a task", "MockJob"),
@@ -125,7 +126,7 @@ fn program(built: Option<Built>) -> Result<PathBuf> {
     )))
 }
 
-/// Plays the scenarios of an actor.
+/// Runs actor scenarios.
 async fn play(package: Package, scenarios: Vec<actors::Scenario>) -> Result<Vec<Report>> {
     if scenarios.is_empty() {
         return Ok(Vec::new());

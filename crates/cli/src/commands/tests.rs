@@ -1,8 +1,8 @@
-//! The examples in the help texts.
+//! Checks that the examples in the help text parse.
 
 use clap::Command;
 
-/// The words of each command in a line of a shell. Two spaces begin an explanation.
+/// Splits a shell line into commands and their arguments. Text after two spaces is a comment.
 fn commands(line: &str) -> Vec<Vec<String>> {
     let line = line.trim().split("  ").next().unwrap_or_default();
     let mut commands = vec![Vec::new()];
@@ -26,7 +26,7 @@ fn examples(command: &Command) -> Vec<Vec<String>> {
     let texts = [command.get_after_help(), command.get_after_long_help()];
     let mut all: Vec<_> = command.get_subcommands().flat_map(examples).collect();
     for text in texts.into_iter().flatten() {
-        // The help shortens a public key, and continues a long command on the next line.
+        // Expand abbreviated public keys and join continuation lines.
         let text = text.to_string().replace("5be0...c1a9", &"ab".repeat(32));
         let text = text.split("\\\n").map(str::trim_start).collect::<Vec<_>>().concat();
         let indented = text.lines().filter(|line| line.starts_with("  "));
@@ -37,7 +37,7 @@ fn examples(command: &Command) -> Vec<Vec<String>> {
 }
 
 #[test]
-fn every_example_of_the_help_parses() {
+fn every_help_example_parses() {
     let mut althing = crate::cli::command();
     let examples = examples(&althing);
     assert!(examples.len() > 300, "only {} examples were found", examples.len());

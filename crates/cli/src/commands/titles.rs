@@ -5,7 +5,7 @@ use althing_context::{records::check_name, titles};
 use althing_node::api::{TITLE_LIST, TITLE_SET, TitleInput, TitleKind, Titles};
 use althing_operations::text::on_one_line;
 
-/// All titles. There are none for a caller who may not see them, or from an older node.
+/// Fetches all titles. Returns none if the caller lacks permission or the node is too old.
 pub(super) async fn all(remote: &Remote) -> Result<Titles> {
     Ok(remote.send_if_offered(TITLE_LIST).await?.unwrap_or_default())
 }
@@ -15,7 +15,7 @@ pub(super) async fn set(remote: &Remote, kind: TitleKind, id: &str, title: &str)
     remote.send(TITLE_SET, &input).await.map(drop)
 }
 
-/// Stores a title that came from a device or a file, unless there is one: a person may have chosen that.
+/// Sets a title supplied by a device or file. An existing title is kept, since a user may have chosen it.
 pub(super) async fn suggest(remote: &Remote, kind: TitleKind, id: &str, title: &str) -> Result<()> {
     let title = on_one_line(title, titles::TITLE_CHARS_MAX);
     remote.send(TITLE_SET, &TitleInput { kind, id: id.into(), title, keep: true }).await.map(drop)
@@ -36,21 +36,21 @@ pub(super) async fn rename(
     })
 }
 
-/// An existing item.
+/// The id and title of an existing item.
 pub(super) struct Known {
     pub(super) id: String,
     pub(super) title: Option<String>,
 }
 
-/// Whether `typed` can only be a title.
+/// Whether `typed` is not a valid id and so must be a title.
 pub(super) fn is_title(typed: &str) -> bool {
     check_name("id", typed).is_err()
 }
 
-/// The id of the thing that a person has called `title`, in any letter case.
+/// Looks up an item's id by title, ignoring case.
 ///
 /// # Errors
-/// `conflict` if there are several.
+/// Returns `conflict` if several items match.
 pub(super) fn find(title: &str, known: &[Known]) -> Result<Option<String>> {
     let wanted = title.trim().to_lowercase();
     let is_called = |one: &&Known| one.title.as_ref().unwrap_or(&one.id).to_lowercase() == wanted;
@@ -65,7 +65,7 @@ pub(super) fn find(title: &str, known: &[Known]) -> Result<Option<String>> {
     }
 }
 
-/// An unused id for a new item called `title`. Falls back to `noun` if none of the title can be written as an id.
+/// Derives an unused id from `title`. Falls back to `noun` if the title has no usable characters.
 pub(super) fn new_id(title: &str, noun: &str, known: &[Known]) -> Result<String> {
     titles::check(title)?;
     if title.trim().is_empty() {
@@ -76,21 +76,21 @@ pub(super) fn new_id(title: &str, noun: &str, known: &[Known]) -> Result<String>
     Ok(ids.find(|id| known.iter().all(|one| one.id != *id)).unwrap_or(first))
 }
 
-/// Like `Küche: Temperatur`. None if neither the series nor its device has a title.
+/// Formats a series title, e.g. `Küche: Temperatur`. Returns `None` if neither the series nor its device has one.
 pub(super) fn of_series(titles: &Titles, series: &str) -> Option<String> {
     let (device_id, name) = series.rsplit_once('/')?;
     let device = titles.series.get(device_id);
     let own = titles.series.get(series);
     device.or(own)?;
     let device = device.map_or(device_id.rsplit('/').next()?, String::as_str);
-    // "Switch the heater: switch on" would say it twice.
+    // Omit the series name to avoid text like "Switch the heater: switch on".
     if own.is_none() && name == "switch" {
         return Some(device.to_owned());
     }
     Some(format!("{device}: {}", own.map_or(name, String::as_str)))
 }
 
-/// `text`, with a title in place of each series that has one.
+/// Replaces series ids in `text` with their titles.
 pub(super) fn in_text(titles: &Titles, text: &str) -> String {
     let word = |word: &str| of_series(titles, word).unwrap_or_else(|| word.to_owned());
     text.split(' ').map(word).collect::<Vec<_>>().join(" ")

@@ -33,7 +33,7 @@ another machine if one dies.
 If the phone does not find this name, use a member's address in its place: `althing address` lists \
 them.";
 
-/// Let people, phones and programs in, each with a token
+/// Manage access tokens for people, phones and programs
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Every node of the realm accepts the token. Each token has a key, and the grants of this key say what
@@ -55,25 +55,25 @@ pub(crate) enum Command {
     Revoke {
         /// Name of the token
         name: String,
-        /// Revoke the grants of its key too, if only this node accepts the token; others always lose them
+        /// Also revoke a node-local token's grants; realm-wide tokens always lose theirs
         #[arg(long)]
         grants: bool,
-        /// Take over the automations that it has set, so that they go on with your rights
+        /// Take over its automations, so they keep running with your permissions
         #[arg(long)]
         adopt: bool,
     },
-    /// Give the holder of a token a name in any script; the token's id stays
+    /// Set the display name of a token's holder; keeps the token's id
     Rename {
         /// The token's id or name
         name: String,
-        /// The new name; the empty text removes it
+        /// The new name; pass "" to remove it
         title: String,
     },
 }
 
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct New {
-    /// The token's id, of a-z 0-9 - _, or the name of its holder in any script
+    /// The token's id (a-z 0-9 - _), or its holder's display name
     name: String,
     /// A method that the token may use; may be repeated
     #[arg(long, value_name = "PROGRAM/METHOD")]
@@ -120,7 +120,7 @@ async fn known(remote: &Remote) -> Result<Vec<Known>> {
     Ok(tokens.map(|token| Known { title: titles.remove(&token.key), id: token.name }).collect())
 }
 
-/// The id of the token that a person has typed. Later steps explain a name that no token has.
+/// Resolves a user-supplied id or title to a token id. Unknown names are returned unchanged and reported later.
 async fn id_of(remote: &Remote, typed: String) -> Result<String> {
     if !titles::is_title(&typed) {
         return Ok(typed);
@@ -141,7 +141,7 @@ async fn rename(context: &Context, typed: String, title: &str) -> Outcome {
     titles::rename(&remote, TitleKind::Person, &token.key, &name, title).await
 }
 
-/// If the new token's name is a title, replaces it with an id, and returns it.
+/// If `args.name` is a title, replaces it with a generated id and returns the title.
 async fn take_title(remote: &Remote, args: &mut New) -> Result<Option<String>> {
     if !titles::is_title(&args.name) {
         return Ok(None);
@@ -154,7 +154,7 @@ async fn take_title(remote: &Remote, args: &mut New) -> Result<Option<String>> {
     Ok(Some(std::mem::replace(&mut args.name, id)))
 }
 
-/// The tokens called `name`, both node-local and realm-wide.
+/// Lists the tokens called `name`, both node-local and realm-wide.
 async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
     let list = remote.send(TOKEN_LIST, &Nothing {}).await?;
     Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())

@@ -13,7 +13,7 @@ use std::{
 };
 use tempfile::Builder;
 
-/// Bytes of one read of the input.
+/// Read buffer size.
 const READ_BYTES: usize = 512 << 10;
 
 /// Change a file with WebAssembly programs, on this machine
@@ -46,10 +46,10 @@ pub(crate) struct Args {
     #[arg(long, value_name = "NAME=VALUE", requires = "image")]
     #[arg(value_parser = values::pair("NAME=VALUE, like width=1920"))]
     arg: Vec<(String, String)>,
-    /// The programs of this policy, those for writing before those for reading
+    /// Run this policy's transforms: on-write first, then on-read
     #[arg(long, value_name = "FILE", conflicts_with = "image")]
     policy: Option<PathBuf>,
-    /// Write the result to this file, whole or not at all [default: stdout]
+    /// Write the result to this file, atomically [default: stdout]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// The command line of a WASI command
@@ -58,7 +58,7 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// The arguments of `--image`, as a policy would have them.
+    /// Returns the arguments for `--image` in the format used by policies.
     fn arguments(&self) -> Result<Vec<(String, String)>> {
         let line = shlex::try_join(self.words.iter().map(String::as_str));
         let line =
@@ -101,7 +101,7 @@ async fn print(mut output: Body) -> Result<()> {
     let is_terminal = stdout.is_terminal();
     let failed = |error: io::Error| values::file_error("stdout", &error);
     while let Some(piece) = output.try_next().await? {
-        // A photo would garble the terminal. No text has a zero byte.
+        // Don't garble the terminal with binary output, detected by a NUL byte.
         if is_terminal && piece.contains(&0) {
             return Err(Error::invalid(
                 "--out: is missing, and the result is not text; name a file for it",
@@ -137,7 +137,7 @@ fn chain(args: &Args) -> Result<Chain> {
         (None, Some(image)) => (vec![Transform::of(image, &args.arguments()?)?], PathBuf::new()),
         (None, None) => return Err(Error::invalid("--image or --policy: is missing")),
     };
-    // The order that applies to a file that is written and then read.
+    // Run on-write transforms first, as if the file were written and then read.
     transforms.sort_by_key(|transform| transform.trigger == Trigger::OnRead);
     let cache = etcetera::choose_base_strategy()
         .map(|base| base.cache_dir().join("althing/transforms"))
@@ -145,7 +145,7 @@ fn chain(args: &Args) -> Result<Chain> {
     Transforms::new(&cache)?.chain(transforms, |transform| read_image(&dir, &transform.image))
 }
 
-/// The module at `image`, which a policy in `dir` names.
+/// Reads the module at the `file://` URL `image`, relative to the policy's directory `dir`.
 fn read_image(dir: &Path, image: &str) -> Result<Vec<u8>> {
     let path = image.strip_prefix("file://").ok_or_else(|| {
         Error::invalid(format!(

@@ -47,9 +47,9 @@ pub(crate) struct Args {
     /// Deploy the packages of this directory: each NAME.wasm with its manifest
     #[arg(long, value_name = "DIR")]
     packages: Option<PathBuf>,
-    /// While the node serves, deploy the sample programs and build althing-models. Once, add sample
-    /// pictures and receipts, and on the simulated board an alarm and an automation; the page removes
-    /// them. Nothing is granted, and a program with the name of a sample stays as it is
+    /// In the background, deploy the sample programs and build althing-models. The first time, add sample pictures,
+    /// receipts and, on the simulated board, an alarm and an automation (removable on the page). Adds no grants and
+    /// replaces no programs
     #[arg(long)]
     samples: bool,
     /// The new address of another member: its key or number, and an address. Use it when all machines have
@@ -63,8 +63,7 @@ pub(crate) struct Args {
     /// Name of the realm, if this command creates it
     #[arg(long, default_value = "home")]
     name: String,
-    /// Fail if the data directory holds no realm, instead of creating one. Use it in services, where that
-    /// means a missing disk
+    /// Fail if the data directory has no realm, instead of creating one. Use it in services to detect a missing disk
     #[arg(long, env = "ALTHING_EXISTING", hide_env_values = true, value_parser = FalseyValueParser::new())]
     existing: bool,
 }
@@ -98,7 +97,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let config = Config { meet: args.meet.clone(), ..Config::load(&data, &overrides)? };
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
     let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
-    // A full disk or a damaged bundle must not keep the node from serving.
+    // Only warn: a full disk or corrupt bundle must not prevent startup.
     if let Err(error) = plugins::renew_interpreter(&data).await {
         context.out.note(&format!("could not update the Python interpreter: {}", error.message));
     }
@@ -129,7 +128,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         future::pending().await
     };
     let served = serve(context, &node, signals, life).await;
-    // systemd has been told that the node is stopping, and starts it again itself.
+    // Under systemd, leave the restart to it, since it has already been notified that we are stopping.
     if node.realm().needs_restart() && env::var_os("NOTIFY_SOCKET").is_none() {
         drop(log);
         let error = restart();
@@ -144,8 +143,8 @@ fn restart() -> io::Error {
         .map_or_else(|error| error, |exe| Command::new(exe).args(env::args_os().skip(1)).exec())
 }
 
-/// Keeps builds and routine diagnostics from burying the page's address, unless somebody has asked for them. If the
-/// file cannot be opened, they stay on stderr.
+/// Redirects build output and routine diagnostics to a log file, so that the page URL stays visible. They remain on
+/// stderr if explicitly requested or if the file cannot be opened.
 fn hide_details(context: &Context, data: &Path) -> Option<LogFile> {
     let are_wanted = context.globals.verbose > 0
         || context.out.json()
@@ -161,7 +160,7 @@ pub(super) struct Signals {
 }
 
 impl Signals {
-    /// Call this before starting anything, so that an early signal is not lost.
+    /// Installs the signal handlers. Call this before starting anything, so that an early signal is not lost.
     pub(super) fn new() -> Result<Self> {
         let listen = |kind| {
             signal(kind).map_err(|e| Error::unavailable(format!("cannot listen for signals: {e}")))
@@ -197,7 +196,7 @@ pub(super) async fn start(
     }
 }
 
-/// Runs a node that was started, until it is told to stop, `life` ends, or its realm stops by itself.
+/// Runs a started node until a stop signal arrives, `life` completes or the realm stops on its own.
 pub(super) async fn serve(
     context: &Context,
     node: &Node,
@@ -219,7 +218,7 @@ pub(super) async fn serve(
     Ok(stopped?)
 }
 
-/// The environment, and the file that `--config` names.
+/// Collects configuration overrides from the environment and `--config`.
 pub(super) fn overrides(context: &Context) -> Overrides {
     Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() }
 }
@@ -283,7 +282,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         if !deployed.is_empty() {
             pairs.push(("packages", deployed.join(", ")));
         }
-        // The journal has no terminal.
+        // Omit the interactive hints when logging to the journal.
         if crate::service::supervision::prints_to_journal() {
             return fields(&pairs);
         }
@@ -297,14 +296,14 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     })
 }
 
-/// A paragraph with the address of the page, to append to another one.
+/// Formats the paragraph with the page URL, preceded by a blank line.
 fn invitation(page: &str) -> String {
     format!(
         "\n\nOpen the page of this house. The address signs you in, so keep it to yourself:\n  {page}"
     )
 }
 
-/// A machine may have been removed while it was off.
+/// Warns if this machine was removed from the realm while it was offline.
 async fn report_refusal(context: &Context, node: &Node) -> Outcome {
     let Some(why) = node.refusal().await else { return Ok(()) };
     context.out.say(format!(
@@ -326,7 +325,7 @@ fn report_clock_ahead(context: &Context, node: &Node) -> Outcome {
     ))
 }
 
-/// A realm that is older than capsules or readings lacks their grants.
+/// Warns about missing grants in realms created before capsules or readings were introduced.
 fn report_missing_grants(context: &Context, node: &Node) -> Outcome {
     let missing = node.missing_grants();
     if missing.is_empty() {
@@ -339,7 +338,7 @@ fn report_missing_grants(context: &Context, node: &Node) -> Outcome {
     ))
 }
 
-/// What a user types to reach this node.
+/// Returns the `althing` invocation that targets this node, including `--data` if needed.
 pub(super) fn command(context: &Context, data: &Path) -> String {
     match context.globals.data {
         Some(_) => format!("althing --data {}", shell_word(&data.to_string_lossy())),

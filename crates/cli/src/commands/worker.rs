@@ -12,7 +12,7 @@ use std::{path::PathBuf, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Run jobs on this machine until Ctrl-C; needs a token, and no node here
+/// Run jobs on this machine until Ctrl-C; needs a token, but no local node
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 A node runs jobs itself if its configuration has the section [worker].
@@ -27,13 +27,13 @@ pub(crate) struct Args {
     /// Name of the worker [default: the host name]
     #[arg(long)]
     name: Option<String>,
-    /// Jobs at once [default: the number of cores]
+    /// Parallel jobs [default: number of cores]
     #[arg(long, value_name = "N")]
     slots: Option<u32>,
     /// A label that jobs can require; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = values::pair("NAME=VALUE, like gpu=yes"))]
     label: Vec<(String, String)>,
-    /// If the worker is silent for this long, its jobs go back to the queue [default: 30s]
+    /// Requeue the worker's jobs if it is unresponsive for this long [default: 30s]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     lease: Option<u64>,
     /// Directory for the files of jobs [default: below althing/workers in the user's cache]
@@ -91,7 +91,7 @@ fn settings(context: &Context, args: &Args) -> Result<Settings> {
     Ok(settings)
 }
 
-/// The nodes to ask, and the key that signs.
+/// Returns the node endpoints and the signing key.
 fn access(context: &Context) -> Result<(Vec<Endpoint>, SecretKey)> {
     if context.globals.token_file.is_none() && context.globals.key.is_none() {
         return Err(Error::invalid(
@@ -101,14 +101,15 @@ fn access(context: &Context) -> Result<(Vec<Endpoint>, SecretKey)> {
     }
     let mut endpoints = context.endpoints()?;
     let token = endpoints[0].token.clone();
-    // Other commands stay with one node, but a worker must outlast it.
+    // Unlike other commands, a worker must be able to fail over to other nodes.
     let mut others = Endpoint::of_token(&token)?;
     others.retain(|other| endpoints.iter().all(|known| known.url != other.url));
     endpoints.extend(others);
     Ok((endpoints, context.signer()?.unwrap_or_else(|| AccessToken::key_of(token.expose()))))
 }
 
-/// The realm identifies a worker by key and name, so a duplicate on this machine finds the directory locked.
+/// Returns the default directory, derived from the worker's identity (key and name) so that a duplicate finds it
+/// locked.
 fn usual_dir(key: &PublicKey, name: &str) -> Result<PathBuf> {
     let base = etcetera::choose_base_strategy().map_err(|error| {
         Error::invalid(format!("worker: this user has no home directory ({error}); give --dir DIR"))

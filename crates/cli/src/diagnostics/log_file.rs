@@ -13,12 +13,12 @@ use std::{
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
-/// At this size the file becomes `NAME.old`, and a new one begins.
+/// Size at which the log is rotated to `NAME.old`.
 const FILE_BYTES_MAX: u64 = 4 << 20;
-/// A longer line is copied in pieces.
+/// Line buffer limit. Longer lines are copied in pieces.
 const LINE_BYTES_MAX: u64 = 64 << 10;
 
-/// The process's own stderr, while a file takes its place.
+/// The original stderr, saved while it is redirected.
 static ORIGINAL: Mutex<Option<File>> = Mutex::new(None);
 
 /// Captures stderr until it is dropped.
@@ -30,7 +30,7 @@ impl LogFile {
     pub(crate) fn capture_stderr(path: PathBuf) -> io::Result<Self> {
         append(&path, b"")?;
         let original = File::from(io::stderr().as_fd().try_clone_to_owned()?);
-        // If stderr were the file itself, a full disk would make `eprintln!` panic.
+        // Go through a pipe: if stderr were the file itself, a full disk would make `eprintln!` panic.
         let (reader, writer) = io::pipe()?;
         let file = path.clone();
         thread::Builder::new()
@@ -79,7 +79,7 @@ fn append(path: &Path, bytes: &[u8]) -> io::Result<()> {
     File::options().create(true).append(true).mode(0o600).open(path)?.write_all(bytes)
 }
 
-/// While stderr is captured, writes `line` to the original.
+/// Writes `line` to the original stderr if it is currently redirected.
 fn show(line: &[u8]) {
     if let Some(original) = ORIGINAL.lock().unwrap_or_else(PoisonError::into_inner).as_mut() {
         let erase_progress: &[u8] = if original.is_terminal() { b"\r\x1b[K" } else { b"" };
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_file_is_rotated_at_its_limit_and_gets_no_colours() -> io::Result<()> {
+    fn log_is_rotated_at_its_size_limit_and_colours_are_stripped() -> io::Result<()> {
         let dir = tempfile::tempdir()?;
         let path = dir.path().join("up.log");
         let flood = io::repeat(b'x').take(2 * FILE_BYTES_MAX);

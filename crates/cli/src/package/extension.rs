@@ -1,4 +1,4 @@
-//! The package of an extension: the files of a program's package, with another manifest.
+//! Extension packages, which are laid out like program packages but use a different manifest format.
 
 use crate::values::Source;
 use althing_extensions::Manifest;
@@ -20,7 +20,7 @@ impl Package {
     /// Reads a component and its manifest, which is beside it by default. `name` overrides the manifest's name.
     ///
     /// # Errors
-    /// `not-found` for a missing file, `invalid` for a file that is not understood.
+    /// Returns `not-found` for a missing file and `invalid` for a malformed one.
     pub(crate) fn unsigned(
         file: &Path,
         manifest: Option<&Path>,
@@ -39,7 +39,7 @@ impl Package {
         Ok(Self { manifest, hash: Hash::of(&image), image, signature: None })
     }
 
-    /// The facts that a publisher signs.
+    /// Returns the claim that a publisher signs.
     pub(crate) fn claim(&self) -> ImageClaim<'_> {
         let Manifest { name, version, .. } = &self.manifest;
         ImageClaim { program: name, image: &self.hash, version }

@@ -1,6 +1,6 @@
-//! Moves a user's data directory to the machine's node.
+//! Moves a user's data directory to the system-wide node.
 //!
-//! Two copies of one node would vote twice. So at no moment do both places hold a node.
+//! The node must never exist in both locations at once, because two copies would vote twice.
 
 use super::{
     machine::{self, NAME},
@@ -20,7 +20,7 @@ use std::{
     process::Command,
 };
 
-/// Moves `source`, gives it to the user `althing`, and starts the unit.
+/// Moves `source`, chowns it to `althing` and starts the systemd unit.
 pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome {
     if !machine::is_installed() {
         let text = "the machine's node: its unit is missing; install the Debian package of althing";
@@ -40,7 +40,7 @@ pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome
         let text = format!("The old files stay in {left}. Delete them; never start that copy.");
         context.out.say(text)?;
     }
-    // The owner could read the token before, so the group gives the owner no new right.
+    // Adding the previous owner to the group is safe, since they could already read the token.
     let user = account(&owner.to_string()).ok().filter(|_| owner != 0).map(|(name, _)| name);
     if let Some(user) = &user {
         run(Command::new("usermod").args(["--append", "--groups", NAME, user]))?;
@@ -57,13 +57,13 @@ pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome
     })
 }
 
-/// The default data directory of the user who called sudo.
+/// Returns the default data directory of the user who invoked sudo.
 fn data_of_caller() -> Result<PathBuf> {
     let (_, home) = account(&env::var("SUDO_USER").unwrap_or_else(|_| "root".into()))?;
     Ok(home.join(".local/share/althing"))
 }
 
-/// The name and the home of the user with this name or number.
+/// Looks up a user by name or uid, and returns the name and home directory.
 fn account(user: &str) -> Result<(String, PathBuf)> {
     let line = run(Command::new("getent").args(["passwd", user])).unwrap_or_default();
     match line.split(':').collect::<Vec<_>>()[..] {
@@ -102,7 +102,7 @@ fn transfer(source: &Path, target: &Path) -> Result<Option<PathBuf>> {
 /// Takes the node's lock, so that the node cannot start while its files move.
 fn hold(dir: &Path) -> Result<Option<File>> {
     let path = dir.join("lock");
-    // Without the file, the node has never run.
+    // No lock file means that the node has never run.
     let Some(file) = unless_missing(&path, File::open(&path))? else { return Ok(None) };
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
@@ -115,7 +115,7 @@ fn hold(dir: &Path) -> Result<Option<File>> {
     }
 }
 
-/// Moves `source` to another file system. The old files get another name, and stay.
+/// Copies `source` to another file system. The original is renamed rather than deleted.
 fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
     let coming = target.with_added_extension("coming");
     let left = source.with_added_extension("moved");
@@ -126,7 +126,7 @@ fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
         );
         return Err(Error::conflict(text));
     }
-    // An interrupted command may have left a part of a copy.
+    // Remove any partial copy left by an interrupted run.
     let discard = || fs::remove_dir_all(&coming).ok();
     discard();
     let copied = run(Command::new("cp").arg("-aT").arg(source).arg(&coming))
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_stopped_node_moves_and_only_into_a_vacant_place() {
+    fn move_requires_a_stopped_node_and_an_empty_target() {
         let dir = tempfile::tempdir().unwrap();
         let source = node_in(&dir.path().join("own"));
         let target = dir.path().join("machine");

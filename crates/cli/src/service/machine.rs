@@ -1,7 +1,7 @@
-//! The machine's node: the node that the Debian package runs as the user `althing`.
+//! The system-wide node, which the Debian package runs as the user `althing`.
 //!
-//! The package makes no realm. The data directory appears when root founds a realm, joins one, restores a
-//! backup, or adopts a user's data. So every user can tell whether the machine has a node.
+//! The package does not create a realm. The data directory is created only when root founds, joins, restores or adopts
+//! one, so any user can tell from its existence whether the machine has a node.
 
 use super::run;
 use crate::exit::{Outcome, Stop};
@@ -13,11 +13,11 @@ use std::{
     process::Command,
 };
 
-/// The name of the user, of the group and of the unit.
+/// Name of the system user, group and systemd unit.
 pub(super) const NAME: &str = "althing";
 const UNIT_FILE: &str = "/lib/systemd/system/althing.service";
 
-/// The data directory of the machine's node.
+/// Returns the system-wide node's data directory.
 pub(crate) fn data() -> &'static Path {
     Path::new(Endpoint::MACHINE_DATA)
 }
@@ -30,7 +30,7 @@ pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// Whether `dir` is the data directory of the machine's node.
+/// Whether `dir` is the system-wide node's data directory.
 pub(crate) fn owns(dir: &Path) -> bool {
     dir == data() && is_installed()
 }
@@ -43,23 +43,23 @@ pub(crate) fn is_vacant(dir: &Path) -> bool {
     }
 }
 
-/// The data directory of a command that names none. `own` is the user's own directory.
+/// Picks the default data directory: the system-wide one or the user's `own`.
 pub(crate) fn or_own(own: PathBuf) -> PathBuf {
-    // A user's own node comes first, so the installation of the package changes nothing for that user.
+    // Prefer the user's own node, so that installing the package does not affect existing users.
     let is_meant = is_installed() && is_vacant(&own) && (is_root() || !is_vacant(data()));
     if is_meant { data().to_owned() } else { own }
 }
 
-/// Gives the files that root has made in the machine's data directory to the user `althing`.
+/// Chowns root-owned files in the system-wide data directory to `althing`.
 pub(super) fn hand_over() -> Result<()> {
     let mut chown = Command::new("chown");
-    // -P: the user althing can make links here, and root must not follow them.
+    // -P: root must not follow symlinks, which the `althing` user could have planted.
     chown.args(["-R", "-P", "--from=0", &format!("{NAME}:{NAME}")]).arg(data());
-    // A running node may delete a file while chown runs.
+    // Retry once, because a running node may delete a file during the chown.
     run(&mut chown).or_else(|_| run(&mut chown)).map(drop)
 }
 
-/// Ends a command that has worked in the data directory `dir`.
+/// Post-processes a command that used `dir`, restoring file ownership if root worked in the system-wide directory.
 pub(crate) fn conclude(dir: &Path, outcome: Outcome) -> Outcome {
     if !owns(dir) {
         return outcome;
@@ -81,7 +81,7 @@ pub(crate) fn conclude(dir: &Path, outcome: Outcome) -> Outcome {
     }
 }
 
-/// Whether this user cannot look into `dir`.
+/// Whether `dir` is unreadable for the current user.
 pub(super) fn is_closed(dir: &Path) -> bool {
     fs::read_dir(dir).is_err()
 }

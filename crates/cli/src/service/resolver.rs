@@ -1,7 +1,7 @@
-//! Names of hosts and users in a static binary.
+//! Host and user name resolution in statically linked builds.
 
-/// In a static binary, limits glibc to its built-in sources of names. `/etc/nsswitch.conf` may name others, like
-/// `mdns4` or `systemd`. glibc would load those from the machine, and they crash beside a glibc of another version.
+/// Restricts a statically linked glibc to its built-in NSS sources. Others listed in `/etc/nsswitch.conf`, like `mdns4`
+/// or `systemd`, would be loaded from the host and crash on a glibc version mismatch.
 ///
 /// Call this function before any thread starts.
 #[allow(unsafe_code)]
@@ -13,7 +13,8 @@ pub(crate) fn confine() {
             fn __nss_configure_lookup(database: *const c_char, sources: *const c_char) -> c_int;
         }
         for (database, sources) in [(c"hosts", c"files dns"), (c"passwd", c"files")] {
-            // SAFETY: the declaration is that of <nss.h>, both texts end in NUL, and no other thread runs.
+            // SAFETY: the declaration matches `<nss.h>`, both strings are NUL-terminated, and no other thread is
+            // running.
             unsafe { __nss_configure_lookup(database.as_ptr(), sources.as_ptr()) };
         }
     }

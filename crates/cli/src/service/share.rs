@@ -1,7 +1,6 @@
-//! `althing up --share DIR`: a folder in which the node's group finds the node.
+//! `althing up --share DIR`: lets members of the node's Unix group connect to it.
 //!
-//! Only its owner can read a data directory. The folder has copies of the files that `Endpoint::discover` reads, under
-//! the same names, and nothing else.
+//! The data directory is readable only by its owner, so `DIR` mirrors just the files that `Endpoint::discover` needs.
 
 use crate::values::file_error;
 use althing_operations::task::{spawn, spawn_blocking};
@@ -19,19 +18,19 @@ use zeroize::Zeroizing;
 const FILES: [&str; 2] = ["address", "callers/local.token"];
 const FILE_MODE: u32 = 0o640;
 const FOLDER_MODE: u32 = 0o750;
-/// The caller `local` may get a new token while the node runs.
+/// How often to refresh the copies, since the `local` token can change at runtime.
 const REFRESH: Duration = Duration::from_secs(2);
 const LOCK_TRIES: u32 = 10;
 const LOCK_RETRY: Duration = Duration::from_millis(20);
 
-/// Clients see a running node in the folder for as long as this value lives.
+/// Advertises the running node in the shared directory until dropped.
 pub(crate) struct Share {
     _refresher: AbortOnDropHandle<()>,
     _lock: File,
 }
 
 impl Share {
-    /// Shares the running node of `data` in `dir`.
+    /// Starts mirroring the node's discovery files from `data` to `dir`.
     pub(crate) async fn open(data: &Path, dir: &Path) -> Result<Self> {
         if dir.join("realm").exists() {
             let text = format!("--share {}: is a data directory; name another", dir.display());
@@ -68,7 +67,7 @@ async fn lock(dir: &Path) -> Result<File> {
     for _ in 0..LOCK_TRIES {
         match file.try_lock() {
             Ok(()) => return Ok(file),
-            // A client that looks for the node holds the lock for a moment.
+            // Retry, because clients briefly take the lock when probing for the node.
             Err(TryLockError::WouldBlock) => tokio::time::sleep(LOCK_RETRY).await,
             Err(TryLockError::Error(error)) => return Err(failed(error)),
         }
@@ -76,7 +75,7 @@ async fn lock(dir: &Path) -> Result<File> {
     Err(Error::conflict(format!("--share {}: another node uses it; name another", dir.display())))
 }
 
-/// Writes only the files that have changed. If the owner has taken the token out of `data`, the copy goes too.
+/// Copies the files that changed, and deletes copies whose original (such as the token) was removed from `data`.
 fn copy(data: &Path, dir: &Path) -> io::Result<()> {
     let read = |path: &Path| if_exists(fs::read(path).map(Zeroizing::new));
     for name in FILES {

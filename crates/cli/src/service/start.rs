@@ -1,4 +1,4 @@
-//! `althing up` for the machine's node. The node never runs as the user who types the command.
+//! `althing up` for the system-wide node, which never runs as the invoking user.
 
 use super::{
     machine::{self, NAME},
@@ -9,15 +9,15 @@ use althing_client::Endpoint;
 use althing_operations::task::spawn_blocking;
 use std::{env, os::unix::process::CommandExt as _, path::Path, process::Command};
 
-/// Whether `althing up` must leave the node of `data` to the user `althing`.
+/// Whether the node in `data` must run as the `althing` user instead of the current one.
 pub(crate) fn is_for_service(data: &Path) -> bool {
     machine::owns(data) && (machine::is_root() || machine::is_closed(data))
 }
 
-/// Starts the machine's node unless it runs, and prints the address of its page.
+/// Starts the system-wide node if necessary, and prints its page URL.
 ///
-/// `for_one_run` says that the command has flags which the unit would not get. Then the node runs in this
-/// terminal, as it does on a machine without systemd.
+/// If `for_one_run` is set, the command has flags that the systemd unit would not receive. The node then runs in the
+/// foreground, as it does without systemd.
 pub(crate) async fn up(context: &Context, for_one_run: bool) -> Outcome {
     let runs = Endpoint::discover(machine::data()).is_ok();
     if for_one_run && (runs || !machine::is_root()) {
@@ -42,7 +42,7 @@ pub(super) fn has_systemd() -> bool {
     sd_notify::booted().unwrap_or(false)
 }
 
-/// Returns when the node is ready.
+/// Starts the systemd unit and waits until the node is ready.
 pub(super) async fn start_unit(context: &Context) -> Result<()> {
     context.out.note("starting the machine's node; `journalctl -u althing` shows its log");
     let start = || run(Command::new("systemctl").args(["start", NAME]));
@@ -59,7 +59,7 @@ pub(super) async fn start_unit(context: &Context) -> Result<()> {
     })
 }
 
-/// Replaces this process with the same command, as the user `althing`. Returns only with an error.
+/// Re-executes the current command as the `althing` user. Returns only on failure.
 fn become_node() -> Error {
     let mut share = Command::new("install");
     share.args(["-d", "-m", "0750", "-o", NAME, "-g", NAME, Endpoint::MACHINE_SHARE]);

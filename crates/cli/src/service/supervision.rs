@@ -1,5 +1,4 @@
-//! The messages that systemd expects of a unit with `Type=notify` and `WatchdogSec=`. Without systemd, nothing
-//! here does any work.
+//! Notifications for systemd units with `Type=notify` and `WatchdogSec=`. No-ops without systemd.
 
 use althing_node::Node;
 use althing_operations::task::spawn_blocking;
@@ -11,7 +10,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// Checks in one period of the watchdog. systemd ends the node only if all of them fail.
+/// Health checks per watchdog period. systemd kills the node only if all of them fail.
 const CHECKS_PER_PERIOD: u32 = 10;
 const SERVING: &str = "serving";
 
@@ -22,17 +21,17 @@ pub(crate) fn prints_to_journal() -> bool {
         .is_ok_and(|out| journal == format!("{}:{}", out.st_dev, out.st_ino))
 }
 
-/// Tells systemd that the node opens its data. The watchdog begins only after [`supervise`].
+/// Notifies systemd that the node is starting. The watchdog is not active until [`supervise`].
 pub(crate) fn starting() {
     notify_systemd(&[NotifyState::Status("opening the realm; a long log takes a while")]);
 }
 
-/// Tells systemd that the node finishes its work.
+/// Notifies systemd that the node is shutting down.
 pub(crate) fn stopping() {
     notify_systemd(&[NotifyState::Stopping, NotifyState::Status("stopping")]);
 }
 
-/// Tells systemd that the node is ready. Then feeds the watchdog after each check that the node passes.
+/// Signals readiness to systemd, then pings the watchdog after each successful health check.
 pub(crate) async fn supervise(node: &Node) -> Infallible {
     notify_systemd(&[NotifyState::Ready, NotifyState::Status(SERVING)]);
     let Some(period) = sd_notify::watchdog_enabled() else { return future::pending().await };

@@ -33,7 +33,7 @@ const WORKSPACE: [(&str, &[u8]); 2] = [
     ("Cargo.lock", include_bytes!("../../../../packages/Cargo.lock")),
 ];
 
-/// The sources name the SDKs by relative paths, so they are nested as in a checkout.
+/// The layout mirrors a checkout, because the sources refer to the SDKs by relative path.
 const PACKAGES: &str = "packages";
 
 /// Whether `packages/FOLDER/NAME` is a project.
@@ -43,8 +43,8 @@ pub(crate) fn has_project(folder: &str, name: &str) -> bool {
         && FOLDERS.iter().any(|(known, sources)| *known == folder && sources.contains(&manifest))
 }
 
-/// Writes the packages, the SDKs and the worlds into `dir`, and returns the folder of the packages. Unchanged files
-/// keep their times, so that nothing is built twice.
+/// Extracts the packages, SDKs and WIT worlds into `dir`, and returns the packages directory. Unchanged files keep
+/// their mtime to avoid rebuilds.
 pub(crate) fn lay_out(dir: &Path) -> Result<PathBuf> {
     let packages = dir.join(PACKAGES);
     let mut files = Vec::new();
@@ -64,10 +64,10 @@ pub(crate) fn lay_out(dir: &Path) -> Result<PathBuf> {
     Ok(packages)
 }
 
-/// Removes the sources that only another version has. Cargo would take an old manifest for the workspace.
+/// Removes source files left by another version, since cargo could mistake a stale manifest for the workspace.
 fn remove_outdated(dir: &Path, current: &[File]) -> Result<()> {
     let current: BTreeSet<&Path> = current.iter().map(|file| file.path.as_path()).collect();
-    // Hidden files are the temporary ones of a build that runs beside this one.
+    // Skip hidden files, which are temporary files of a concurrent build.
     let is_source = |entry: &DirEntry| {
         let name = entry.file_name().to_string_lossy();
         !name.starts_with('.') && !SKIPPED.contains(&name.as_ref())
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sources_of_an_older_version_are_removed_and_its_builds_stay() -> Result<()> {
+    fn stale_sources_are_removed_but_build_output_is_kept() -> Result<()> {
         let dir = tempfile::tempdir().unwrap();
         let old_workspace = dir.path().join("packages/guests/Cargo.toml");
         let component = dir.path().join("built/counter.wasm");

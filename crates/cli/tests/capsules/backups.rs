@@ -17,7 +17,7 @@ fn with_words() -> House {
     house
 }
 
-/// The ids of doctor's findings on backups.
+/// Returns the ids of the backup-related findings from `althing doctor`.
 fn findings(house: &House) -> Vec<String> {
     let said = house.command("doctor --json").output().unwrap().stdout;
     let diagnosis: serde_json::Value = serde_json::from_slice(&said).unwrap();
@@ -31,7 +31,7 @@ fn has_findings(house: &House, ids: &[&str]) {
     });
 }
 
-/// The packs of the backup with this id, in their order.
+/// Lists the pack files of the backup `taken`, in order.
 fn packs(house: &House, taken: &serde_json::Value) -> Vec<PathBuf> {
     let run = taken["backup"]["id"].as_str().unwrap().rsplit('-').next().unwrap();
     let all = fs::read_dir(house.user.path("usb/packs")).unwrap().map(|file| file.unwrap());
@@ -54,7 +54,7 @@ fn restore(house: &House, new: &User, more: &[&str]) -> althing_harness::Ran {
 }
 
 #[test]
-fn a_backup_with_gaps_is_a_problem_and_never_the_last_good_one() {
+fn incomplete_backup_is_reported_and_not_counted_as_successful() {
     let house = with_words();
     house.random("video", 20 * MIB);
     house.says("capsule put video /videos/");
@@ -80,7 +80,7 @@ fn a_backup_with_gaps_is_a_problem_and_never_the_last_good_one() {
 }
 
 #[test]
-fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
+fn bit_flip_damages_only_one_capsule_and_the_next_backup_repairs_it() {
     let house = with_words();
     house.random("photo", 3 * MIB);
     house.says("capsule put photo /");
@@ -105,11 +105,11 @@ fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
 }
 
 #[test]
-fn a_damaged_state_points_to_the_newest_intact_backup() {
+fn damaged_state_error_suggests_the_newest_intact_backup() {
     let house = with_words();
     let whole = house.json("backup usb/");
     house.says("kv put /note new");
-    // The files of the data directory are unchanged, so the pack begins with the state.
+    // No other files have changed since the last backup, so the new pack starts with the state.
     flip(&packs(&house, &house.json("backup usb/"))[0], |_| 0);
     let refused = restore(&house, &User::new(), &["--partial"]).err;
     let remedy = format!("add --id {}", whole["backup"]["id"].as_str().unwrap());
@@ -150,7 +150,7 @@ fn single_files_are_restored_from_only_their_own_packs() {
 }
 
 #[test]
-fn an_unencrypted_backup_or_one_for_another_key_is_a_finding() {
+fn doctor_reports_unencrypted_backups_and_backups_for_another_key() {
     let house = House::new();
     house.says("backup open/");
     house.ends("doctor", 1, "has no recovery key");
@@ -165,7 +165,7 @@ fn an_unencrypted_backup_or_one_for_another_key_is_a_finding() {
 }
 
 #[test]
-fn only_a_good_backup_calls_the_heartbeat() {
+fn heartbeat_is_sent_only_after_a_successful_backup() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}/ping", listener.local_addr().unwrap());
     let (sender, calls) = std::sync::mpsc::channel();
@@ -205,7 +205,7 @@ fn doctor_reports_a_missing_backup_disk_before_the_next_run() {
 }
 
 #[test]
-fn a_restore_below_a_bare_mount_point_says_so() {
+fn restore_warns_about_a_possibly_unmounted_target() {
     let house = with_words();
     house.put("/photo", "bytes");
     house.says("backup usb/");
@@ -218,7 +218,7 @@ fn a_restore_below_a_bare_mount_point_says_so() {
 }
 
 #[test]
-fn a_restore_stops_where_a_disk_should_be_mounted() {
+fn restore_fails_if_the_expected_disk_is_not_mounted() {
     let house = with_words();
     house.put("/photo", "bytes");
     house.says("backup usb/");
@@ -234,11 +234,11 @@ fn a_restore_stops_where_a_disk_should_be_mounted() {
 }
 
 #[test]
-fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
+fn restored_schedule_is_reported_until_resumed() {
     let old = with_words();
     let resume = format!("config set backup.to {}", old.user.path("usb").display());
     old.says("config set backup.keep_weekly 520");
-    // A backup contains the lease under which it was taken. The new machine waits for its end, one interval later.
+    // The backup includes the schedule's lease, so the new machine waits one interval for it to expire.
     old.says("config set backup.interval 10s");
     old.says(&resume);
     let backups = || Archive::open(&Place::Folder(old.user.path("usb"))).ok()?.list().ok();
@@ -255,7 +255,7 @@ fn a_restored_schedule_is_a_problem_until_one_command_resumes_it() {
     assert!(said.contains(&resume), "{said}");
     let new = House::of(user, &[]);
     has_findings(&new, &["backup-paused"]);
-    // With the default retention, the schedule would delete years of backups.
+    // Retention settings must be restored too, or the default would delete years of backups.
     let settings = fs::read_to_string(new.user.path("data/config/host.toml")).unwrap();
     assert!(settings.contains("keep_weekly = 520"), "{settings}");
 
@@ -279,7 +279,7 @@ fn a_backup_into_the_data_directory_is_refused() {
 }
 
 #[test]
-fn a_refused_place_names_the_token_as_the_cause() {
+fn denied_backup_destination_suggests_omitting_the_token() {
     let house = House::new();
     house.says("token new script --role operator --out token");
     let refused = house.command("backup usb/").env("ALTHING_TOKEN_FILE", "token").output();
@@ -288,7 +288,7 @@ fn a_refused_place_names_the_token_as_the_cause() {
 }
 
 #[test]
-fn a_killed_restore_leaves_a_visible_fragment_which_the_next_one_removes() {
+fn killed_restore_leaves_a_visible_temp_file_that_a_rerun_removes() {
     let house = with_words();
     let film = house.random("film", MIB);
     house.says("capsule put film /");

@@ -11,7 +11,7 @@ fn counts(summary: &Value) -> [u64; 4] {
 }
 
 #[test]
-fn only_changes_are_sent_and_only_the_flag_deletes() {
+fn uploads_only_changes_and_deletes_only_with_the_delete_flag() {
     let house = House::new();
     for name in ["in/a", "in/gone", "in/2026/ä b"] {
         house.user.write(name, "one");
@@ -30,7 +30,7 @@ fn only_changes_are_sent_and_only_the_flag_deletes() {
 }
 
 #[test]
-fn capsules_of_other_writers_stay() {
+fn capsules_from_other_writers_are_left_untouched() {
     let house = House::new();
     for name in ["in/a", "in/b", "in/taken", "other/c"] {
         house.user.write(name, "disk");
@@ -50,7 +50,7 @@ fn capsules_of_other_writers_stay() {
 }
 
 #[test]
-fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
+fn missing_or_unreadable_folder_does_not_cause_deletions() {
     let house = House::new();
     let delete = format!("{INGEST} --delete");
     house.user.write("in/sub/a", "one");
@@ -59,14 +59,14 @@ fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
     house.ends(&delete, 3, "No such file");
     fs::create_dir(house.user.path("in")).unwrap();
     house.ends(&delete, 5, "mount the disk");
-    // Not even root can read through a loop.
+    // A symlink loop is unreadable even for root.
     symlink("sub", house.user.path("in/sub")).unwrap();
     house.says(&delete);
     assert_eq!(house.paths("/r"), ["/r/sub/a"]);
 }
 
 #[test]
-fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
+fn unmounted_disk_with_stray_files_does_not_cause_deletions() {
     let house = House::new();
     let delete = format!("{INGEST} --delete");
     let names = ["a", "b", "c", "usb/.DS_Store", "usb/2026/photo"];
@@ -85,18 +85,18 @@ fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
     }
     assert_eq!(house.says("capsule get /r/usb/.DS_Store"), "real");
 
-    // A folder that has moved to a new disk still has its files.
+    // A folder moved to a new disk is accepted, because it still contains its files.
     fs::rename(house.user.path("in"), house.user.path("old")).unwrap();
     names[1..].iter().for_each(|name| house.user.write(&format!("in/{name}"), "real"));
     assert_eq!(counts(&house.json(&delete)), [0, 0, 1, 4]);
 }
 
 #[test]
-fn the_records_of_a_disk_inside_the_tree_stay_while_it_is_not_mounted() {
+fn records_are_kept_while_a_nested_disk_is_unmounted() {
     let house = House::new();
     ["in/a", "in/usb/photo"].iter().for_each(|name| house.user.write(name, "real"));
     house.says("ingest in");
-    // A real mount needs root.
+    // Fake the mount, since a real one requires root.
     let usb = house.user.path("in/usb").canonicalize().unwrap();
     let key = format!("/files{}/", usb.display());
     let mounted = house.user.says(&["kv", "get", &key]).replace('}', r#","mount":true}"#);
@@ -123,7 +123,7 @@ fn a_mass_delete_requires_the_flag() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_watch_takes_a_file_only_when_its_writer_is_done() {
+fn watch_uploads_a_file_only_after_it_is_fully_written() {
     let house = House::new();
     house.user.write("in/old/a", "one");
     let mut scan = fs::File::create(house.user.path("in/scan")).unwrap();
@@ -148,7 +148,7 @@ fn a_watch_takes_a_file_only_when_its_writer_is_done() {
     watch.interrupt();
 }
 
-/// Ann has the private folder `/photos/ann`, and `in` is ingested into `/photos`.
+/// Creates a realm with Ann's private folder `/photos/ann`, and ingests `in` into `/photos`.
 fn with_photos(names: &[&str]) -> House {
     let house = House::new();
     house.says("token new ann --role household --out ann.token");
@@ -163,7 +163,7 @@ fn with_photos(names: &[&str]) -> House {
 const INGEST_PHOTOS: &str = "ingest in --contents --prefix /photos";
 
 #[test]
-fn a_hidden_file_stays_hidden_however_it_was_moved() {
+fn file_moved_to_a_private_folder_is_not_uploaded_again() {
     let house = with_photos(&["moved", "detour", "copied", "deleted"]);
     for step in [
         "mv /photos/moved /photos/ann/",
@@ -189,7 +189,7 @@ fn a_hidden_file_stays_hidden_however_it_was_moved() {
 }
 
 #[test]
-fn a_private_folder_in_the_way_stops_only_its_own_files() {
+fn inaccessible_private_folder_does_not_block_other_files() {
     let house = with_photos(&["first"]);
     house.user.write("in/ann/diary", "diary");
     for number in 0..20 {

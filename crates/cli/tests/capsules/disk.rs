@@ -1,10 +1,10 @@
-//! The disk of the capsules is not mounted, is new, or is too small.
+//! Tests a capsule disk that is unmounted, replaced or too small.
 
 use althing_harness::{House, User};
 use std::{fs, os::unix::fs::symlink};
 
 #[test]
-fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
+fn empty_mount_point_rejects_writes_until_the_disk_is_accepted() {
     let user = User::new();
     user.says(&["init"]);
     let disk = user.path("disk");
@@ -28,14 +28,14 @@ fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
     house.says("capsule put letter /");
     assert!(!house.user.run(&["doctor"]).out.contains("capsules-disk"));
 
-    // The old disk lacks the letter.
+    // Switch back to the old disk, which lacks the file written since.
     fs::remove_file(house.user.path("data/capsules")).unwrap();
     symlink(away, house.user.path("data/capsules")).unwrap();
     house.ends("doctor", 1, "capsules-disk");
 }
 
 #[test]
-fn a_known_size_beyond_the_free_space_is_refused_before_the_first_chunk() {
+fn upload_larger_than_the_free_space_is_rejected_up_front() {
     let user = User::new();
     let disk = rustix::fs::statvfs(user.path("")).unwrap();
     let reserve = (disk.f_bavail * disk.f_frsize).saturating_sub(100 << 30);

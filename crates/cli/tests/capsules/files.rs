@@ -1,11 +1,11 @@
-//! Files and folders, in and out.
+//! Tests uploading and downloading files and folders.
 
 use althing_harness::{House, User};
 use std::{fs, os::unix::fs::symlink};
 use walkdir::WalkDir;
 
 #[test]
-fn a_file_comes_back_whole_and_in_ranges() {
+fn file_round_trips_in_full_and_by_range() {
     let house = House::new();
     let bytes = house.random("a.bin", 3 << 20);
     house.says("capsule put a.bin in/ --type a/b --meta place=Vik=1");
@@ -24,7 +24,7 @@ fn a_file_comes_back_whole_and_in_ranges() {
 }
 
 #[test]
-fn the_first_bytes_decide_a_media_type_that_is_not_given() {
+fn media_type_is_sniffed_if_not_given() {
     let house = House::new();
     for (name, bytes, options, wanted) in [
         ("IMG_1", &b"\0\0\0\x18ftypheic\0\0\0\0"[..], "", "image/heic"),
@@ -42,7 +42,7 @@ fn the_first_bytes_decide_a_media_type_that_is_not_given() {
 }
 
 #[test]
-fn a_token_puts_and_gets_over_tls() {
+fn put_and_get_work_over_tls_with_a_token() {
     let user = User::new();
     let mut node = user.start(&["up", "--listen", "0.0.0.0:0"]);
     node.line();
@@ -100,7 +100,7 @@ fn get_does_not_count_markers_of_non_empty_folders() {
 }
 
 #[test]
-fn an_announced_size_beyond_the_limit_is_refused_before_the_first_byte() {
+fn declared_size_over_the_limit_is_rejected_up_front() {
     let house = House::new();
     let folder = house.user.path("disks");
     fs::create_dir(&folder).unwrap();
@@ -123,7 +123,7 @@ fn a_forgotten_slash_does_not_create_a_file_named_like_a_folder() {
 }
 
 #[test]
-fn a_move_checks_its_whole_plan_and_replaces_nothing_unasked() {
+fn move_validates_all_targets_first_and_does_not_overwrite_by_default() {
     let house = House::new();
     for (path, text) in [("/phone/1.jpg", "new"), ("/phone/2.jpg", "2"), ("/photos/1.jpg", "old")] {
         house.put(path, text);
@@ -157,7 +157,7 @@ fn getting_a_folder_reports_paths_that_cannot_be_written_locally() {
 }
 
 #[test]
-fn damage_after_the_first_byte_is_reported_and_replaces_no_file() {
+fn corruption_mid_download_is_reported_and_keeps_the_local_file() {
     let house = House::new();
     house.user.write("plain.yaml", "encryption: none");
     house.says("policy set / plain.yaml");
@@ -182,7 +182,7 @@ fn damage_after_the_first_byte_is_reported_and_replaces_no_file() {
 }
 
 #[test]
-fn kv_and_ingest_spare_capsules_and_realm_keys() {
+fn kv_and_ingest_leave_capsules_and_realm_keys_intact() {
     let house = House::new();
     house.user.write("tree/a", "");
     let tree = format!("/files{}", house.user.path("tree").display());
@@ -202,7 +202,7 @@ fn kv_and_ingest_spare_capsules_and_realm_keys() {
 }
 
 #[test]
-fn a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
+fn warns_about_missing_raw_flag_and_misspelt_prefix() {
     let house = House::new();
     house.user.write("a.txt", "a");
     house.user.write("p.yaml", "transform: [{name: same, image: 'file://same.wasm'}]");

@@ -1,11 +1,11 @@
-//! The realm keys, when machines come and go.
+//! Tests realm key handling as machines are added and removed.
 
 use crate::from_windows;
 use althing_harness::{House, User, until};
 use std::{fs, os::unix::fs::MetadataExt as _};
 
 #[test]
-fn an_export_opens_the_capsules_on_another_machine() {
+fn exported_keys_decrypt_capsules_on_another_machine() {
     let mut old = House::new();
     old.put("/letter", "abc");
     old.ends("keys rotate", 0, "make a new one: althing realm-keys export");
@@ -31,7 +31,7 @@ fn an_export_opens_the_capsules_on_another_machine() {
 }
 
 #[test]
-fn the_only_keeper_stays_and_a_removal_rotates_the_keys() {
+fn last_keeper_cannot_leave_and_removing_a_member_rotates_keys() {
     let house = House::of(User::new(), &["--peers", "127.0.0.1:0"]);
     house.put("/a", "abc");
     let invitation = house.json("invite");

@@ -1,4 +1,4 @@
-//! Contracts in JavaScript and Python hold, read and write capsules on a node, by way of `althing test`.
+//! Uses `althing test` to check that JavaScript and Python contracts can hold, read and write capsules.
 
 use althing_harness::User;
 use std::{fs, path::Path};

@@ -1,4 +1,4 @@
-//! Capsules, policies, realm keys, sidecars and extensions by the command line, against a real node.
+//! CLI tests for capsules, policies, realm keys, sidecars and extensions, against a real node.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod backups;
@@ -17,7 +17,7 @@ mod slips;
 mod trash;
 mod zfs;
 
-/// `text` as PowerShell saves it.
+/// Encodes `text` like PowerShell does: UTF-16LE with a BOM and CRLF.
 fn from_windows(text: &str) -> Vec<u8> {
     let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     text.encode_utf16().flat_map(u16::to_le_bytes).collect()

@@ -24,7 +24,7 @@ fn policy(image: &str) -> String {
     format!("transform:\n  - name: loud\n    image: {image}\n")
 }
 
-/// A house with the capsule `/t/a`, and the policy `rules/p.yaml` with its module beside it.
+/// Creates a realm with the capsule `/t/a`, plus the policy file `rules/p.yaml` and its module.
 fn with_policy() -> House {
     let house = House::new();
     house.put("/t/a", "abc");
@@ -34,7 +34,7 @@ fn with_policy() -> House {
 }
 
 #[test]
-fn a_picture_is_resized_for_the_command_and_for_curl() {
+fn picture_is_resized_via_both_cli_and_http() {
     let house = House::new();
     house.take("target/transforms/resize.wasm", "resize.wasm");
     image::RgbImage::new(1200, 1440).save(house.user.path("a.png")).unwrap();
@@ -65,7 +65,7 @@ fn a_picture_is_resized_for_the_command_and_for_curl() {
     check_chain(&house, &tight, &small);
 }
 
-/// A compressed picture is decompressed on write. A read resizes and then compresses it.
+/// Checks a chain that decompresses a picture on write, then resizes and recompresses it on read.
 fn check_chain(house: &House, tight: &str, small: &[u8]) {
     let limits = "    resources:\n      max_memory_pages: 16\n      fuel_limit: 10000000\n";
     let mut chain = tight.replace(limits, "");
@@ -84,7 +84,7 @@ fn check_chain(house: &House, tight: &str, small: &[u8]) {
 }
 
 #[test]
-fn a_policy_outlives_the_file_of_its_image() {
+fn policy_works_after_its_image_file_is_deleted() {
     let house = with_policy();
     house.ends("policy test /t rules/p.yaml", 0, "+   - name: \"loud\"");
     assert_eq!(house.says("capsule get /t/a"), "abc");
@@ -109,7 +109,7 @@ fn a_policy_outlives_the_file_of_its_image() {
 }
 
 #[test]
-fn a_policy_outlives_the_capsule_of_its_image() {
+fn policy_works_after_its_image_capsule_is_deleted() {
     let house = with_policy();
     house.says("capsule put rules/loud.wasm /m");
     let stat = house.json("capsule stat /m");
@@ -126,7 +126,7 @@ fn a_policy_outlives_the_capsule_of_its_image() {
 }
 
 #[test]
-fn a_signature_counts_while_its_publisher_is_trusted() {
+fn signature_is_accepted_only_while_its_publisher_is_trusted() {
     let house = with_policy();
     let unsigned = format!("require_signature: true\n{}", policy("file://rules/loud.wasm"));
     house.user.write("p.yaml", &unsigned);
@@ -146,7 +146,7 @@ fn a_signature_counts_while_its_publisher_is_trusted() {
 }
 
 #[test]
-fn the_users_own_key_signs_under_an_exclusive_grant() {
+fn user_key_can_sign_writes_under_an_exclusive_grant() {
     let house = with_policy();
     house.says("key new desk");
     house.says("grant desk sys/put|delete --prefix /t --exclusive");

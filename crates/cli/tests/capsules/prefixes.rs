@@ -1,4 +1,4 @@
-//! Prefixes with a star or a final slash, as people type them.
+//! Tests user-supplied prefixes with a `*` or a trailing slash.
 
 use althing_harness::House;
 use std::fs;
@@ -8,14 +8,14 @@ fn names_a_star(house: &House) -> bool {
     house["needs"].as_array().unwrap().iter().any(|need| need["id"] == "prefix-star")
 }
 
-/// The id of a grant at exactly `prefix`.
+/// Returns the id of the grant for exactly `prefix`.
 fn grant_at(house: &House, prefix: &str) -> Option<u64> {
     let list = house.json("grants");
     list["grants"].as_array().unwrap().iter().find(|it| it["prefix"] == prefix)?["id"].as_u64()
 }
 
 #[test]
-fn a_folder_with_a_star_is_reserved_for_its_writer() {
+fn exclusive_grant_with_trailing_star_reserves_the_folder() {
     let house = House::new();
     house.says("key new desktop");
     house.says("key new phone");
@@ -46,7 +46,7 @@ fn a_star_within_a_prefix_is_refused_without_side_effects() {
 }
 
 #[test]
-fn a_token_for_a_folder_removes_the_folder() {
+fn folder_scoped_token_can_remove_its_folder() {
     let house = House::new();
     for (name, prefix) in [("a", "/kid/"), ("b", "/kid/*")] {
         house.put("/kid/drawing", "x");
@@ -57,7 +57,7 @@ fn a_token_for_a_folder_removes_the_folder() {
 }
 
 #[test]
-fn a_folder_that_is_reserved_with_its_slash_takes_new_holders() {
+fn holders_can_be_added_to_a_folder_reserved_with_a_trailing_slash() {
     let house = House::new();
     let old =
         r#"{"subject":"role:old","program":"sys","method":"put","prefix":"/in/","exclusive":true}"#;
@@ -69,7 +69,7 @@ fn a_folder_that_is_reserved_with_its_slash_takes_new_holders() {
 }
 
 #[test]
-fn a_stored_grant_with_a_star_is_a_problem_until_revoked_or_a_key_matches() {
+fn stored_grant_with_literal_star_is_reported_until_revoked_or_matched() {
     let house = House::new();
     house.says("grant any node/http_get --prefix https://*.example.com");
     assert!(!names_a_star(&house));
@@ -91,7 +91,7 @@ fn a_stored_grant_with_a_star_is_a_problem_until_revoked_or_a_key_matches() {
 }
 
 #[test]
-fn a_policy_with_a_star_holds_for_the_folder_and_a_stored_star_can_be_removed() {
+fn policy_with_trailing_star_covers_the_folder_and_literal_star_is_removable() {
     let house = House::new();
     house.put("/letters/one", "abc");
     house.take("target/transforms/uppercase.wasm", "loud.wasm");
@@ -107,7 +107,7 @@ fn a_policy_with_a_star_holds_for_the_folder_and_a_stored_star_can_be_removed() 
 }
 
 #[test]
-fn after_the_examples_of_grant_the_desktop_puts_files_and_the_owner_reads_them() {
+fn grant_help_examples_let_the_desktop_write_and_the_owner_read() {
     let house = House::new();
     house.says("key new camera");
     house.says("key new desktop");

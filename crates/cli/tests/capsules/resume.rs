@@ -1,4 +1,4 @@
-//! Puts through a connection that breaks.
+//! Tests resuming uploads after a broken connection.
 
 use althing_harness::{House, Ran, User, until};
 use althing_testing::PATIENCE;
@@ -22,7 +22,7 @@ const STALL_BYTES: usize = 12 << 20;
 /// An upper bound for the headers and framing of all requests.
 const FRAMING_BYTES: usize = 64 << 10;
 
-/// A house whose node answers to the address of a relay.
+/// Starts a node that accepts requests addressed to the relay.
 fn house() -> House {
     House::of(User::new(), &["--set", r#"http.names=["127.0.0.1"]"#])
 }
@@ -36,7 +36,7 @@ struct Relay {
 
 struct Stalled {
     client: TcpStream,
-    /// The name of the upload that the connection carries.
+    /// Name of the upload in progress on the stalled connection.
     upload: String,
 }
 
@@ -63,15 +63,14 @@ impl Relay {
         let mut put = house.command(&format!("--url {} capsule put {source} /a", self.url));
         let mut put = put.stdin(File::open(house.user.path("a")).unwrap()).spawn().unwrap();
         let Stalled { client, upload } = self.stalled.recv_timeout(PATIENCE).unwrap();
-        // Everything relayed so far fits in a socket buffer, and a client correctly resends whatever the node has not
-        // read yet.
+        // Wait for the node to drain its socket buffer. Otherwise the client would legitimately resend the unread data.
         let input = json!({ "path": "/a", "upload": upload });
         until("the node has read what has passed", || {
             let has = house.json(&format!("ops call query:capsule.upload.v1 '{input}'"));
             (has["offset"].as_u64()? > (STALL_BYTES - FRAMING_BYTES) as u64).then_some(())
         });
         meanwhile(&mut put);
-        // A killed command has closed it already.
+        // The socket is already closed if the command was killed.
         let _ = client.shutdown(Shutdown::Both);
         put.wait_with_output().unwrap().into()
     }
@@ -120,7 +119,7 @@ fn a_put_resumes_after_a_broken_connection() {
 }
 
 #[test]
-fn the_same_command_continues_a_killed_put() {
+fn rerunning_a_killed_put_resumes_it() {
     let house = house();
     let bytes = house.random("a", FILE_BYTES);
     let relay = Relay::before(&house);
@@ -131,7 +130,7 @@ fn the_same_command_continues_a_killed_put() {
 }
 
 #[test]
-fn a_file_that_changes_fails_its_put_and_starts_over() {
+fn put_fails_if_the_file_changes_and_a_rerun_starts_over() {
     let house = house();
     house.random("a", FILE_BYTES);
     let ran = Relay::before(&house).put(&house, "a", |_| {

@@ -1,9 +1,9 @@
-//! `entry` and `sidecar`, and the commands that must pass over attached keys.
+//! Tests `entry` and `sidecar`, and that other commands skip metadata and sidecar keys.
 
 use althing_harness::House;
 
 #[test]
-fn sidecars_of_two_writers_are_told_apart() {
+fn sidecars_are_namespaced_by_writer() {
     let house = House::new();
     house.put("/r/a", "one");
     let bytes = house.random("large", 1_200_000);
@@ -23,7 +23,7 @@ fn sidecars_of_two_writers_are_told_apart() {
 }
 
 #[test]
-fn a_list_of_keys_fills_its_limit_without_attached_keys() {
+fn sidecar_keys_do_not_count_towards_the_list_limit() {
     let house = House::new();
     for line in ["kv put /r/a 1", "kv put /r/b 2", "sidecar put /r/a note paid"] {
         house.says(line);
@@ -34,7 +34,7 @@ fn a_list_of_keys_fills_its_limit_without_attached_keys() {
 }
 
 #[test]
-fn an_ingest_of_records_leaves_attached_keys_alone() {
+fn metadata_ingest_leaves_sidecar_keys_untouched() {
     let house = House::new();
     house.user.write("in/a", "one");
     house.user.write("in/b/.vdfs/entry", "one");

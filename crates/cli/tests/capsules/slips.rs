@@ -13,7 +13,7 @@ fn backup_does_not_take_a_verb_as_a_file_name() {
 }
 
 #[test]
-fn a_grant_that_opens_something_else_gets_a_note() {
+fn warns_about_likely_mistakes_in_a_grant() {
     let house = House::new();
     house.says("key new phone");
     let quiet = house.command("grant phone sys/put|jobs.claim --prefix /notes").output().unwrap();
@@ -33,7 +33,7 @@ fn a_grant_that_opens_something_else_gets_a_note() {
 }
 
 #[test]
-fn a_token_that_opens_nothing_gets_a_note() {
+fn warns_about_a_token_that_grants_no_access() {
     let house = House::new();
     for (flags, note) in [
         ("a --role viewer", "role viewer has no grants"),
@@ -49,21 +49,21 @@ fn a_token_that_opens_nothing_gets_a_note() {
 }
 
 #[test]
-fn a_folder_that_may_not_be_listed_names_the_missing_grant() {
+fn denied_listing_reports_the_missing_grant() {
     let house = House::new();
     house.says("token new guest --grant sys/get --prefix /photos --out guest.token");
     house.ends("--token-file guest.token capsule get /photos out", 3, "sys/list");
 }
 
 #[test]
-fn an_empty_list_names_the_place_that_it_searched() {
+fn empty_listing_reports_the_searched_path() {
     let house = House::new();
     house.ends("capsule ls /bakup", 0, "no files in /bakup");
     house.ends("leases list", 0, "no leases begin with \"list\"");
 }
 
 #[test]
-fn a_snapshot_is_found_by_the_name_that_saved_it() {
+fn snapshot_can_be_restored_by_name() {
     let house = House::new();
     house.says("snapshot save one");
     let user = house.kill();
@@ -105,7 +105,7 @@ fn a_restore_warns_that_revoked_tokens_work_again() {
 }
 
 #[test]
-fn a_guest_is_asked_for_the_node_and_then_for_the_folder() {
+fn guest_gets_hints_for_missing_url_and_folder() {
     let house = House::new();
     house.says("token new guest --role reader --prefix /photos --out guest.token");
     let (guest, token) = (User::new(), house.user.path("guest.token"));
@@ -116,7 +116,7 @@ fn a_guest_is_asked_for_the_node_and_then_for_the_folder() {
 }
 
 #[test]
-fn hiding_a_photo_names_what_stays_open() {
+fn making_a_photo_private_reports_what_remains_visible() {
     let house = House::new();
     house.says("token new ann --role household --out ann.token");
     house.says("private add /home/ann ann");
@@ -137,7 +137,7 @@ fn hiding_a_photo_names_what_stays_open() {
 }
 
 #[test]
-fn a_link_that_cannot_work_says_why_and_its_repair_runs_as_printed() {
+fn unusable_link_reports_the_cause_and_a_working_fix() {
     let house = House::new();
     house.put("/Summer/a.txt", "a");
     house.says("token new ann --role household --out ann.token");
@@ -156,7 +156,7 @@ fn a_link_that_cannot_work_says_why_and_its_repair_runs_as_printed() {
 }
 
 #[test]
-fn a_program_that_goes_to_the_wrong_command_is_sent_to_the_right_one() {
+fn wrong_install_command_suggests_the_right_one() {
     let house = House::new();
     let counter = althing_testing::checkout().join("target/guests/counter.wasm");
     house.ends(&format!("plugins install {}", counter.display()), 2, "althing deploy");

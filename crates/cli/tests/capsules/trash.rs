@@ -1,4 +1,5 @@
-//! The trash, and snapshots of folders. The model test of the quick tier covers the routes into the trash.
+//! Tests the trash and folder snapshots. The ways in which files enter the trash are covered by the quick tier's model
+//! test.
 
 use crate::zfs::with_datasets;
 use althing_harness::{House, User, until};
@@ -14,7 +15,7 @@ fn freed_chunks(house: &House) -> u64 {
 }
 
 #[test]
-fn a_folder_that_needs_many_transactions_is_undeleted_at_semantics_1_too() {
+fn multi_transaction_undelete_works_at_semantics_1() {
     let user = User::new();
     user.says(&["init", "--semantics", "1"]);
     (0..150).for_each(|n| user.write(&format!("f/{n}"), &n.to_string()));
@@ -33,10 +34,10 @@ fn a_folder_that_needs_many_transactions_is_undeleted_at_semantics_1_too() {
 }
 
 #[test]
-fn the_status_counts_a_file_as_soon_as_it_is_back() {
+fn status_counts_an_undeleted_file_immediately() {
     let house = House::new();
     house.put("/a", "one");
-    // In a single round, the background work might update the catalog first.
+    // Repeat, because a background catalogue update could mask the bug in a single round.
     for _ in 0..3 {
         house.says("capsule rm /a");
         house.says("capsule undelete /a");
@@ -45,7 +46,7 @@ fn the_status_counts_a_file_as_soon_as_it_is_back() {
 }
 
 #[test]
-fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
+fn undoing_an_overwrite_is_opt_in_and_reversible() {
     let house = House::new();
     ["one", "two", "two", ""].iter().for_each(|text| house.put("/a", text));
     assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
@@ -60,7 +61,7 @@ fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
 }
 
 #[test]
-fn entry_and_sidecars_come_back_with_their_file() {
+fn undelete_restores_the_entry_and_its_sidecars() {
     let house = House::new();
     house.put("/r/a", "receipt");
     house.says("sidecar put /r/a note paid");
@@ -81,7 +82,7 @@ fn entry_and_sidecars_come_back_with_their_file() {
 }
 
 #[test]
-fn grants_and_transforms_of_the_old_path_hold_and_only_an_owner_destroys() {
+fn trash_enforces_original_grants_and_transforms_and_only_owners_purge() {
     let house = House::new();
     house.take("target/transforms/uppercase.wasm", "loud.wasm");
     house.user.write("p.yaml", "transform: [{name: loud, image: 'file://loud.wasm'}]");
@@ -109,7 +110,7 @@ fn grants_and_transforms_of_the_old_path_hold_and_only_an_owner_destroys() {
 }
 
 #[test]
-fn a_policy_sets_the_time_of_later_deletions_in_a_field_that_older_nodes_ignore() {
+fn trash_retention_applies_to_later_deletions_and_is_backward_compatible() {
     let house = House::new();
     let delete_under = |time: &str| {
         house.user.write("p.yaml", &format!("trash: {time}"));
@@ -133,7 +134,7 @@ fn a_policy_sets_the_time_of_later_deletions_in_a_field_that_older_nodes_ignore(
 }
 
 #[test]
-fn a_snapshot_keeps_the_files_of_its_moment_without_the_trash() {
+fn snapshot_preserves_files_independently_of_the_trash() {
     let house = House::new();
     house.user.write("p.yaml", "trash: off");
     house.says("policy set /p p.yaml");
@@ -181,7 +182,7 @@ fn a_schedule_removes_only_its_own_snapshots() {
 }
 
 #[test]
-fn adopt_names_the_users_of_a_folder_and_a_dataset_has_the_trash() {
+fn adopt_lists_affected_grants_and_datasets_support_the_trash() {
     let house = with_datasets();
     house.says("token new phone --role writer --prefix /photos --out phone");
     house.put("/photos/a", "photo");

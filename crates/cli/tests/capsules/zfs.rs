@@ -1,4 +1,4 @@
-//! Datasets: the contract `zfs` behind its mount, and `althing zfs`.
+//! Tests datasets: the mounted `zfs` contract and `althing zfs`.
 
 use althing_harness::House;
 use std::{fs, process::Command};
@@ -6,7 +6,7 @@ use walkdir::WalkDir;
 
 const LOUD: &str = "transform:\n  - name: loud\n    image: file://uppercase.wasm\n";
 
-/// Deploys a sample as the test suite has built it, so that no test waits for a build.
+/// Deploys a prebuilt sample, so that tests do not wait for a build.
 fn deploy_sample(house: &House, name: &str, program: &str) {
     for file in [format!("{name}.wasm"), format!("{name}.toml")] {
         house.take(&format!("target/guests/{file}"), &file);
@@ -21,14 +21,14 @@ pub(crate) fn with_datasets() -> House {
     house
 }
 
-/// The bytes of all chunks on the disk.
+/// Returns the total size of all chunks on disk.
 fn stored_bytes(house: &House) -> u64 {
     let files = WalkDir::new(house.user.path("data/capsules")).into_iter().flatten();
     files.flat_map(|file| file.metadata()).filter(|it| it.is_file()).map(|it| it.len()).sum()
 }
 
 #[test]
-fn the_first_use_asks_and_takes_nothing_from_the_user() {
+fn first_use_prompts_and_preserves_existing_programs_and_files() {
     let house = House::new();
     house.ends("zfs list", 2, "confirm with --yes");
     deploy_sample(&house, "counter", "zfs");
@@ -46,7 +46,7 @@ fn the_first_use_asks_and_takes_nothing_from_the_user() {
     house.ends("zfs list --yes", 0, "no datasets");
     house.says("zfs adopt /old-zfs/mine");
     assert_eq!(house.says("zfs get mine/a"), "mine");
-    // The files of a mount have no keys, and still count.
+    // Files in a mount are counted even though they have no keys.
     assert!(house.says("capsule status").contains("1 capsule"));
     deploy_sample(&house, "wc", "wc");
     house.says("grant program:wc sys/get --prefix /zfs");
@@ -104,7 +104,7 @@ fn files_of_datasets_and_snapshots_appear_in_the_main_tree() {
 }
 
 #[test]
-fn no_path_gets_around_grants_and_policies() {
+fn dataset_paths_cannot_bypass_grants_or_policies() {
     let house = with_datasets();
     house.take("target/transforms/uppercase.wasm", "uppercase.wasm");
     house.user.write("loud.yaml", LOUD);
@@ -174,7 +174,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     assert!(stored_bytes(&house) < SIZE / 8);
 }
 
-/// A contract that returns `answer` to each query, or loops if there is none.
+/// Builds a contract that returns `answer` to every query, or loops forever if it is `None`.
 fn hostile(answer: Option<&str>) -> Vec<u8> {
     let text = answer.unwrap_or_default().replace('"', "\\22");
     let length = answer.map_or(0, str::len);
@@ -207,7 +207,7 @@ fn hostile(answer: Option<&str>) -> Vec<u8> {
 }
 
 #[test]
-fn a_hostile_mount_fails_alone() {
+fn malicious_mount_does_not_affect_other_paths() {
     let house = House::new();
     house.put("/a/1", "one");
     house.says("kv put /.althing/mounts/odd odd");

@@ -1,4 +1,4 @@
-//! The uses and errors of an actor's component that a user of Theater expects.
+//! Tests the actor usage patterns and errors that users of the Theater runtime expect.
 
 use crate::guests::actor::Guest;
 use althing_harness::{Running, User};
@@ -6,14 +6,14 @@ use althing_protocol::Hash;
 use serde_json::json;
 use std::fs;
 
-/// Puts a component and its manifest, with `more` in it, into the user's home.
+/// Writes a component and its manifest to the user's home, appending `more` to the manifest.
 fn file(user: &User, name: &str, component: &[u8], more: &str) -> String {
     fs::write(user.path(&format!("{name}.wasm")), component).unwrap();
     user.write(&format!("{name}.toml"), &format!("name = \"{name}\"\nversion = \"0.1.0\"\n{more}"));
     user.path(&format!("{name}.wasm")).display().to_string()
 }
 
-/// A node with an account that begins with 100.
+/// Starts a node with one account actor with a balance of 100.
 fn account(user: &User) -> Running {
     let node = user.up();
     user.says(&["deploy", &file(user, "bank", &crate::account::account(), "")]);
@@ -23,7 +23,7 @@ fn account(user: &User) -> Running {
 
 /// `let (component, hash) = WasmComponent::new("path/to/wasm")?;`
 #[test]
-fn usage_a_component_is_known_by_its_hash() {
+fn usage_component_is_identified_by_its_hash() {
     let user = User::new();
     let _node = user.up();
     let component = crate::account::account();
@@ -38,7 +38,7 @@ fn usage_a_component_is_known_by_its_hash() {
 
 /// `let new_state = component.handle(message, current_state)?;`
 #[test]
-fn usage_a_message_makes_a_new_state() {
+fn usage_handling_a_message_returns_the_new_state() {
     let user = User::new();
     let _node = account(&user);
     assert_eq!(user.says(&["actor", "state", "alice"]), "100");
@@ -48,7 +48,7 @@ fn usage_a_message_makes_a_new_state() {
 
 /// `if !component.message_contract(&message, &state)? { anyhow::bail!("Invalid message"); }`
 #[test]
-fn usage_a_message_that_the_contract_refuses_changes_nothing() {
+fn usage_rejected_message_leaves_the_state_unchanged() {
     let user = User::new();
     let _node = account(&user);
     refused(

@@ -4,7 +4,7 @@ use althing_harness::{Running, User};
 use serde_json::{Value, json};
 use std::fs;
 
-/// Puts version `version` of the program `bank` into the user's home.
+/// Writes the given version of the `bank` package to the user's home.
 fn build(user: &User, version: &str, component: &[u8]) -> String {
     fs::write(user.path("bank.wasm"), component).unwrap();
     let manifest = format!("name = \"bank\"\nversion = \"{version}\"\n");
@@ -12,7 +12,7 @@ fn build(user: &User, version: &str, component: &[u8]) -> String {
     user.path("bank.wasm").display().to_string()
 }
 
-/// A node with two accounts, each of which begins with 100.
+/// Starts a node with two account actors, each with a balance of 100.
 fn bank(user: &User) -> Running {
     let node = user.up();
     let deployed = user.json(&["deploy", &build(user, "0.1.0", &crate::account::account())]);
@@ -29,7 +29,7 @@ fn state(user: &User, actor: &str) -> String {
 }
 
 #[test]
-fn from_spawn_to_remove() {
+fn actor_lifecycle_from_spawn_to_remove() {
     let user = User::new();
     let _node = bank(&user);
     assert_eq!(user.says(&["actor", "request", "bank/alice", "\"+5\""]), "105");
@@ -39,7 +39,7 @@ fn from_spawn_to_remove() {
     assert_eq!(replied["sends"][0]["message"], "+7");
     assert_eq!(state(&user, "bank/bob"), "107", "delivered in the same entry");
 
-    // A message that a contract refuses changes nothing.
+    // Rejected messages leave the state unchanged.
     for (message, code, words) in [
         ("\"?\"", 7, "message contract refused the message: what is that?"),
         ("\"-900 bank/bob\"", 7, "not enough"),
@@ -53,7 +53,7 @@ fn from_spawn_to_remove() {
     }
     assert_eq!(state(&user, "bank/alice"), "98");
 
-    // An asynchronous message leaves a step and a dead letter.
+    // A rejected asynchronous message records a step and a dead letter.
     user.says(&["actor", "send", "bank/alice", "\"#\""]);
     let letters = user.json(&["actor", "letters", "bank/alice"]);
     let letter = &letters["letters"][0];
@@ -161,7 +161,7 @@ fn actor_logs_are_shown_by_actor_and_by_program() {
 }
 
 #[test]
-fn messages_are_json_and_nothing_else() {
+fn non_json_messages_are_rejected() {
     let user = User::new();
     let _node = bank(&user);
     for (message, words) in [
@@ -220,7 +220,7 @@ fn timers_and_subscriptions_are_set_listed_and_ended() {
 }
 
 #[test]
-fn an_upgrade_is_waited_for_and_one_that_fails_says_why() {
+fn upgrade_waits_for_migration_and_reports_failures() {
     let user = User::new();
     let _node = bank(&user);
     user.says(&["actor", "request", "bank/bob", "\"+5\""]);
@@ -300,7 +300,7 @@ fn a_program_with_actors_is_not_removed() {
 }
 
 #[test]
-fn grants_reach_actors_by_whole_segments() {
+fn grants_match_actor_ids_by_whole_segments() {
     let user = User::new();
     let _node = bank(&user);
     for actor in ["bankrupt", "bank/alice/savings"] {

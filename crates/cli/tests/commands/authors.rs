@@ -1,4 +1,5 @@
-//! In each language: a contract from `althing new` through its upgrades, and an actor up to its scenario.
+//! Tests the authoring workflow in each language: contracts from `althing new` to upgrades, and actors up to their
+//! scenarios.
 
 use althing_harness::{User, share_rust_builds};
 use serde_json::json;
@@ -7,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A project of the template for contracts in `language`.
+/// Creates a contract project in `language` from the template.
 fn project(user: &User, language: &str) -> PathBuf {
     make(user, &["new", "contract", "my-book", "--lang", language])
 }
@@ -32,7 +33,7 @@ fn check(user: &User, language: &str, source: &str) -> PathBuf {
     let at = dir.to_str().unwrap();
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
-    // The second scenario asks for the largest page.
+    // The second scenario requests a maximum-size page.
     let scenarios = tested["scenarios"].as_array().unwrap();
     assert!(scenarios.len() == 2 && scenarios.iter().all(|it| it["passed"] == true), "{tested}");
 
@@ -86,7 +87,7 @@ fn javascript() {
     check(&User::new(), "js", "app.js");
 }
 
-/// The sample guests, which include Rust actors, cover building the component.
+/// Skips building the component, which the Rust sample actors already cover.
 #[test]
 fn actor_in_rust() {
     let user = User::new();
@@ -95,7 +96,7 @@ fn actor_in_rust() {
     assert_eq!(tested["unit"]["passed"], true, "{tested}");
 }
 
-/// The shipped tasks cover building the component.
+/// Skips building the component, which the shipped tasks already cover.
 #[test]
 fn task_in_rust() {
     let user = User::new();
@@ -125,7 +126,7 @@ fn transform_in_rust() {
     assert!(ran.err.contains("imports `get` of `althing:contract/db@0.1.0`"), "{ran:?}");
 }
 
-/// The behaviour tables cover building the components.
+/// Skips building the components, which the SDK behaviour tests already cover.
 #[test]
 fn tasks_in_python_and_javascript() {
     for language in ["python", "js"] {

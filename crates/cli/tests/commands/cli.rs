@@ -1,4 +1,4 @@
-//! The command line, against a dedicated node.
+//! CLI tests, each against its own node.
 
 use althing_harness::{User, until};
 use serde_json::{Value, json};
@@ -53,7 +53,7 @@ fn keys_are_written_read_listed_and_deleted() {
 }
 
 #[test]
-fn a_tree_is_ingested_found_by_tag_and_the_same_after_a_restart() {
+fn ingested_tree_is_searchable_by_tag_and_survives_a_restart() {
     let user = User::new();
     let node = user.up();
     user.deploy("counter");
@@ -88,7 +88,7 @@ fn a_tree_is_ingested_found_by_tag_and_the_same_after_a_restart() {
     user.write("tree/third.jpg", "d");
     fs::remove_dir_all(user.path("tree/photo.jpg.d")).unwrap();
     let changed = user.json(&["ingest", tree]);
-    // The tree's own time changed too.
+    // The root directory's mtime changed too.
     assert_eq!(counts(&changed), [306, 1, 2, 2, 303, 0]);
     assert_eq!(tagged(&user), ["photo-2/new.PNG", "photo.jpg", "third.jpg"]);
     let record = user.says(&["kv", "get", &format!("/files{tree}/photo.jpg")]);
@@ -122,7 +122,7 @@ fn a_tree_is_ingested_found_by_tag_and_the_same_after_a_restart() {
     node.interrupt();
 }
 
-/// The files with the tag `image`, relative to the tree.
+/// Lists the files tagged `image`, relative to the ingested directory.
 fn tagged(user: &User) -> Vec<String> {
     let page = user.json(&["query", "tagger", "by_tag", r#"{"tag": "image"}"#]);
     let items = page["output"]["items"].as_array().unwrap().iter();
@@ -250,7 +250,7 @@ fn ingest_with_the_users_key_uses_a_stream() {
 }
 
 #[test]
-fn a_caller_with_a_token_of_its_own_may_do_what_it_is_granted() {
+fn token_is_limited_to_its_grants() {
     let user = User::new();
     let _node = user.up();
     let file = user.path("phone.token");
@@ -268,7 +268,7 @@ fn a_caller_with_a_token_of_its_own_may_do_what_it_is_granted() {
 }
 
 #[test]
-fn no_grant_brings_a_token_back_by_accident() {
+fn new_grant_does_not_accidentally_revive_an_expired_token() {
     let user = User::new();
     let _node = user.up();
     let file = user.path("camera.token");
@@ -296,7 +296,7 @@ fn no_grant_brings_a_token_back_by_accident() {
 }
 
 #[test]
-fn the_exit_code_says_what_kind_of_error_it_was() {
+fn exit_code_reflects_the_error_kind() {
     let user = User::new();
     assert_eq!(user.fails(&["status"]).0, 9, "no node");
     assert_eq!(user.fails(&["kv", "put", "/a"]).0, 2, "an argument is missing");
@@ -379,7 +379,7 @@ fn a_closed_pipe_ends_a_command_quietly() {
 }
 
 #[test]
-fn there_are_completions_for_shells() {
+fn generates_shell_completions() {
     let user = User::new();
     for shell in ["bash", "zsh", "fish"] {
         let script = user.says(&["completions", shell]);
@@ -387,7 +387,7 @@ fn there_are_completions_for_shells() {
     }
 }
 
-/// Its author knew docs/formats.md, and nothing of our code.
+/// The client was written from docs/formats.md alone, without access to our code.
 #[test]
 fn an_independent_client_follows_the_formats() {
     let user = User::new();
@@ -402,7 +402,7 @@ fn an_independent_client_follows_the_formats() {
 }
 
 #[test]
-fn up_says_that_it_made_a_new_realm() {
+fn up_warns_when_it_creates_a_new_realm() {
     let user = User::new();
     let first_diagnostic = || {
         let mut node = user.command(&["up", "--listen", "127.0.0.1:0"]).spawn().unwrap();

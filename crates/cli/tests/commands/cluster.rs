@@ -1,4 +1,4 @@
-//! Several machines as one realm: real processes, each with a home of its own.
+//! Multi-node tests using real processes, each with its own home directory.
 
 use althing_harness::{Ran, Running, User, until};
 use althing_protocol::JoinToken;
@@ -10,7 +10,7 @@ use std::{
 
 const PEERS: [&str; 2] = ["--peers", "127.0.0.1:0"];
 
-/// A machine that founds a realm others can join.
+/// Starts the first node of a realm, listening for peers.
 fn found() -> (User, Running) {
     let machine = User::new();
     let (node, said) = machine.up_with(&PEERS);
@@ -22,15 +22,15 @@ fn invite(machine: &User, args: &[&str]) -> String {
     machine.json(&[&["invite"], args].concat())["token"].as_str().unwrap().to_owned()
 }
 
-/// Arguments to join on free ports.
+/// Builds `join` arguments that use free ports.
 fn joining<'a>(token: &'a str, args: &[&'a str]) -> Vec<&'a str> {
     [&["join", token, "--listen", "127.0.0.1:0"], &PEERS[..], args].concat()
 }
 
-/// A machine that joined, and may do everything.
+/// Joins a new machine and grants it full permissions.
 fn join(first: &User, member: u64) -> (User, Running) {
     let machine = User::new();
-    // The whole output, as a shell redirect would save it.
+    // Save the entire output, as a shell redirect would.
     machine.write("token", &first.says(&["invite"]));
     let file = format!("@{}", machine.path("token").display());
     let mut node = machine.start(&joining(&file, &[]));
@@ -49,7 +49,7 @@ fn join(first: &User, member: u64) -> (User, Running) {
     (machine, node)
 }
 
-/// The current state of each member, by id.
+/// Returns each member's id and live state.
 fn now(machine: &User) -> Vec<(u64, String)> {
     let listed = machine.json(&["members"]);
     let members = listed["members"].as_array().unwrap().iter();
@@ -90,7 +90,7 @@ fn a_token_is_accepted_and_revoked_on_every_node() {
         let (code, _, message) = phone.fails(&[&at[..], &["kv", "put", "/lamp", "1"]].concat());
         assert_eq!((code, message.contains("lacks a grant")), (4, true), "{message}");
     }
-    // Its name and expiry are replicated too.
+    // The token's name and expiry are replicated too.
     let tokens = two.json(&["token", "list"])["tokens"].to_string();
     assert!(tokens.contains("phone"), "{tokens}");
     two.says(&["token", "revoke", "phone"]);
@@ -105,7 +105,7 @@ fn a_token_is_accepted_and_revoked_on_every_node() {
 }
 
 #[test]
-fn three_machines_are_one_realm() {
+fn three_node_cluster_survives_failure_restart_and_departures() {
     let (one, node_one) = found();
     let (two, _node_two) = join(&one, 2);
     let (three, node_three) = join(&one, 3);
@@ -121,7 +121,7 @@ fn three_machines_are_one_realm() {
     let labels = &three.json(&["members"])["members"][0]["labels"];
     assert_eq!(labels["arch"], std::env::consts::ARCH);
 
-    // One dies; the others go on, and say so.
+    // Kill one node. The others keep working and report the failure.
     drop(node_one);
     two.says(&["kv", "put", "/without", "one"]);
     assert_eq!(get(&three, "/without"), "one");
@@ -145,7 +145,7 @@ fn three_machines_are_one_realm() {
     let (code, _, message) = two.fails(&["demote", "3"]);
     assert_eq!((code, message.contains("are not responding: 1")), (5, true), "{message}");
 
-    // It comes back where it was, at another port.
+    // The killed node restarts on a different port and catches up.
     let (node_one, _) = one.up_with(&PEERS);
     assert_eq!(get(&one, "/without"), "one");
     until_they_vote(&one, 3);
@@ -157,7 +157,7 @@ fn three_machines_are_one_realm() {
     assert_eq!(one.json(&["status"])["leads"], true);
     assert_eq!(two.json(&["status"])["leader"], 1);
 
-    // One leaves for good.
+    // One member leaves permanently.
     assert_eq!(three.json(&["leave", "--dry-run"])["voters_left"], 2);
     assert_eq!(three.fails(&["leave"]).0, 2, "nobody was asked");
     assert_eq!(three.json(&["leave", "--yes"])["member"], 3);
@@ -190,7 +190,7 @@ fn is_ready(said: &Value) -> bool {
 }
 
 #[test]
-fn without_a_majority_a_node_says_what_it_waits_for() {
+fn node_reports_missing_quorum() {
     let one = User::new();
     let (_node_one, said) = one.up_with(&PEERS);
     let (two, node_two) = join(&one, 2);
@@ -218,7 +218,7 @@ fn refused(machine: &User, token: &str) -> (i32, String) {
 }
 
 #[test]
-fn an_invalid_token_admits_nobody() {
+fn invalid_join_tokens_are_rejected() {
     let (one, _node) = found();
     let stranger = User::new();
     let is_refused = |token: &str, code: i32, words: &str| {
@@ -234,7 +234,7 @@ fn an_invalid_token_admits_nobody() {
         assert_eq!((ran.code, &said["member"]), (0, &json!(2)), "{ran:?}");
     }
     is_refused(&token, 5, "member 2 joined with it");
-    // Its key is known, and can never join again.
+    // A removed member's key can never rejoin.
     one.says(&["remove", "2", "--yes"]);
     let ran = learner.run(&joining(&invite(&one, &[]), &["--exit"]));
     assert_eq!((ran.code, ran.err.contains("was member 2 until")), (4, true), "{ran:?}");
@@ -270,7 +270,7 @@ fn an_invalid_token_admits_nobody() {
 }
 
 #[test]
-fn the_founders_key_gives_grants_at_a_machine_that_has_none() {
+fn founder_key_can_grant_from_a_machine_without_grants() {
     let ((first, _first), second) = (found(), User::new());
     let mut node = second.start(&joining(&invite(&first, &[]), &[]));
     let local = format!("key:{}", node.line()["local"].as_str().unwrap());

@@ -1,16 +1,16 @@
-//! Compiling: its priority, and the guests that processes share through `ALTHING_CACHE`.
+//! Tests the compiler's process priority and the shared `ALTHING_CACHE`.
 
 use althing_harness::{User, until};
 use rustix::process::{Pid, getpriority_process};
 use std::{fs, os::unix::fs::DirEntryExt as _, path::Path};
 
 #[test]
-fn a_second_node_takes_the_compiled_guest_of_the_first_and_keeps_its_own_copy() {
+fn second_node_copies_the_compiled_guest_from_the_shared_cache() {
     let shared = tempfile::tempdir().unwrap();
     let images = |folder: &Path| {
         let files = fs::read_dir(folder).unwrap().map(|file| file.unwrap());
         let images = files.filter(|file| file.path().extension().is_some_and(|it| it == "image"));
-        // A second compilation would replace the file.
+        // Compare inodes, since recompiling would replace the file.
         Vec::from_iter(images.map(|file| file.ino()))
     };
     let deploy = || {
@@ -28,7 +28,7 @@ fn a_second_node_takes_the_compiled_guest_of_the_first_and_keeps_its_own_copy() 
 }
 
 #[test]
-fn the_compiler_has_a_low_priority_unless_a_setting_gives_it_another() {
+fn compiler_priority_is_low_by_default_and_configurable() {
     let mut user = User::new();
     user.yields = true;
     for (flags, niceness) in [(&[][..], 10), (&["--set", "node.background_niceness=12"], 12)] {

@@ -1,4 +1,4 @@
-//! `althing config`, with a node that runs and with one that does not.
+//! Tests `althing config` with running and stopped nodes.
 
 use althing_harness::User;
 use std::{
@@ -7,7 +7,7 @@ use std::{
 };
 
 #[test]
-fn a_stopped_node_gets_only_values_that_it_starts_with() {
+fn values_are_validated_while_the_node_is_stopped() {
     let user = User::new();
     user.json(&["init"]);
     let file = || fs::read_to_string(user.path("data/config/host.toml")).unwrap();
@@ -36,7 +36,7 @@ fn a_stopped_node_gets_only_values_that_it_starts_with() {
 }
 
 #[test]
-fn a_named_file_keeps_its_link_and_its_mode() {
+fn editing_the_config_file_preserves_symlink_and_mode() {
     let user = User::new();
     user.write("real.toml", "# Mine.\n");
     let real = user.path("real.toml");
@@ -50,7 +50,7 @@ fn a_named_file_keeps_its_link_and_its_mode() {
 }
 
 #[test]
-fn a_running_node_names_the_flag_that_overrides_a_value() {
+fn running_node_reports_when_a_flag_overrides_a_setting() {
     let user = User::new();
     user.json(&["init"]);
     let _node = user.up_with(&["--set", "limits.burst=600"]);

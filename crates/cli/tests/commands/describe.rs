@@ -61,7 +61,7 @@ fn invalid_arguments_are_not_sent() {
 }
 
 #[test]
-fn a_contract_without_a_description_decides_itself() {
+fn arguments_are_not_validated_without_a_description() {
     let user = User::new();
     let _node = user.up();
     // Renaming the section hides the description.

@@ -1,10 +1,10 @@
-//! `althing dev`, with each way of installing a program.
+//! Tests `althing dev` with each kind of program.
 
 use althing_harness::{House, Running, User, share_rust_builds};
 use althing_testing::checkout;
 use std::{fs, os::unix::fs::symlink, path::PathBuf};
 
-/// A project, and `althing dev` at work on it.
+/// A project with `althing dev` running on it.
 struct Session {
     dir: PathBuf,
     dev: Running,
@@ -22,7 +22,7 @@ impl Session {
         session
     }
 
-    /// Saves `file` as an editor does, in one step.
+    /// Edits `file` and saves it atomically, like an editor.
     fn save(&self, file: &str, edit: impl FnOnce(&str) -> String) {
         let path = self.dir.join(file);
         let draft = self.dir.join(".draft");
@@ -33,7 +33,7 @@ impl Session {
         fs::rename(draft, path).unwrap();
     }
 
-    /// Reads lines until one has `text`. A failure that is not expected ends the test.
+    /// Reads output until a line contains `text`. Panics on an unexpected failure.
     #[track_caller]
     fn prints(&mut self, text: &str) {
         loop {
@@ -47,7 +47,7 @@ impl Session {
 }
 
 #[test]
-fn a_contract_is_upgraded_at_each_save_and_outlives_a_broken_build() {
+fn contract_is_upgraded_on_save_and_survives_a_broken_build() {
     let house = House::new();
     let mut session = Session::begin(&house, "contract", "js", &[]);
     let sign = r#"call mine sign {"text":"hello"}"#;
@@ -99,7 +99,7 @@ fn a_plugin_shows_its_denials_and_its_log() {
 }
 
 #[test]
-fn a_policy_gets_each_version_of_a_transform_in_rust() {
+fn policy_is_updated_on_each_save_of_a_transform_in_rust() {
     let house = House::new();
     house.put("/drafts/a.txt", "tea\n");
     let mut session = Session::begin(&house, "transform", "rust", &["--prefix", "/drafts"]);

@@ -1,4 +1,4 @@
-//! kill -9 at random moments under load: every acknowledged instruction is there, once.
+//! Kills a node at random times under load, and checks that every acknowledged instruction is applied exactly once.
 
 use althing_client::{Client, Endpoint, Keystore};
 use althing_operations::Freshness;
@@ -43,7 +43,7 @@ fn start(home: &Path) -> Node {
     command.args(["up", "--json", "--listen", "127.0.0.1:0"]);
     command.args(["--set", "data.disk_low_water_bytes=0"]);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-    // The first line of output comes once it listens.
+    // The node prints its first line once it is listening.
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
     assert!(!line.is_empty(), "the node did not start");
@@ -69,7 +69,7 @@ async fn write(client: Client, writer: usize, progress: Arc<Progress>) {
     loop {
         let number = progress.attempted.fetch_add(1, Ordering::SeqCst);
         let put = sys::put(format!("/w/{writer}/{number:08}"), format!("{number}"));
-        // Longer than the node lives, so a request that times out will never be answered.
+        // The timeout exceeds the node's lifetime, so a timed-out request can never complete.
         let answer = tokio::time::timeout(Duration::from_secs(5), client.submit(vec![put])).await;
         let Ok(Ok(outcomes)) = answer else { return };
         let Some(v1::outcome::Result::Output(output)) = &outcomes[0].result else {
@@ -81,7 +81,7 @@ async fn write(client: Client, writer: usize, progress: Arc<Progress>) {
     }
 }
 
-/// All keys of `writer` in order, each with its revisions.
+/// Lists the keys written by `writer` in order, with their revisions.
 async fn keys(client: &Client, writer: usize) -> Vec<(u64, u64, u64)> {
     let prefix = format!("/w/{writer}/");
     let mut found = Vec::new();
@@ -118,7 +118,7 @@ async fn acknowledged_writes_exist_exactly_once_after_fifty_kills() {
             let client = connect(home.path()).await;
             writers.spawn(write(client, writer, Arc::clone(progress)));
         }
-        // Spread over start-up, a quiet log and a busy one; the same in every run.
+        // Vary the delay deterministically, so that kills hit startup, an idle log and a busy one.
         let pause = Duration::from_millis(round * 37 % 200);
         tokio::time::sleep(pause).await;
         drop(node);

@@ -1,4 +1,4 @@
-//! The command line against real nodes, a file for each area.
+//! CLI tests against real nodes, one module per area.
 #![allow(clippy::expect_used, clippy::unwrap_used, dead_code, missing_docs)]
 
 #[path = "../../../core/machine/tests/common/account.rs"]

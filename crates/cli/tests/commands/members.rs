@@ -1,4 +1,4 @@
-//! Inviting machines and managing members, as a user does it.
+//! Tests invitations and member management through the CLI.
 
 use althing_harness::User;
 use althing_protocol::{JoinToken, SecretKey};
@@ -6,7 +6,7 @@ use data_encoding::BASE64;
 use prost::Message as _;
 use serde_json::{Value, json};
 
-/// Asks to join as a machine with the key `n` and this token.
+/// Submits a join request with `token`, using a key derived from the seed `n`.
 fn join(user: &User, token: &str, n: u8) -> Value {
     let token: JoinToken = token.parse().unwrap();
     let join = token.join(&SecretKey::from_seed(&[n; 32]).public(), "pi.lan:4100", Vec::new());
@@ -23,10 +23,10 @@ fn ids(listed: &Value) -> Vec<u64> {
 }
 
 #[test]
-fn from_the_invitation_to_the_end_of_a_membership() {
+fn membership_lifecycle_from_invite_to_removal() {
     let user = User::new();
     let node = user.up();
-    // Only `local` may make the node listen.
+    // Only `local` may enable the peer listener.
     let token = user.path("inviter.token").display().to_string();
     user.says(&["token", "new", "inviter", "--grant", "*/*", "--out", &token]);
     let (code, kind, message) = user.fails(&["--token-file", &token, "invite"]);
@@ -111,7 +111,7 @@ fn names_work_wherever_keys_do() {
 }
 
 #[test]
-fn the_address_of_the_page_is_all_that_is_printed() {
+fn page_prints_only_the_url() {
     let user = User::new();
     assert_eq!(user.fails(&["page"]).1, "unavailable");
     let (_node, said) = user.up_with(&[]);

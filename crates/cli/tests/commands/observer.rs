@@ -4,11 +4,11 @@ use althing_harness::{Running, User, until};
 use serde_json::Value;
 use std::fs;
 
-/// A node that other machines could reach, if there were any.
+/// Flags that make a node accept remote connections.
 const REACHED: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 
-/// A process that should end by itself. If a test fails before, the process is killed.
+/// A child process that is expected to exit on its own. Killed on drop in case the test fails first.
 struct Ending(std::process::Child);
 
 impl Drop for Ending {
@@ -29,7 +29,7 @@ fn founder(settings: &[&str]) -> (User, Running) {
     (machine, node)
 }
 
-/// What a person copies to the hub.
+/// Creates an observer invitation and returns the printed output.
 fn invite(member: &User) -> String {
     member.says(&["invite", "--role", "observer"])
 }
@@ -110,13 +110,13 @@ fn an_observer_starts_from_the_state_if_the_log_was_truncated() {
     });
     let (hub, node) = hub(&invite(&one));
     assert_eq!(get(&hub, "/large"), large);
-    // It has fetched the program, too.
+    // The observer has also fetched the program.
     let value = |machine: &User| machine.says(&["query", "counter", "value"]);
     assert_eq!(value(&hub), value(&one));
     one.says(&["call", "counter", "increment", "{\"by\": 1}"]);
     assert_eq!(value(&hub), value(&one));
 
-    // It goes on where it stopped, without the token.
+    // After a restart, the observer resumes without being given the token again.
     node.interrupt();
     one.says(&["kv", "put", "/later", "1"]);
     let _node = start(&hub, &["up", "--listen", "127.0.0.1:0"]);
@@ -193,7 +193,7 @@ fn an_observer_stops_when_the_log_forks() {
     for n in 0..20 {
         one.says(&["kv", "put", "/b", &n.to_string()]);
     }
-    // The process ends within a second after it has found out, so it may be too late to ask for its status.
+    // The observer exits within a second of detecting the fork, so its status cannot be queried reliably.
     assert_eq!(until("it ends", || hub_node.0.try_wait().unwrap()).code(), Some(9));
     let said = fs::read_to_string(hub.path("said")).unwrap();
     assert!(said.contains("realm: stopped: what this node read"), "{said}");

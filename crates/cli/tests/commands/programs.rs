@@ -4,8 +4,7 @@ use althing_harness::{User, package};
 use serde_json::{Value, json};
 use std::fs;
 
-/// Version `n` of the counter, in the user's home. The same code with a custom section is another
-/// image.
+/// Writes version `n` of the counter to the user's home. A custom section gives each version a distinct hash.
 fn build(user: &User, n: u8) -> String {
     let (component, _) = package("counter");
     let mut bytes = fs::read(component).unwrap();
@@ -24,7 +23,7 @@ fn versions(user: &User) -> Vec<String> {
 }
 
 #[test]
-fn from_deploy_to_remove() {
+fn program_lifecycle_from_deploy_to_remove() {
     let user = User::new();
     let node = user.up();
     let file = build(&user, 1);
@@ -107,7 +106,7 @@ fn images_need_a_publishers_signature() {
     assert_eq!(user.json(&["upgrade", &file])["state"], "activated");
     assert_eq!(user.json(&["programs", "counter"])["active"]["publisher"], release);
 
-    // First the signature of 0.2.0 is beside version 0.3.0. Then it is truncated.
+    // Try version 0.3.0 with the signature for 0.2.0, then with a truncated one.
     build(&user, 3);
     let (code, _, message) = user.fails(&["upgrade", &file]);
     assert_eq!((code, message.contains("is for image")), (2, true), "{message}");
@@ -128,7 +127,7 @@ fn images_need_a_publishers_signature() {
 }
 
 #[test]
-fn a_program_has_an_owner() {
+fn program_ownership_restricts_management() {
     let user = User::new();
     let _node = user.up();
     let methods = "sys/stage|activate|rollback|disable|enable|programs|program_rules";

@@ -1,4 +1,4 @@
-//! `althing readings`, with readings that a program wrote by hand.
+//! Tests `althing readings` with readings written directly to the store.
 
 use althing_harness::User;
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ fn put(user: &User, series: &str, reading: &Value) {
     user.says(&["kv", "put", &format!("/readings/{series}"), &reading.to_string()]);
 }
 
-/// A number as the history stores it.
+/// Encodes a number as a varint, as in the history format.
 fn varint(mut number: u64) -> Vec<u8> {
     let mut bytes = Vec::new();
     while number >= 0x80 {
@@ -30,10 +30,10 @@ fn varint(mut number: u64) -> Vec<u8> {
     bytes
 }
 
-/// What a node writes for a cycle with one value of [`SERIES`], in hundredths.
+/// Encodes a cycle with a single value of [`SERIES`], given in hundredths, as a node would store it.
 fn cycle(unit: &str, time_us: u64, hundredths: u64) -> Vec<u8> {
     let long = |bytes: &[u8]| [varint(bytes.len() as u64), bytes.to_vec()].concat();
-    // Not simulated, one value; then its time, two decimals, and the value with its sign in the last bit.
+    // Fields: not simulated, one value, timestamp, two decimal places, zigzag-encoded value.
     let value = [vec![0, 1], varint(time_us), vec![2], varint(hundredths * 2)].concat();
     let run = [long(unit.as_bytes()), varint(5_000_000), value].concat();
     [vec![1], long(b"bme680/temperature"), long(&run)].concat()
@@ -86,7 +86,7 @@ fn readings_are_listed_watched_exported_and_kept() {
     assert_eq!(lines[0], "\u{feff}time (UTC),series,mean,min,max,unit");
     assert_eq!(lines.len(), 3, "{csv}");
     assert!(lines[1].ends_with(",kitchen/bme680/temperature,21.01,21.01,21.01,'=1+1"), "{csv}");
-    // The two values are merged, unless an hour began between them.
+    // The two values are merged unless they straddle an hour boundary.
     let exported =
         user.says(&["readings", "export", SERIES, "--from", "1h", "--every", "1h", "--json"]);
     let last: Value = serde_json::from_str(exported.lines().last().unwrap()).unwrap();
@@ -100,7 +100,7 @@ fn readings_are_listed_watched_exported_and_kept() {
     assert_eq!(user.fails(&["readings", "keep", "--raw", "0"]).1, "invalid");
 }
 
-/// The series of the next event `readings` of a page's stream.
+/// Returns the series in the next `readings` event on the page's event stream.
 fn told(stream: &mut impl Iterator<Item = String>) -> Vec<String> {
     stream.find(|line| line == "event: readings").expect("no readings are told");
     let data = stream.find_map(|line| Some(line.strip_prefix("data: ")?.to_owned())).unwrap();

@@ -1,4 +1,4 @@
-//! From the sample folder to totals: a real node, the shipped extension, and OCR.
+//! End-to-end receipt tests with a real node, the shipped extension and OCR.
 
 use althing_harness::{User, until};
 use serde_json::Value;
@@ -22,7 +22,7 @@ fn list(user: &User, filter: &[&str]) -> Vec<Value> {
 }
 
 #[test]
-fn the_sample_folder_becomes_totals() {
+fn sample_receipts_are_read_and_totalled() {
     let user = User::new();
     let _node = user.up();
     assert!(user.fails(&["receipts", "totals"]).2.contains("extension install receipts"));
@@ -116,7 +116,7 @@ fn difficult_documents_are_read_correctly_or_flagged() {
     assert_eq!(read("kuna.pdf"), "Konoba Galeb d.o.o., 36.00, HRK");
     assert_eq!(read("rmb.eml"), "Willow Tea House, 46.00, CNY");
 
-    // Without the model, only the scanner's hidden text is there.
+    // Without the OCR model, only the scanner's embedded text layer is available.
     let guess = read("scan-bad-layer.pdf");
     assert!(guess.contains("33.50") && guess.ends_with("file"), "{guess}");
     user.says(&["models", "install", "ocr", "--from", MODEL]);

@@ -1,4 +1,5 @@
-//! Compatibility with releases: their data opens intact, and their operations keep their inputs and outputs.
+//! Backward compatibility tests: data from earlier releases opens intact, and their operations keep their inputs and
+//! outputs.
 //!
 //! `verify/corpus/releases/` has the data directories of released versions, with those versions' output for them.
 
@@ -29,7 +30,7 @@ fn verify(user: &User) -> u64 {
     verified["to"].as_u64().unwrap()
 }
 
-/// A worker with a token of its own runs a host command.
+/// Checks that a worker with its own token can run a host command.
 fn runs_a_job(user: &User) {
     user.write("worker.toml", "[worker.commands.greet]\nrun = ['echo', 'hello from job {job}']");
     let [token, config] = ["worker.token", "worker.toml"].map(|name| user.path(name));
@@ -58,7 +59,7 @@ fn released_data_opens_intact() {
         let now = now.get("output").filter(|_| args[0] == "query").unwrap_or(&now);
         assert_eq!(*now, then, "{name}");
     }
-    // The state has the chains that the released version computed. The log is run again from its beginning.
+    // Replaying the log from genesis must reproduce the chains computed by the released version.
     verify(&user);
 
     user.json(&["kv", "put", "/written/later", "1"]);
@@ -79,7 +80,7 @@ fn released_data_opens_intact() {
 }
 
 #[test]
-fn packages_for_a_later_semantics_do_not_keep_a_released_realm_from_starting() {
+fn old_realm_starts_despite_packages_that_need_newer_semantics() {
     let user = User::new();
     unpack("data.tar.gz", &user);
     let packages = user.path("packages");
@@ -96,7 +97,7 @@ fn packages_for_a_later_semantics_do_not_keep_a_released_realm_from_starting() {
 }
 
 #[test]
-fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_prints() {
+fn old_realm_supports_capsules_and_extensions_after_the_suggested_grants() {
     let user = User::new();
     unpack("data.tar.gz", &user);
     let mut node = user.start_for_people(&["up", "--listen", "127.0.0.1:0"]);
@@ -115,9 +116,9 @@ fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_print
     althing_harness::until("the extension writes", || (user.run(&report).code == 0).then_some(()));
 }
 
-/// Its programs have names that a later version may want for its own.
+/// The fixture's programs use names that a later version might reserve.
 #[test]
-fn a_released_realm_switches_and_keeps_the_names_of_its_programs() {
+fn old_realm_keeps_its_program_names_after_a_semantics_switch() {
     let user = User::new();
     unpack("taken-names.tar.gz", &user);
     fs::rename(user.path("release"), user.path("data")).unwrap();

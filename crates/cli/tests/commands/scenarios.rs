@@ -1,4 +1,4 @@
-//! Scenarios of actors, played with no node.
+//! Tests actor scenarios, which run without a node.
 
 use althing_harness::{Ran, User};
 use serde_json::Value;
@@ -66,7 +66,7 @@ fn a_mismatch_is_reported_with_its_line() {
         ("{send: '+1', violation: x}", "expected an error with \"x\", got none"),
         ("{send: '?', violation: other}", "expected an error with \"other\", got"),
         ("{send: '{', violation: x}", "expected a contract violation with \"x\", got"),
-        // Text that is in every refusal, or names its source, does not count as the reason.
+        // Boilerplate in a rejection message, including its source, must not match as the reason.
         ("{send: '?', violation: contract}", "expected an error with \"contract\", got"),
         ("{send: '?', violation: actor}", "expected an error with \"actor\", got"),
         ("{send: '{', fails: actor}", "expected an error with \"actor\", got"),
@@ -88,7 +88,7 @@ fn a_mismatch_is_reported_with_its_line() {
 }
 
 #[test]
-fn an_actor_that_cannot_begin_fails_the_scenario() {
+fn scenario_fails_if_an_actor_cannot_initialise() {
     let user = user();
     let ran = play(&user, "actors:\n  a: {state: -5}\nsteps: [{to: a, state: -5}]", &[]);
     assert_eq!(ran.code, 1, "{ran:?}");
@@ -98,7 +98,7 @@ fn an_actor_that_cannot_begin_fails_the_scenario() {
 }
 
 #[test]
-fn actors_that_never_end_are_stopped() {
+fn non_terminating_actors_are_stopped() {
     let user = user();
     let forever = "actors: {a: , b: }\nsteps:\n  - {send: '>ba', to: a}\n";
     let ran = play(&user, forever, &[]);

@@ -4,7 +4,7 @@ use althing_harness::User;
 use std::fs;
 
 #[test]
-fn a_node_goes_back_to_a_snapshot() {
+fn restore_rolls_a_node_back_to_the_snapshot() {
     let user = User::new();
     let node = user.up();
     user.deploy("counter");
@@ -54,9 +54,9 @@ fn a_snapshot_of_another_realm_is_refused() {
     assert!(message.contains("belongs to realm"), "{message}");
 }
 
-/// All that is left of a machine is a file.
+/// Only the snapshot file survives from the original machine.
 #[test]
-fn a_realm_comes_back_on_another_machine() {
+fn snapshot_restores_a_realm_on_another_machine() {
     let lost = User::new();
     let node = lost.up();
     lost.deploy("counter");
@@ -98,9 +98,9 @@ fn a_realm_comes_back_on_another_machine() {
     }
 }
 
-/// The node was killed, so it replays the last calls, but a bad sector has destroyed the program.
+/// After a kill, the node must replay recent calls, but the program's image is corrupt.
 #[test]
-fn a_node_that_lost_a_program_starts_when_it_is_deployed_again() {
+fn redeploying_a_lost_program_unblocks_startup() {
     let user = User::new();
     let node = user.up();
     user.deploy("counter");
@@ -118,7 +118,7 @@ fn a_node_that_lost_a_program_starts_when_it_is_deployed_again() {
     let component = component.to_str().unwrap();
     let manifest = manifest.to_str().unwrap();
     let deploy = || user.run(&["deploy", component, "--manifest", manifest]);
-    // It takes a while until the node knows that nobody has the program.
+    // Retry, since the node takes a while to find that no peer has the program.
     let is_deployed = (0..600).any(|_| {
         std::thread::sleep(std::time::Duration::from_millis(50));
         deploy().code == 0

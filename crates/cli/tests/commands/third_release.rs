@@ -104,12 +104,12 @@ fn check_everything(user: &User) {
 }
 
 #[test]
-fn its_data_opens_whole() {
+fn release_data_opens_intact() {
     check_everything(&unpacked());
 }
 
 #[test]
-fn its_backup_restores() {
+fn release_backup_can_be_restored() {
     let user = unpacked();
     fs::remove_dir_all(user.path("data")).unwrap();
     let [backup, words] = ["backup/", "words.txt"].map(|name| user.path(name));

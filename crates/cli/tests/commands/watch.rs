@@ -1,4 +1,4 @@
-//! A watcher receives each change exactly once, whatever happens to its node.
+//! Tests that a watcher receives each change exactly once across node failures.
 
 use althing_client::{Client, KeyChange, Options, Watch};
 use althing_harness::Cluster;
@@ -10,7 +10,7 @@ use std::time::Duration;
 const WRITES: usize = 60;
 /// The number of changes received before the leader is killed.
 const TOLD_BEFORE: usize = 20;
-/// Nothing here takes this long unless it hangs.
+/// Timeout for detecting a hang.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Follows `watch` until `enough` changes have arrived or the node is gone. Appends them to `heard`, and advances

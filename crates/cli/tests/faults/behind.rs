@@ -1,4 +1,4 @@
-//! A node was offline for so long that the others have truncated the entries it lacks.
+//! Tests a node that was offline until the others truncated the entries it needs.
 
 use althing_client::{Client, Options};
 use althing_harness::Cluster;
@@ -6,7 +6,7 @@ use althing_protocol::{limits::CHECKPOINT_INTERVAL, sys};
 use althing_testing::until;
 use serde_json::Value;
 
-/// An entry for each of `count` writes.
+/// Performs `count` writes, one log entry each.
 async fn write(client: Client, count: u64) {
     let stream = client.submit_stream().await.unwrap();
     let mut answers = Vec::new();
@@ -24,7 +24,7 @@ fn number(status: &Value, name: &str) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_was_away_for_long_gets_a_snapshot() {
+async fn long_offline_node_catches_up_from_a_snapshot() {
     let mut cluster = Cluster::with(3, &["log.keep_entries=100", "data.flush_idle_ms=200"]).await;
     let away = cluster.follower().await;
     let had = number(&cluster.machines[away].status().await.unwrap(), "index");
@@ -51,7 +51,7 @@ async fn a_node_that_was_away_for_long_gets_a_snapshot() {
     .await;
     cluster.verify();
 
-    // It received the complete state, so the realm can now lose another node.
+    // The lagging node now has the complete state, so the realm can tolerate losing another.
     let leader = cluster.leader().await;
     cluster.machines[leader].kill();
     let value = cluster.machines[away].user.json(&["kv", "get", "/far/7"]);

@@ -1,4 +1,4 @@
-//! A node's log is damaged while the node is down.
+//! Tests log corruption that occurs while a node is down.
 
 use crate::load::{Load, brisk};
 use althing_harness::{Cluster, Machine};
@@ -12,7 +12,7 @@ use std::{
 
 const WRITES: u64 = 60;
 
-/// The segment that the log of a node ends in.
+/// Returns the path of the node's last WAL segment.
 fn last_segment(machine: &Machine) -> PathBuf {
     let entries = fs::read_dir(machine.data().join("realm/log/wal")).unwrap();
     entries.map(|entry| entry.unwrap().path()).max().unwrap()
@@ -26,7 +26,7 @@ async fn an_unacknowledged_tail_is_dropped() {
     let place = cluster.follower().await;
     cluster.machines[place].kill();
     load.more(WRITES).await;
-    // A record that was being written when the power failed.
+    // Simulate a torn write from a power failure.
     let mut segment =
         File::options().append(true).open(last_segment(&cluster.machines[place])).unwrap();
     segment.write_all(&[0, 0, 0, 1, 0xff, 0, 0xff, 0xff, 7]).unwrap();
@@ -37,9 +37,9 @@ async fn an_unacknowledged_tail_is_dropped() {
     load.stop().await.check(&mut cluster).await;
 }
 
-/// A disk that is full for a moment refuses an entry of the log, and then takes the state with that entry.
+/// A briefly full disk can fail a log write, yet still persist the state that includes that entry.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_log_that_restarts_after_the_state_can_be_verified() {
+async fn log_verifies_after_falling_behind_the_state() {
     let mut cluster = Cluster::of(3).await;
     let place = cluster.follower().await;
     let machine = &mut cluster.machines[place];
@@ -62,7 +62,7 @@ async fn a_log_that_restarts_after_the_state_can_be_verified() {
     cluster.verify();
 }
 
-/// Damages the log of a node, which refuses to go on with it; a machine takes its place.
+/// Corrupts a node's log, checks that it refuses to run, and replaces it with a new machine.
 async fn is_replaced(damage: impl FnOnce(&File, u64)) {
     let mut cluster = Cluster::of(3).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
@@ -85,7 +85,7 @@ async fn is_replaced(damage: impl FnOnce(&File, u64)) {
     assert_eq!((status["member"].as_u64(), status["voters"].as_u64()), (Some(4), Some(3)));
     load.more(WRITES).await;
 
-    // Its vote counts: after one more failure, the majority needs it.
+    // Kill another node, so that the quorum depends on the replacement's vote.
     let leader = cluster.leader().await;
     let victim = if leader == new { cluster.follower().await } else { leader };
     cluster.machines[victim].kill();

@@ -1,4 +1,4 @@
-//! Disks that are full, and disks that are slow.
+//! Tests full and slow disks.
 
 use crate::{
     capsules::{HttpClients as _, noise},
@@ -19,7 +19,7 @@ const WRITES: u64 = 40;
 pub(crate) const MIB: u64 = 1 << 20;
 const RESERVE_BYTES: u64 = 24 * MIB;
 
-/// A file system of its own in the home of a machine.
+/// A small dedicated file system mounted in a machine's home directory.
 pub(crate) struct SmallDisk(PathBuf);
 
 impl SmallDisk {
@@ -33,14 +33,14 @@ impl SmallDisk {
         Self(at)
     }
 
-    /// A disk for [`leave_room`](Self::leave_room), with small reserves.
+    /// Creates a disk with small reserves, for use with [`leave_room`](Self::leave_room).
     pub(crate) fn for_files(machine: &mut Machine, room_bytes: u64) -> Self {
         machine.set(&format!("data.disk_low_water_bytes={MIB}"));
         machine.set(&format!("capsules.reserve_bytes={}", RESERVE_BYTES - 2 * MIB));
         Self::of(machine, room_bytes + RESERVE_BYTES + 16 * MIB)
     }
 
-    /// Leaves no more than `bytes` for chunks.
+    /// Fills the disk until at most `bytes` are available for chunks.
     pub(crate) fn leave_room(&self, bytes: u64) {
         self.fill(RESERVE_BYTES + bytes);
     }
@@ -50,7 +50,7 @@ impl SmallDisk {
         disk.f_bavail * disk.f_frsize
     }
 
-    /// Leaves no more than `bytes` free.
+    /// Fills the disk until at most `bytes` are free.
     pub(crate) fn fill(&self, bytes: u64) {
         let mut ballast = File::options().create(true).append(true).open(self.ballast()).unwrap();
         while self.free_bytes() > bytes {
@@ -88,7 +88,7 @@ fn the_data_directory_may_be_a_folder_on_a_disk_but_not_its_root() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
+async fn leader_with_a_full_disk_steps_down_and_recovers_when_space_is_freed() {
     let machines: Vec<_> =
         (0..3).map(|_| Machine::new(&["data.disk_low_water_bytes=16777216"])).collect();
     let disk = SmallDisk::of(&machines[0], 96 * MIB);
@@ -101,7 +101,7 @@ async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
     until("another leads", async || cluster.leader().await != 0).await;
     load.more(WRITES).await;
 
-    // With no space left, it cannot acknowledge anything, and reports that. The others continue.
+    // With no space left, the node cannot acknowledge writes and reports that. The others continue.
     disk.fill(0);
     until("the realm stops there", async || match cluster.machines[0].status().await {
         Some(status) => status["stopped"].is_string(),
@@ -121,13 +121,13 @@ async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_short_of_disk_serves_and_does_not_lead() {
+async fn node_low_on_disk_serves_requests_but_does_not_lead() {
     let mut cluster = Cluster::of(3).await;
     let short = cluster.leader().await;
     cluster.machines[short].terminate();
     cluster.machines[short].set(&format!("data.disk_low_water_bytes={}", i64::MAX));
     cluster.machines[short].start().await;
-    // A node that was stopped before another could take the leadership comes back with it.
+    // The node may restart as leader if no other node took over while it was down.
     until("it knows, and another leads", async || {
         let status = cluster.machines[short].status().await;
         status.is_some_and(|status| {
@@ -144,7 +144,7 @@ async fn a_node_short_of_disk_serves_and_does_not_lead() {
     assert_eq!(kind, "conflict", "{message}");
     user.says(&["kv", "put", "/a", "through it"]);
 
-    // Of the two that are left only the other one can lead.
+    // Of the two remaining nodes, only the one with enough disk space can lead.
     let leader = cluster.leader().await;
     assert_ne!(leader, short);
     cluster.machines[leader].kill();
@@ -177,7 +177,7 @@ int fsync(int fd) { return slowly(SYS_fsync, fd); }
 "#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_slow_disk_of_three_slows_nobody_down() {
+async fn one_slow_disk_of_three_does_not_delay_writes() {
     let dir = tempfile::tempdir().unwrap();
     let library = preload::library(dir.path(), SLOW, &format!("FLUSH_MS={FLUSH_MS}"));
     let mut cluster = Cluster::of(3).await;
@@ -189,7 +189,7 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
     cluster.machines[slow].start().await;
     cluster.agree().await;
 
-    // Clients of the others, which write one after the other.
+    // Write sequentially through the nodes with fast disks.
     let mut clients = Vec::new();
     for machine in cluster.machines.iter().enumerate().filter(|(n, _)| *n != slow).map(|(_, m)| m) {
         clients.push(machine.client(&cluster.key, brisk()).await);
@@ -208,7 +208,7 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
     let had_it_been_waited_for = Duration::from_millis(WRITES / count * FLUSH_MS);
     promise("writes beside a slow disk", took, had_it_been_waited_for / 3);
 
-    // No write waits for that disk, so writes go on while it flushes nothing at all.
+    // Writes must continue even while the slow disk is completely stalled.
     std::fs::write(&stall, "").unwrap();
     load.more(WRITES).await;
     std::fs::remove_file(&stall).unwrap();
@@ -218,7 +218,7 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
 }
 
 #[tokio::test]
-async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
+async fn capsule_writes_fail_before_log_writes_and_gc_frees_space() {
     let mut node =
         Machine::new(&["data.disk_low_water_bytes=8388608", "capsules.reserve_bytes=25165824"]);
     let disk = SmallDisk::of(&node, 96 * MIB);
@@ -251,7 +251,7 @@ async fn low_disk_space_purges_the_oldest_trash_and_is_reported() {
     http.put("/fits-only-then", &noise(4, (disk.free_bytes() - 6 * MIB) as usize)).ok();
     assert!(!trash().contains("/oldest") && trash().contains("/middle"), "{}", trash());
 
-    // These two are large, and would free next to nothing.
+    // These two files are large, but compressed or deduplicated, so purging them would free almost nothing.
     http.put("/zeros", &vec![0; 40 << 20]).ok();
     http.put("/twin", &http.get("/fits-only-then").ok()).ok();
     for path in ["/zeros", "/twin"] {

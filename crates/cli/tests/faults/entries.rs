@@ -1,5 +1,5 @@
-//! Entries, metadata and sidecars on a real node, through a kill, with tokens and with the routes of capsules. The other
-//! tests of entries are in `crates/host/vdfs`.
+//! Tests entries, metadata and sidecars on a real node, covering kills, tokens and the capsule HTTP routes. See
+//! `crates/host/vdfs` for the other entry tests.
 
 use crate::capsules::{Http, HttpClients as _, alone, noise};
 use althing_operations::text::{decode_base64, encode_base64};
@@ -33,7 +33,7 @@ impl Http {
         self.call("query:kv.list.v1", json!({"prefix": prefix}))["items"].as_array().unwrap().len()
     }
 
-    /// The paths of each page, with `|` between the pages.
+    /// Fetches all pages and returns their paths, with `|` between pages.
     fn pages(&self, operation: &str, mut input: Value) -> String {
         let mut pages = Vec::new();
         loop {
@@ -88,7 +88,7 @@ async fn id_metadata_and_sidecars_move_and_are_deleted_with_their_entry() {
 }
 
 #[tokio::test]
-async fn writers_are_kept_apart_and_within_their_grants() {
+async fn writers_are_isolated_and_limited_to_their_grants() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let guest = machine.guest(&["--grant", "sys/get|put|list", "--prefix", "/open"]);
@@ -112,7 +112,7 @@ async fn writers_are_kept_apart_and_within_their_grants() {
 }
 
 #[tokio::test]
-async fn an_entry_at_all_its_limits_still_moves() {
+async fn maximum_size_entry_can_be_moved() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let large = noise(1, (2 << 20) + 3);

@@ -27,7 +27,7 @@ pub(crate) enum Ask {
 pub(crate) enum Answer {
     Found(Option<u64>),
     Done,
-    /// The register was not as a swap expected.
+    /// A compare-and-swap found a different value.
     Refused,
     Unknown,
 }
@@ -51,7 +51,7 @@ impl Recorder {
         events.len() - 1
     }
 
-    /// Call once the answer is there.
+    /// Records the response to request `number`. Call after receiving it.
     pub(crate) fn answered(&self, number: usize, answer: Answer) {
         self.events().push(Event::Answered(number, answer));
     }
@@ -60,7 +60,7 @@ impl Recorder {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The number of requests, and of those with a definite response.
+    /// Returns the total number of requests and the number with a definite response.
     pub(crate) fn counts(&self) -> (usize, usize) {
         let events = self.events();
         let asked = events.iter().filter(|event| matches!(event, Event::Asked(..))).count();
@@ -72,7 +72,7 @@ impl Recorder {
     }
 
     /// # Errors
-    /// Names the first non-linearizable register, and its first offending response.
+    /// Reports the first non-linearizable register and its first offending response.
     pub(crate) fn check(&self) -> Result<(), String> {
         let mut registers: BTreeMap<u32, Vec<Event>> = BTreeMap::new();
         let mut places = Vec::new();
@@ -97,7 +97,8 @@ impl Recorder {
     }
 }
 
-/// Every prefix of a linearizable history is linearizable, so the shortest failing prefix locates the fault.
+/// Describes the shortest failing prefix. This locates the violation, since every prefix of a linearizable history is
+/// linearizable.
 fn refuted(register: u32, history: &[Event]) -> String {
     let fails = (1..=history.len()).find(|end| !is_explained(&history[..*end]));
     let end = fails.unwrap_or(history.len());
@@ -139,7 +140,7 @@ fn is_explained(history: &[Event]) -> bool {
     actions.is_empty() || WGLChecker::<Register>::is_linearizable(History::from_actions(actions))
 }
 
-/// A register that is empty at first.
+/// Sequential specification of an initially empty register.
 struct Register;
 
 impl Specification for Register {
@@ -182,7 +183,7 @@ fn check(history: &[(char, Option<Ask>, Option<Answer>)], is_explained: bool) {
     assert_eq!(checked.is_ok(), is_explained, "{checked:?}");
 }
 
-/// Asks and is answered before anything else happens.
+/// Builds an operation that completes without overlapping any other event.
 fn at_once(client: char, ask: Ask, answer: Answer) -> (char, Option<Ask>, Option<Answer>) {
     (client, Some(ask), Some(answer))
 }
@@ -205,7 +206,7 @@ fn linearizable_histories_are_accepted() {
     use Ask::*;
     check(&[], true);
     check(&[at_once('a', Write(1), Done), at_once('b', Read, FOUND_1)], true);
-    // Both happen at once: either comes first.
+    // Concurrent writes may be ordered either way.
     let overlap = [asks('a', Write(1)), at_once('b', Write(2), Done), is_told('a', Done)];
     for found in [FOUND_1, FOUND_2] {
         check(&[&overlap[..], &[at_once('c', Read, found)]].concat(), true);
@@ -216,7 +217,7 @@ fn linearizable_histories_are_accepted() {
 }
 
 #[test]
-fn a_stale_read_is_found() {
+fn detects_stale_reads() {
     use Answer::*;
     use Ask::*;
     let written = [at_once('a', Write(1), Done), at_once('a', Write(2), Done)];
@@ -229,7 +230,7 @@ fn a_stale_read_is_found() {
 }
 
 #[test]
-fn a_lost_update_is_found() {
+fn detects_lost_updates() {
     use Answer::*;
     use Ask::*;
     let [to_1, to_2] = [1, 2].map(|to| Swap { from: None, to });
@@ -245,7 +246,7 @@ fn an_unknown_outcome_may_or_may_not_take_effect() {
     use Ask::*;
     let given_up = at_once('a', Write(1), Unknown);
     let [none, one] = [FOUND_NONE, FOUND_1].map(|found| at_once('b', Read, found));
-    // It may take effect immediately, late or never, but at most once, and permanently.
+    // An abandoned write may take effect immediately, late or never, but at most once and permanently.
     check(&[given_up, one], true);
     check(&[given_up, none, one], true);
     check(&[given_up, none, none], true);

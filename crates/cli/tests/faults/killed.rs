@@ -6,10 +6,10 @@ use crate::{
 };
 use althing_harness::Cluster;
 
-/// Writes between two faults, at most.
+/// Maximum number of writes between faults.
 const WRITES: usize = 60;
 
-/// Kills up to `most` nodes of `count` at a time, the leader every other time, now and then all.
+/// Repeatedly kills up to `most` of `count` nodes, including the leader half the time. Occasionally kills them all.
 async fn check(count: usize, most: usize, usual_rounds: usize) {
     let mut lots = Lots::draw();
     let mut cluster = Cluster::of(count).await;

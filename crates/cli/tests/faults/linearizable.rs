@@ -27,11 +27,11 @@ use tokio::{
 
 /// Each round uses fresh registers, because the checker's work grows with a register's history.
 const REGISTERS_A_ROUND: u32 = 4;
-/// How long a client pauses after a timeout. Each unanswered request multiplies the orders to check.
+/// Client backoff after a timeout, since each unanswered request multiplies the orderings to check.
 const QUIET: Duration = Duration::from_millis(300);
-/// Answers before a fault, during it, and after it, at most.
+/// Maximum number of responses to wait for before, during and after each fault.
 const ANSWERS: usize = 100;
-/// For the checker, which takes exponential time for some histories.
+/// Timeout for the checker, which takes exponential time on some histories.
 const CHECK_WAIT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug)]
@@ -49,11 +49,11 @@ use Fault::*;
 const FAULTS: [Fault; 6] =
     [LeaderDies, FollowerDies, AllDie, LeaderStandsStill, FollowerStandsStill, LeaderHandsOver];
 
-/// What all clients share.
+/// State shared by all clients.
 #[derive(Default)]
 struct Table {
     recorder: Recorder,
-    /// No value is written twice.
+    /// Counter that makes every written value unique.
     next_value: AtomicU64,
     answered: AtomicU64,
     is_over: AtomicBool,
@@ -90,7 +90,7 @@ async fn client_histories_are_linearizable() {
     cluster.verify();
 }
 
-/// Waits for more answers.
+/// Waits for `more` additional responses.
 async fn answers(table: &Table, more: usize) {
     let goal = table.answered.load(Ordering::SeqCst) + more as u64;
     until("clients are answered", async || table.answered.load(Ordering::SeqCst) >= goal).await;
@@ -138,13 +138,13 @@ async fn begin(cluster: &Cluster, table: &Arc<Table>, round: u32, lots: &mut Lot
     clients
 }
 
-/// For clients that time out quickly, and never learn the outcome.
+/// Returns client options with a short timeout and no retries, to produce unknown outcomes.
 fn hasty() -> Options {
     let retry = RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() };
     Options { answer_timeout: Duration::from_millis(250), retry, ..brisk() }
 }
 
-/// Asks about registers from `first` on until the round is over.
+/// Sends random requests to the registers starting at `first` until the round ends.
 async fn use_registers(client: Client, table: Arc<Table>, first: u32, mut lots: Lots) {
     // A swap expects the value that the client last saw.
     let mut known: BTreeMap<u32, Option<u64>> = BTreeMap::new();

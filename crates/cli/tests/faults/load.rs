@@ -1,4 +1,4 @@
-//! Clients that write numbered keys, and a ledger of their responses.
+//! Load generator: clients write numbered keys and record the responses.
 
 use althing_client::{Client, Options, RetryPolicy};
 use althing_harness::{Cluster, Ran, User};
@@ -18,10 +18,10 @@ use std::{
 };
 use tokio::task::JoinSet;
 
-/// The pause between a client's writes. It limits the log, which is verified afterwards.
+/// Delay between a client's writes, to keep the log small enough to verify afterwards.
 const THINK: Duration = Duration::from_millis(8);
 
-/// For clients of a node that may be gone for good: they give up soon, and go on with another write.
+/// Returns client options with short timeouts, so that writers move on if their node never comes back.
 pub(crate) fn brisk() -> Options {
     let retry = RetryPolicy { total: Duration::from_secs(3), ..RetryPolicy::default() };
     let connect_timeout = Duration::from_secs(1);
@@ -32,13 +32,13 @@ pub(crate) fn brisk() -> Options {
 /// The exit code of a command that fails as `unavailable`.
 const EXIT_UNAVAILABLE: i32 = 9;
 
-/// A client, by the way in which it writes.
+/// The ways in which a client can submit writes.
 pub(crate) enum Writer {
     /// The client signs with its own key.
     Signing(Client),
     /// The client has a token, and the node signs.
     Token(Client),
-    /// The user runs `althing kv put` for the node of this data directory.
+    /// Runs `althing kv put` against the node in this data directory.
     Command(User, PathBuf),
 }
 
@@ -90,7 +90,7 @@ struct Page {
     /// The entry index of each acknowledged write, by write number.
     acknowledged: BTreeMap<u64, u64>,
     errors: Vec<Error>,
-    /// The longest that one write took.
+    /// Maximum write latency.
     stall: Duration,
 }
 
@@ -102,7 +102,7 @@ impl Load {
         Self::of(clients.into_iter().map(Writer::Signing).collect(), THINK)
     }
 
-    /// Each of the `clients` pauses for `think` between two writes.
+    /// Starts the `clients`, each pausing for `think` between writes.
     pub(crate) fn of(clients: Vec<Writer>, think: Duration) -> Self {
         let shared = Arc::new(Shared::default());
         let mut writers = JoinSet::new();
@@ -168,7 +168,7 @@ async fn write(client: Writer, writer: usize, think: Duration, shared: Arc<Share
     page
 }
 
-/// The index of the entry in which a put created its key.
+/// Returns the log index at which a put created its key.
 fn written(outcome: &v1::Outcome) -> u64 {
     let Some(v1::outcome::Result::Output(output)) = &outcome.result else {
         panic!("a put failed: {outcome:?}");
@@ -192,7 +192,7 @@ impl Ledger {
         errors
     }
 
-    /// The longest that a write took.
+    /// Returns the maximum write latency across all writers.
     pub(crate) fn stall(&self) -> Duration {
         self.0.iter().map(|page| page.stall).max().unwrap()
     }
@@ -223,7 +223,7 @@ impl Ledger {
     }
 }
 
-/// Numbers that a writer wrote, with the entries that made and last changed their keys.
+/// Maps each number written by `writer` to its key's create and modify indexes.
 async fn keys(client: &Client, writer: usize) -> BTreeMap<u64, (u64, u64)> {
     let mut found = BTreeMap::new();
     for item in items(client, &format!("/w/{writer}/")).await {
@@ -235,7 +235,7 @@ async fn keys(client: &Client, writer: usize) -> BTreeMap<u64, (u64, u64)> {
     found
 }
 
-/// All keys below `prefix` that the node of `client` has itself, as `kv.list` shows them.
+/// Lists all keys under `prefix` from the node's local state, as `kv.list` items.
 pub(crate) async fn items(client: &Client, prefix: &str) -> Vec<Value> {
     let mut input = json!({"prefix": prefix, "limit": 1000});
     let mut items = Vec::new();

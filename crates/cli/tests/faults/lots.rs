@@ -12,7 +12,7 @@ impl Lots {
         Self::of(seed().unwrap_or_else(rand::random))
     }
 
-    /// Prints the seed.
+    /// Creates a generator from `seed`, and prints the seed for reproduction.
     pub(crate) fn of(seed: u64) -> Self {
         eprintln!("lots are drawn with ALTHING_FAULT_SEED={seed}");
         Self(StdRng::seed_from_u64(seed))
@@ -23,7 +23,7 @@ impl Lots {
         Self(StdRng::seed_from_u64(self.0.next_u64()))
     }
 
-    /// A random number in `0..end`.
+    /// Returns a random number in `0..end`.
     pub(crate) fn below(&mut self, end: usize) -> usize {
         self.0.random_range(0..end)
     }
@@ -38,12 +38,12 @@ impl Lots {
     }
 }
 
-/// `ALTHING_FAULT_ROUNDS`, or else `usual`.
+/// Returns `ALTHING_FAULT_ROUNDS`, defaulting to `usual`.
 pub(crate) fn rounds(usual: usize) -> usize {
     number("ALTHING_FAULT_ROUNDS").map_or(usual, |rounds| rounds as usize)
 }
 
-/// The seed that the environment names.
+/// Returns `ALTHING_FAULT_SEED`, if set.
 pub(crate) fn seed() -> Option<u64> {
     number("ALTHING_FAULT_SEED")
 }

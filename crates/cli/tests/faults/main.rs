@@ -6,7 +6,7 @@
 //!   still make runs with the same seed differ.
 //! - `ALTHING_FAULT_ROUNDS=N` sets the rounds of each loop. Use a few hundred for an overnight run.
 //!
-//! A test fails if it lacks root or a tool. `cargo xtask test --slow` leaves such tests out, and lists them.
+//! Tests fail if they need root or a tool that is unavailable. `cargo xtask test --slow` skips and lists them.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod behind;

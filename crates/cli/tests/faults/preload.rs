@@ -1,4 +1,4 @@
-//! Libraries that a node loads before those of the system.
+//! Builds `LD_PRELOAD` shims for injecting faults into a node.
 
 use std::{
     fs,
@@ -6,7 +6,7 @@ use std::{
     process::Command,
 };
 
-/// Compiles C for `LD_PRELOAD`, with one macro like `NAME=1`.
+/// Compiles C code into an `LD_PRELOAD` library, with one macro `definition` such as `NAME=1`.
 pub(crate) fn library(dir: &Path, code: &str, definition: &str) -> PathBuf {
     let source = dir.join("preload.c");
     let library = dir.join("preload.so");

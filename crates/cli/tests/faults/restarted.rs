@@ -1,4 +1,4 @@
-//! Every node is stopped and started again, one after the other, as an upgrade does it.
+//! Tests a rolling restart of all nodes, as performed during an upgrade.
 
 use crate::{load::Load, lots::rounds};
 use althing_client::Options;
@@ -8,7 +8,7 @@ use althing_testing::until;
 const WRITES: u64 = 40;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rolling_restart_is_no_error_for_any_client() {
+async fn rolling_restart_causes_no_client_errors() {
     let mut cluster = Cluster::of(3).await;
     // Ordinary clients, unaware of the restarts.
     let mut load = Load::start(cluster.clients(Options::default()).await);

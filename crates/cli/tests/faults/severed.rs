@@ -70,7 +70,7 @@ async fn one_way_links_do_not_block_other_nodes() {
                 false => network.silence(other, ill),
             }
         }
-        // The two that hear each other are a majority, and one of them leads.
+        // The two nodes that can still communicate form a majority and have a leader.
         load.more(3 * WRITES).await;
         network.mend();
         cluster.agree_on_leader().await;
@@ -82,7 +82,7 @@ async fn one_way_links_do_not_block_other_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nothing_is_decided_until_there_is_one() {
+async fn nothing_commits_until_quorum_is_restored() {
     let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     let mut load = Load::start(cluster.clients(brisk()).await);

@@ -29,7 +29,7 @@ async fn a_paused_leader_steps_down_and_serves_no_stale_read() {
         cluster.machines[new].user.says(&["kv", "put", "/state", &after]);
         load.more(WRITES).await;
         cluster.machines[old].resume();
-        // At once, while it may still think that it leads.
+        // Read immediately, while the resumed node may still consider itself the leader.
         let input = json!({"key": "/state"});
         let read = reader.call("query:kv.get.v1", input, Freshness::Linearizable).await.unwrap();
         assert_eq!(read["value"], json!(after));

@@ -1,6 +1,6 @@
-//! The switch from semantics 1 to 2 meets bad input, absent members and kill -9.
+//! Tests the switch from semantics 1 to 2 with invalid input, offline members and kill -9.
 //!
-//! All nodes run the present binary. `upgrade` has the tests that need the released binary.
+//! All nodes run the current binary. Tests that need a released binary are in `upgrade`.
 
 use crate::load::{Load, brisk};
 use althing_client::{Keystore, Options};
@@ -12,7 +12,7 @@ use std::{fs, time::Duration};
 
 const WRITES: u64 = 20;
 
-/// A machine whose realm is founded at semantics 1.
+/// Creates a machine with a new realm at semantics 1.
 fn founder(settings: &[&str]) -> Machine {
     let machine = Machine::new(settings);
     machine.user.says(&["init", "--semantics", "1"]);
@@ -63,7 +63,7 @@ async fn a_switch_only_raises_the_version_and_happens_once() {
     let way_back = fs::read(machine.snapshot_before_switch()).unwrap();
     for to in ["2", "1"] {
         machine.refuses_switch(&[to], "conflict", "semantics 2");
-        // The command asks before it acts. The intake must refuse without that help.
+        // Bypass the CLI's preflight check to verify that the intake rejects this too.
         let raise = ["ops", "call", "action:semantics.raise.v1", &format!(r#"{{"to":{to}}}"#)];
         assert_eq!(machine.user.fails(&raise).1, "conflict");
     }
@@ -73,7 +73,7 @@ async fn a_switch_only_raises_the_version_and_happens_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_silent_voter_holds_the_switch_up() {
+async fn unresponsive_voter_blocks_the_switch() {
     let mut cluster = three_voters().await;
     let silent = cluster.follower().await;
     let id = cluster.machines[silent].number("member").await;
@@ -81,7 +81,7 @@ async fn a_silent_voter_holds_the_switch_up() {
     let asked = cluster.follower().await;
     let words = format!("voter {id} is not responding");
     cluster.machines[asked].refuses_switch(&["2", "--anyway"], "conflict", &words);
-    // The command asks before it acts. The leader must refuse without that help.
+    // Bypass the CLI's preflight check to verify that the leader rejects this too.
     let client = cluster.machines[asked].client(&cluster.key, Options::default()).await;
     let refusal = client.submit(vec![sys::semantics(2, true)]).await.unwrap_err();
     assert!(refusal.message.contains(&words), "{refusal}");
@@ -115,7 +115,7 @@ async fn offline_learners_catch_up_by_log_and_by_snapshot() {
     assert_eq!(cluster.semantics().await, 2);
     let learner = &mut cluster.machines[by_snapshot];
     until("its log begins later", async || learner.number("first_kept").await > index).await;
-    // This learner never had the entry of the switch, so only its state file knows the number.
+    // This learner never received the switch entry, so it must read the version from its state file.
     learner.kill();
     learner.start().await;
     learner.user.says(&["kv", "put", "/after", "1"]);
@@ -130,13 +130,13 @@ async fn kill_in_the_switch(has_reached: fn(&Machine) -> bool) {
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
     let leader = cluster.leader().await;
-    // The leader dies first.
+    // Move the leader to the front so that it is killed first.
     cluster.machines.swap(0, leader);
     let leader = &cluster.machines[0];
     leader.until_ready_to_switch(&[]).await;
     assert!(!has_reached(leader));
     let mut command = leader.user.command(&["semantics", "2"]).spawn().unwrap();
-    // A step of the switch is shorter than the poll interval of `until`.
+    // Poll manually, since `until` is too slow to catch a single step of the switch.
     while !has_reached(leader) && command.try_wait().unwrap().is_none() {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
@@ -159,12 +159,12 @@ async fn kill_in_the_switch(has_reached: fn(&Machine) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kill_while_the_leader_saves_the_snapshot() {
+async fn switch_is_atomic_if_killed_while_saving_the_snapshot() {
     kill_in_the_switch(|leader| !leader.files("realm/snapshots").is_empty()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kill_when_the_log_of_the_leader_has_the_switch() {
+async fn switch_is_atomic_if_killed_after_the_leader_logs_it() {
     kill_in_the_switch(|leader| {
         let mut segments = leader.files("realm/log/wal").into_iter().flat_map(fs::read);
         segments.any(|bytes| String::from_utf8_lossy(&bytes).contains("semantics"))
@@ -173,6 +173,6 @@ async fn kill_when_the_log_of_the_leader_has_the_switch() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kill_when_the_switch_is_acknowledged() {
+async fn switch_is_atomic_if_killed_after_acknowledgement() {
     kill_in_the_switch(|_| false).await;
 }

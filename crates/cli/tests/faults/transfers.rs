@@ -1,5 +1,5 @@
-//! kill -9 of the leader while money moves between accounts of actors: none is created, none lost, each
-//! transfer takes place once, and on every node the histories replay.
+//! Kills the leader during money transfers in ledger actors. Checks that money is conserved, each transfer is applied
+//! once, and histories replay on every node.
 
 use althing_client::{Client, Options};
 use althing_harness::{Cluster, Machine};
@@ -17,11 +17,11 @@ use std::{
 use tokio::{sync::Semaphore, task::JoinSet};
 
 const TRANSFERS: usize = 10_000;
-/// Transfers under one signature.
+/// Transfers per signed batch.
 const BATCH: usize = 50;
 const BATCHES: usize = TRANSFERS / BATCH;
 const LEDGERS: usize = 4;
-/// Times that the leader dies.
+/// Number of times that the leader is killed.
 const KILLS: usize = 3;
 /// Each ledger's initial funds.
 const ISSUED: i64 = 1_000_000;
@@ -31,7 +31,7 @@ fn ledger(number: usize) -> String {
     format!("bank/{}", number % LEDGERS)
 }
 
-/// The transfers of a batch. Every other one waits for its result. The rest are only sent.
+/// Builds a batch of transfers, alternating between synchronous requests and asynchronous sends.
 fn transfers(batch: usize) -> Vec<v1::Instruction> {
     let numbers = batch * BATCH..(batch + 1) * BATCH;
     let one = |number: usize| {
@@ -44,7 +44,7 @@ fn transfers(batch: usize) -> Vec<v1::Instruction> {
     numbers.map(one).collect()
 }
 
-/// The final balance of each account in a ledger.
+/// Computes the expected final balance of each account in a ledger.
 fn expected(of: usize) -> BTreeMap<&'static str, i64> {
     let mut accounts: BTreeMap<_, _> = ACCOUNTS.map(|account| (account, 0)).into();
     for batch in (0..BATCHES).filter(|batch| batch % LEDGERS == of) {
@@ -71,7 +71,7 @@ fn found_banks(machine: &Machine) {
     }
 }
 
-/// Takes one batch after the other, each when it is released, until none is left.
+/// Submits batches as permits are released, until none remain.
 async fn work(
     client: Client,
     released: Arc<Semaphore>,
@@ -97,7 +97,7 @@ async fn ask(client: &Client, query: &str, input: Value) -> Value {
     client.call(query, input, Freshness::Local).await.unwrap()
 }
 
-/// Whether nothing waits to be delivered any more, as this node sees it.
+/// Whether all actor inboxes are empty on this node.
 async fn is_quiet(client: &Client) -> bool {
     let list = ask(client, "query:actor.list.v1", json!({})).await;
     let actors = list["actors"].as_array().unwrap();
@@ -135,7 +135,8 @@ async fn money_is_conserved_when_the_leader_dies() {
     }
     for _ in 0..KILLS {
         let leader = cluster.leader().await;
-        // Each kill has its own share. Else a fast machine moves all money while the last leader starts again.
+        // Release batches per kill. Otherwise a fast machine would finish all transfers while the previous leader
+        // restarts.
         let before = done.load(Ordering::SeqCst);
         released.add_permits(BATCHES / (KILLS + 1));
         until("money moves", async || done.load(Ordering::SeqCst) > before).await;

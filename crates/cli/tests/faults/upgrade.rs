@@ -1,7 +1,6 @@
 //! Upgrades realms from the released binary to the current one, and to semantics 2.
 //!
-//! `cargo xtask test-upgrade` builds the released binary, and names it in `ALTHING_RELEASED`.
-//! Here, that is the first release, 6f6f575.
+//! `cargo xtask test-upgrade` builds the first release (6f6f575) and passes its path in `ALTHING_RELEASED`.
 
 mod contents;
 mod later_releases;
@@ -19,13 +18,13 @@ use std::{
     time::Duration,
 };
 
-/// Acknowledged writes between two steps of an upgrade, at least.
+/// Minimum number of acknowledged writes between upgrade steps.
 const WRITES: u64 = 60;
-/// Clients of each node that share one token. The present binary merges their calls.
+/// Clients per node that share a token. The current binary batches their calls together.
 const TOKEN_WRITERS: usize = 4;
-/// The pause of a client between two writes.
+/// Delay between a client's writes.
 const THINK: Duration = Duration::from_millis(50);
-/// The released binary's error at the entry of the switch.
+/// The released binary's error on reaching the semantics switch entry.
 const UNKNOWN_FIELD: &str = "has unknown fields";
 /// The released binary's error for a state or snapshot from after the switch.
 const NEWER_FORMAT: &str = "format version 2, this program reads up to 1";
@@ -40,14 +39,14 @@ pub(crate) fn released_machine(settings: &[&str]) -> Machine {
     machine
 }
 
-/// Starts the node with the released binary, which must end with `words`.
+/// Asserts that the released binary refuses to start, with an error containing `words`.
 async fn released_binary_stops(machine: &mut Machine, words: &str) {
     machine.user.binary = released();
     let said = machine.refuses_to_start().await;
     assert!(said.contains(words), "{said}");
 }
 
-/// At each node: a client that signs, clients with a token, and the command line of `binary`.
+/// Creates writers for each node: a signing client, token clients and the CLI of `binary`.
 async fn writers(cluster: &Cluster, binary: &Path) -> Vec<Writer> {
     let mut writers = Vec::new();
     for machine in &cluster.machines {
@@ -111,7 +110,7 @@ async fn a_realm_of_three_is_upgraded_while_clients_write() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn images_ticks_and_snapshots_travel_between_the_binaries() {
+async fn images_ticks_and_snapshots_replicate_between_versions() {
     let mut cluster = Cluster::on(vec![released_machine(SHORT_LOG), Machine::new(SHORT_LOG)]).await;
     for (leader, follower, guest) in [(0, 1, "counter"), (1, 0, "ledger")] {
         cluster.hand_over(leader).await;
@@ -175,7 +174,7 @@ async fn old_learners_stop_at_the_switch_and_lose_nothing() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
 async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable() {
-    // After kill -9, only the log has the switch: the state is not flushed so soon.
+    // Delay state flushes, so that after kill -9 the switch is only in the log.
     let mut machine = released_machine(&["data.flush_idle_ms=600000"]);
     machine.start().await;
     machine.user.says(&["kv", "put", "/written", "before"]);
@@ -202,7 +201,7 @@ async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn an_old_binary_that_joins_after_the_switch_gets_no_vote() {
+async fn old_binary_joining_after_the_switch_does_not_become_a_voter() {
     let mut cluster = Cluster::on(vec![released_machine(&[])]).await;
     cluster.machines[0].exchange(present_binary()).await;
     cluster.machines[0].switch(&[]).await;
@@ -210,7 +209,7 @@ async fn an_old_binary_that_joins_after_the_switch_gets_no_vote() {
     let invitation = cluster.running().user.json(&["invite"]);
     let said = late.refuses(&["join", invitation["token"].as_str().unwrap()]).await;
     assert!(said.contains(UNKNOWN_FIELD), "{said}");
-    // If the stopped node had a vote, the realm would have no majority.
+    // Writes only succeed if the stopped node did not become a voter.
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
 

@@ -1,4 +1,4 @@
-//! Alarms by the command line, and with real nodes that are killed.
+//! Tests alarms through the CLI, including killing real nodes.
 
 use althing_harness::{Cluster, Machine, User};
 use althing_testing::until;
@@ -12,7 +12,7 @@ use std::{
 
 const SERIES: &str = "cellar/freezer/temperature";
 
-/// A webhook. The test decides when it answers.
+/// A mock webhook receiver whose responses are controlled by the test.
 struct Webhook {
     url: String,
     requests: Receiver<Request>,
@@ -75,7 +75,7 @@ fn says(user: &User, line: &str) -> String {
     user.says(&line.split(' ').collect::<Vec<_>>())
 }
 
-/// The reading is stale after three times `interval_ms`.
+/// Writes a reading that becomes stale after three times `interval_ms`.
 pub(crate) fn measure(user: &User, series: &str, value: f64, interval_ms: u64) {
     let time_us = std::time::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
     let reading = json!({
@@ -93,7 +93,7 @@ async fn shows(user: &User, text: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
+async fn alarm_fires_once_across_leader_failures() {
     let mut cluster = Cluster::of(3).await;
     let user = &cluster.running().user;
     user.deploy("alarm");
@@ -106,7 +106,7 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
         ),
     );
 
-    // During the wait.
+    // Kill the leader while the alarm is pending.
     let leader = cluster.leader().await;
     let user = &cluster.running().user;
     freezer_is(user, -9.0);
@@ -116,11 +116,11 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
     cluster.leader().await;
     cluster.machines[leader].start().await;
 
-    // Between sending and recording: the receiver has the notice, and never answers.
+    // Kill the leader after it sends the notice but before it records the delivery. The webhook never responds.
     let first = webhook.next();
     let leader = cluster.leader().await;
     cluster.machines[leader].kill();
-    // On a busy machine, the dead leader has tried more than once.
+    // On a busy machine, the old leader may have retried before it was killed.
     assert!(webhook.requests.try_iter().all(|request| request.body == first.body));
     let again = webhook.next().answer("200 OK");
     assert_eq!((&again, &again["event"]), (&first.body, &json!("on")));
@@ -129,7 +129,7 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
     assert_eq!(user.json(&["alarm", "show", "freezer"])["alarm"]["since_us"], since_us);
     assert!(user.run(&["status"]).out.contains("The alarm freezer is on"));
 
-    // A power cut. This sensor is stale at the start, and must raise no alarm.
+    // Simulate a power cut. This sensor is stale on restart, but must not trigger an alarm.
     measure(user, "cellar/door/open", 0.0, 100);
     says(user, "alarm set door cellar/door/open --silent --webhook phone");
     for machine in cluster.machines.iter_mut().filter(|machine| machine.runs()) {
@@ -152,7 +152,7 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn mistakes_are_explained_and_a_failing_webhook_is_a_problem() {
+async fn invalid_alarms_are_explained_and_a_failing_webhook_is_reported() {
     let user = User::new();
     let _node = user.up();
     user.deploy("alarm");
@@ -215,7 +215,7 @@ async fn has_sent(user: &User, count: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_missing_backup_disk_and_a_killed_leader_are_each_sent_once() {
+async fn missing_backup_disk_and_dead_leader_each_notify_once() {
     let mount = tempfile::tempdir().unwrap();
     let disk = mount.path().join("disk");
     let to = format!("backup.to={}/backups", disk.display());
@@ -248,7 +248,7 @@ async fn a_missing_backup_disk_and_a_killed_leader_are_each_sent_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_disk_is_sent_although_the_realm_takes_no_writes() {
+async fn full_disk_notification_is_sent_even_though_writes_fail() {
     let mut node = Machine::new(&[]);
     node.start().await;
     let webhook = Webhook::stored_by(&node.user);

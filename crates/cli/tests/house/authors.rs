@@ -1,11 +1,11 @@
-//! A driver from `althing new driver` to running and reloading on a node, in each language.
+//! Tests drivers in each language, from `althing new driver` to running and reloading on a node.
 
 use althing_harness::{Running, User, share_rust_builds, until, until_within};
 use althing_testing::checkout;
 use serde_json::{Value, json};
 use std::{fs, os::unix::fs::symlink, path::Path, time::Duration};
 
-/// A node compiles an interpreter the first time that it sees the interpreter.
+/// Timeout that allows for compiling an interpreter on first use.
 const PATIENCE: Duration = Duration::from_secs(400);
 const SHIPPED: &str = "[plugins.aht20]\nallow_i2c = [0x38]";
 
@@ -30,7 +30,7 @@ impl Author {
         fs::write(path, text.replace(from, to)).unwrap();
     }
 
-    /// A node with a simulated board, the interpreter for Python, and no plugin.
+    /// Starts a node with a simulated board and the Python interpreter, but no plugins.
     fn node(&self, permissions: &str) -> Running {
         let path = |name: &str| self.user.path("data").join(name);
         self.user.json(&["init"]);
@@ -97,7 +97,7 @@ fn a_driver_in_python_keeps_its_state_and_shares_its_sensor() {
 }
 
 #[test]
-fn allow_grants_what_a_plugin_was_denied_and_keeps_the_rest_of_the_file() {
+fn allow_adds_denied_permissions_and_preserves_the_rest_of_the_file() {
     let author = Author::new("python");
     let user = &author.user;
     let _node = author.node("# Mine.\n[plugins.aht20]\nallow_i2c = [0x10] # the old one\n");
@@ -129,7 +129,7 @@ fn a_driver_in_rust_keeps_its_state() {
 }
 
 #[test]
-fn a_build_says_where_the_file_goes_and_what_it_needs() {
+fn build_prints_the_install_path_and_required_permissions() {
     let author = Author::new("python");
     let said = author.user.says(&["build", &author.project]);
     let data = author.user.path("data");
@@ -145,7 +145,7 @@ fn a_build_says_where_the_file_goes_and_what_it_needs() {
 }
 
 #[test]
-fn a_module_that_no_node_has_fails_the_build_and_the_test() {
+fn importing_an_unavailable_module_fails_build_and_test() {
     let author = Author::new("python");
     author.edit("plugin.py", "from typing", "import socket\nfrom typing");
     for command in ["build", "test"] {

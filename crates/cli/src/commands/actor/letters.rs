@@ -56,7 +56,7 @@ pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     })
 }
 
-/// A short name for the sender.
+/// Formats the sender as a short name.
 pub(super) fn sender(from: &ShownSender) -> String {
     match from {
         ShownSender::Key { key } => format!("key:{}", crate::output::short(key)),

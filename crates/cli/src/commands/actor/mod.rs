@@ -68,7 +68,7 @@ Examples:
     History(history::History),
     Replay(history::Replay),
     Rollback(back::Rollback),
-    /// Show what messages and states of a program's actors look like
+    /// Show the message and state formats of a program's actors
     #[command(after_help = "\
 The description comes from the active version. Programs built with an SDK provide JSON schemas.
 
@@ -157,7 +157,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// How messages are written, for the help texts.
+/// Returns the help text for a message argument.
 fn message_help() -> String {
     format!("The message as JSON: {}", values::HELP)
 }

@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 /// Maximum characters shown of a message.
 const WIDTH: usize = 60;
 
-/// Send a message to an actor at a given time, by the clock of the log
+/// Send a message to an actor at a given time (by the log's clock)
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The timer replaces the actor's timer of the same name. When it is due, you must still hold the

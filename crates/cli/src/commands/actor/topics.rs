@@ -10,7 +10,7 @@ use althing_operations::{
 };
 use althing_protocol::SYS;
 
-/// The topic of `sys` that stands for changed keys.
+/// The `sys` topic for key changes.
 const KV: &str = "kv";
 
 #[derive(Debug, clap::Args)]
@@ -23,7 +23,7 @@ pub(crate) struct Topic {
     /// The topic of the events
     #[arg(required_unless_present = "keys")]
     topic: Option<String>,
-    /// Instead of events: keys that change under this prefix of whole segments
+    /// Subscribe to key changes under this path, instead of events
     #[arg(long, value_name = "PREFIX", conflicts_with_all = ["program", "topic"])]
     keys: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! The actions of `--on` and `--off`, as people type them.
+//! Parses the action arguments of `--on` and `--off`.
 
 use crate::{
     commands::{
@@ -15,7 +15,7 @@ const UNKNOWN: &str = "is not an action; --help shows the actions";
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum TypedAction {
     Call(Action),
-    /// Only the node knows the topic and the payload of a switch.
+    /// A switch action, whose topic and payload must be looked up on the node.
     Switch {
         name: String,
         position: String,
@@ -59,7 +59,7 @@ fn parse_switch(text: &str) -> Result<TypedAction, String> {
     })
 }
 
-/// The payload is all that follows the topic, unchanged.
+/// Parses `TOPIC PAYLOAD`. Everything after the topic is used verbatim as the payload.
 fn parse_message(text: &str) -> Result<Action, String> {
     if let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) {
         let parts = text[1..].split_once(&format!("{quote} "));
@@ -68,7 +68,7 @@ fn parse_message(text: &str) -> Result<Action, String> {
         return Ok(message(topic, payload));
     }
     let (topic, payload) = text.split_once(' ').ok_or(UNKNOWN)?;
-    // Before any JSON, a slash that more words follow is probably the rest of a topic.
+    // A slash before the last word and before any JSON suggests an unquoted topic containing spaces.
     let words = payload.split(['{', '[', '"']).next().unwrap_or_default();
     if let Some((before_last, _)) = words.rsplit_once(' ')
         && before_last.contains('/')
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quotes_hold_a_topic_together_and_the_payload_stays_as_typed() {
+    fn quoted_topic_may_contain_spaces_and_payload_is_verbatim() {
         for (text, topic, payload) in [
             (r#"mqtt "z/Living room plug/set" ON"#, "z/Living room plug/set", "ON"),
             (
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_that_may_have_a_space_is_refused() {
+    fn ambiguous_unquoted_topic_is_rejected() {
         for text in
             ["mqtt z/Living room plug/set ON", r#"mqtt z/Living room plug/set {"state": "ON"}"#]
         {

@@ -1,4 +1,4 @@
-//! The automations of a key that is about to lose its rights. Without an author, they stop switching.
+//! Handles automations whose author is about to be revoked, which would stop them from running.
 
 use super::{AutomationShown, name};
 use crate::{
@@ -8,8 +8,8 @@ use crate::{
 use althing_automations::api::{AUTOMATION_LIST, AUTOMATION_SET};
 use std::io::{IsTerminal as _, stdin};
 
-/// Names the automations that one of `keys` has set. Takes them over with `adopt`, or if the user agrees. Returns notes
-/// on the result. No failure here may hold up the revocation: the token may be in the wrong hands.
+/// Lists the automations authored by `keys`, and adopts them if `adopt` is set or the user confirms. Returns notes to
+/// print. Errors must not block the revocation, because the token may be compromised.
 pub(in crate::commands) async fn offer_to_adopt(
     remote: &Remote,
     keys: &[&str],
@@ -41,7 +41,7 @@ pub(in crate::commands) async fn offer_to_adopt(
     notes
 }
 
-/// A note for each automation that depends on the grants of one of `keys`.
+/// Returns a warning for each automation that depends on the grants of any of `keys`.
 pub(in crate::commands) async fn dependants(remote: &Remote, keys: &[&str]) -> Vec<String> {
     let note = |automation: AutomationShown| {
         let id = automation.rule.name;

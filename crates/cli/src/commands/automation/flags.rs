@@ -1,4 +1,4 @@
-//! A rule, as the flags of `althing automation set` give it.
+//! Builds a rule from the flags of `althing automation set`.
 
 use super::action::TypedAction;
 use crate::{
@@ -13,7 +13,7 @@ use althing_context::zone::Zone;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Rule {
-    /// The automation's id, of a-z 0-9 - _, or its name in any script
+    /// The automation's id (a-z 0-9 - _) or display name
     pub(super) name: String,
     /// The series to watch; without a limit, each change or press of a button runs --on.
     /// Repeat it, or write it like '*/battery', to watch any of several
@@ -52,7 +52,7 @@ pub(crate) struct Rule {
     /// Switch on only on these days, like mon-fri or sat,sun
     #[arg(long, value_parser = days)]
     days: Option<Days>,
-    /// Where the sun rises and sets, like 52.5,13.4 [default: the place of another rule]
+    /// Location for sunrise and sunset, like 52.5,13.4 [default: from another rule]
     #[arg(long, value_name = "NORTH,EAST", allow_hyphen_values = true, value_parser = place)]
     place: Option<Place>,
     /// Switch on only during this part of the day, like 22:00-06:00 or sunset-sunrise
@@ -61,7 +61,7 @@ pub(crate) struct Rule {
     /// On only while this holds, like 'cellar/dht22/temperature above 10'; may be repeated
     #[arg(long = "if", value_name = "CONDITION", value_parser = condition)]
     only_if: Vec<Condition>,
-    /// The zone of the times, like Europe/Berlin [default: the zone of this machine]
+    /// Time zone, like Europe/Berlin [default: this machine's time zone]
     #[arg(long)]
     zone: Option<String>,
     /// The action for switching on, like 'switch heater on'; may be repeated
@@ -70,7 +70,7 @@ pub(crate) struct Rule {
     /// The action for switching off; may be repeated
     #[arg(long, value_name = "ACTION", value_parser = TypedAction::parse)]
     off: Vec<TypedAction>,
-    /// The state while the series has no value; a device with a safe state goes there in any case
+    /// The state while the series has no value; a device's safe state takes priority
     #[arg(long, value_parser = one_of::<Silent>(["keep", "on", "off"]))]
     silent: Option<Silent>,
     /// The minimum time between two actions
@@ -136,7 +136,7 @@ async fn resolve(remote: &Remote, typed: Vec<TypedAction>) -> Result<Vec<Action>
     Ok(actions)
 }
 
-/// A dash also starts the offset in `sunset-30m-23:00`.
+/// Parses `FROM-TO`. Either time may itself contain a dash, as in `sunset-30m-23:00`.
 fn window(text: &str) -> Result<Window, &'static str> {
     let is_time = |part: &str| part.contains(':') || part.to_lowercase().starts_with("sun");
     let mut splits = text.match_indices('-').map(|(at, _)| (&text[..at], &text[at + 1..]));
@@ -177,7 +177,7 @@ fn days(text: &str) -> Result<Days, &'static str> {
 fn place(text: &str) -> Result<Place, &'static str> {
     const FAULT: &str =
         "write degrees north and east with decimal points, like 52.5,13.4 or -33.9,151.2";
-    // Without a point, `52,5` is probably a latitude alone.
+    // Require a decimal point, because `52,5` is probably just a latitude with a decimal comma.
     let (latitude, longitude) = text.split_once(',').filter(|_| text.contains('.')).ok_or(FAULT)?;
     let degrees =
         |text: &str| text.trim().parse().ok().filter(|it: &f64| it.is_finite()).ok_or(FAULT);
@@ -189,7 +189,7 @@ mod tests {
     use super::{Weekday::*, *};
 
     #[test]
-    fn days_windows_and_places_are_read_as_people_type_them() {
+    fn parses_days_time_windows_and_coordinates() {
         assert_eq!(days("Friday-mon, wed"), Ok(Days(vec![Fri, Sat, Sun, Mon, Wed])));
         assert!(days("t").is_err());
         for [from, to] in [["22:00", "06:00"], ["sunset-30m", "23:00"], ["sunset", "sunrise-1h"]] {

@@ -1,4 +1,4 @@
-//! What `althing build` tells the author of a driver: where the file goes, and which permissions it needs.
+//! Installation instructions that `althing build` prints for a driver: target path and required permissions.
 
 use super::{blocking, here, tools};
 use crate::{prelude::*, values::unless_missing};
@@ -11,7 +11,7 @@ use std::{
 };
 use toml::Table;
 
-/// The project file with the driver's permission section.
+/// The project file that declares the driver's required permissions.
 const PERMISSIONS: &str = "permission.toml";
 
 /// Builds a Python plugin into the directory `out`, and returns its path.
@@ -20,7 +20,7 @@ pub(in crate::commands) async fn script(project: &Project, out: PathBuf) -> Resu
     blocking(move || project.build_script(&tools()?, &out)).await
 }
 
-/// The section that the project needs in a node's `permission.toml`, if the project has that file.
+/// Returns the section to add to a node's `permission.toml`, or `None` if the project has no such file.
 pub(super) fn permission(project: &Project) -> Result<Option<String>> {
     let path = project.dir().join(PERMISSIONS);
     let Some(bytes) = unless_missing(&path, fs::read(&path))? else { return Ok(None) };
@@ -29,7 +29,7 @@ pub(super) fn permission(project: &Project) -> Result<Option<String>> {
     section.map(Some).map_err(|reason| Error::invalid(format!("{file}: {reason}")))
 }
 
-/// `text` without its lines of comments. An owner copies the text, so it must grant nothing to other plugins.
+/// Validates `text` and strips comment lines. Owners copy the result, so it must not grant anything to other plugins.
 fn section(name: &str, text: &str) -> Result<String, String> {
     let file: Table = toml::from_str(text).map_err(|error| parser_words(text, error))?;
     let plugins = file.get("plugins").and_then(toml::Value::as_table);
@@ -45,9 +45,9 @@ fn section(name: &str, text: &str) -> Result<String, String> {
     Ok(lines.collect::<Vec<_>>().join("\n"))
 }
 
-/// Instructions for installing the built `file` of the driver `name` on the local node.
+/// Formats instructions for installing the built driver `file` on the local node.
 pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option<&str>) -> String {
-    // A build needs no home directory.
+    // Use a placeholder, so that building works without a home directory.
     let data = context.data().unwrap_or_else(|_| "DATA".into());
     let below = |part: &str| printable(&data.join(part).to_string_lossy()).into_owned();
     let file = shell_word(&here(file));
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_section_stays_as_its_author_wrote_it() {
+    fn permission_section_keeps_its_original_notation() {
         let text = "\r\n# Why.\r\n[plugins.a-b]\r\n\tallow_i2c = [0x38]\t# the sensor\r\n";
         assert_eq!(section("a-b", text).unwrap(), "[plugins.a-b]\nallow_i2c = [0x38] # the sensor");
     }

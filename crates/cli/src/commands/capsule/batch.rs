@@ -1,4 +1,4 @@
-//! Work on several capsules at once, with one progress bar and one summary.
+//! Processes capsules concurrently, with a shared progress bar and summary.
 
 use crate::{exit, prelude::*};
 use futures::{StreamExt as _, stream};
@@ -6,7 +6,7 @@ use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{cell::Cell, time::Duration};
 
-/// Capsules processed concurrently. Their records share log flushes.
+/// Number of capsules processed concurrently, so that their records share log flushes.
 const AT_ONCE: usize = 8;
 
 /// The totals of a batch.
@@ -14,7 +14,7 @@ const AT_ONCE: usize = 8;
 struct Summary {
     capsules: u64,
     bytes: u64,
-    /// The last entry that changed the realm.
+    /// Log index of the last change.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u64>,
     /// The message of each failure.
@@ -33,7 +33,7 @@ pub(crate) struct Batch {
 }
 
 impl Batch {
-    /// A batch of `bytes` in all, if that number is known.
+    /// Creates a batch. `bytes` is the total size, if known.
     pub(crate) fn new(out: Output, bytes: Option<u64>) -> Self {
         let template = match bytes {
             Some(_) => "{wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {eta}  {msg}",
@@ -52,7 +52,7 @@ impl Batch {
         Progress { bar: self.bar.clone(), bytes: Cell::new(0) }
     }
 
-    /// Does `work` for all jobs, and prints a summary that begins with `verb`. One failure does not stop the others.
+    /// Runs `work` on every job, continuing after failures, and prints a summary starting with `verb`.
     pub(crate) async fn run<J>(
         self,
         verb: &str,
@@ -98,14 +98,14 @@ impl Batch {
 }
 
 impl Summary {
-    /// If many capsules fail with the same message, the node is the cause, and the rest would fail too.
+    /// Whether to abort: repeated identical errors indicate a node problem, so the remaining jobs would fail too.
     fn is_hopeless(&self) -> bool {
         let last = self.failures.last_chunk::<AT_ONCE>();
         last.is_some_and(|last| last.iter().all(|message| *message == last[0]))
     }
 }
 
-/// The share of one capsule in a progress bar.
+/// One capsule's contribution to the shared progress bar.
 pub(crate) struct Progress {
     bar: ProgressBar,
     bytes: Cell<u64>,
@@ -124,7 +124,7 @@ impl Progress {
     }
 }
 
-/// `error` with the capsule's `path` in front, unless the error has the path, or is about the node.
+/// Prefixes `error` with `path`, unless it already mentions the path or is a node-level error.
 pub(crate) fn naming(path: &str, error: Error) -> Error {
     if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.mentions(path) {
         return error;

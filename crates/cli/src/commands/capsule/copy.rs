@@ -41,7 +41,7 @@ pub(super) async fn rename(context: &Context, args: &MoveArgs) -> Outcome {
 }
 
 async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> Outcome {
-    // If the new path has another policy, the node may store all bytes anew.
+    // Use a long timeout: the node may rewrite the content if the destination has a different policy.
     let remote = context.patient_remote().await?;
     let selected = select(&remote, &args.from).await?;
     let (operation, verb) =
@@ -73,7 +73,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
     notes.iter().for_each(|note| context.out.note(note));
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
-        // The condition also guards a plain value, a capsule that the caller cannot see, and one that comes meanwhile.
+        // The precondition also protects plain values, capsules hidden from the caller, and concurrent writes.
         let if_revision = (!replaces && !is_mark(&to)).then_some(0);
         let input = CopyInput { from: item.path.clone(), to, if_revision, sign: false };
         let index = remote.transact(operation, &input).await;
@@ -93,12 +93,12 @@ async fn note_users(remote: &Remote, from: &str, to: &str) {
                 remote.out.note(&format!("still uses the old path: {}", user.trim_start()));
             }
         }
-        // A member of the household may not see the grants.
+        // The caller may lack permission to list grants.
         Err(_) => remote.out.note("if this folder is shared, its links stay at the old path"),
     }
 }
 
-/// Each capsule of the folder `from`, with its path in the folder `to`.
+/// Pairs each capsule in the folder `from` with its destination path in `to`.
 fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, String)>> {
     let mut jobs = Vec::new();
     for item in items {
@@ -124,7 +124,7 @@ async fn check_are_free(remote: &Remote, folder: &str, jobs: &[(&Item, String)])
     if taken.is_empty() { Ok(()) } else { Err(in_the_way(&taken)) }
 }
 
-/// Lists of files do not show plain values, so only the failed move reveals one.
+/// Checks whether a move failed because a plain value is at the destination. File listings do not show those.
 async fn check_has_no_value(remote: &Remote, input: &CopyInput) -> Result<()> {
     let key = KvGetInput { key: Some(rooted(&input.to)), key_base64: None };
     if remote.send(KV_GET, &key).await.is_err() {
@@ -152,7 +152,7 @@ fn has(sorted: &[Item], path: &str) -> bool {
     sorted.binary_search_by(|item| item.path.as_str().cmp(path)).is_ok()
 }
 
-/// A folder marker has no content to lose.
+/// Whether `path` is a folder marker, which is empty and therefore safe to overwrite.
 fn is_mark(path: &str) -> bool {
     path.ends_with('/')
 }

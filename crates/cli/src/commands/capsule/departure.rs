@@ -6,13 +6,13 @@ use althing_capsules::api::{CAPSULE_DRAIN, CAPSULE_HEALTH, DrainInput};
 use althing_protocol::Cause;
 use tokio::time::sleep;
 
-/// Repeats `end_membership` for as long as the node answers that the files of `member`, or its own, are being handed over.
+/// Retries `end_membership` until the files on `member` (default: this node) have been handed over.
 pub(crate) async fn hand_over<T>(
     remote: &Remote,
     member: Option<u64>,
     end_membership: impl AsyncFn() -> Result<T>,
 ) -> Result<T> {
-    // Any failure here shows again in the next step.
+    // Errors are ignored here because the next step reports them.
     if let Ok(drained) = remote.send(CAPSULE_DRAIN, &DrainInput { member }).await
         && !drained.is_guarded
         && drained.health.capsules > 0

@@ -42,7 +42,7 @@ pub(crate) struct Args {
     yes: bool,
 }
 
-/// A node answers a malformed range with all bytes, as HTTP says. So the command checks the form.
+/// Validates a byte range locally, because HTTP servers ignore a malformed range and send the whole file.
 fn range(text: &str) -> Result<String, &'static str> {
     let number = |text: &str| text.parse::<u64>().ok();
     let is_range = match text.split_once('-') {
@@ -76,7 +76,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     }
 }
 
-/// Local files have no trash, and a newer one may contain edits that were never uploaded.
+/// Asks before overwriting newer local files, which may contain edits that were never uploaded and cannot be recovered.
 fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
     let target = Path::new(&args.file);
     let files = match selected {
@@ -99,7 +99,7 @@ fn confirm_replacing(args: &Args, selected: &Selected) -> Outcome {
     confirm(false, &question)
 }
 
-/// An earlier download is always newer too, so compare the content.
+/// Whether `file` is newer than `item` and differs from it. The mtime alone would also match earlier downloads.
 fn has_newer_content(file: &Path, item: &Item) -> bool {
     let stored = UNIX_EPOCH + Duration::from_micros(item.modified_us);
     let is_newer = |it: fs::Metadata| it.is_file() && it.modified().is_ok_and(|at| at > stored);
@@ -123,7 +123,7 @@ impl Get<'_> {
         self.remote.client.download(&item.path, *raw, range.as_deref(), read).await
     }
 
-    /// A user who mistakes transformed files for the originals might upload them again.
+    /// Warns if files are transformed on read, so that the user does not re-upload them as originals.
     fn note_transforms(&self, items: &[Item]) {
         if !self.args.raw && items.iter().any(|item| item.is_transformed) {
             self.context.out.note("transforms change these bytes; --raw gives the originals");
@@ -176,7 +176,7 @@ impl Get<'_> {
         let batch = Batch::new(self.context.out, bytes.sum());
         let mut jobs: Vec<&Item> = Vec::new();
         for item in items.iter().filter(|item| item.path != folder) {
-            // As in a put, a subfolder's marker counts only if that folder is empty.
+            // As in `put`, keep a folder marker only if the folder is empty.
             jobs.pop_if(|last| last.path.ends_with('/') && item.path.starts_with(&last.path));
             jobs.push(item);
         }
@@ -194,7 +194,7 @@ impl Get<'_> {
     }
 }
 
-/// The realm can have both `a` and `a/b`. A file system cannot, and the folder gets the name.
+/// Rejects a file that has the same name as a folder. The realm allows both `a` and `a/b`, but file systems do not.
 fn check_is_no_folder(item: &Item, sorted: &[Item]) -> Result<()> {
     let folder = format!("{}/", item.path);
     let next = sorted.get(sorted.partition_point(|other| other.path < folder));

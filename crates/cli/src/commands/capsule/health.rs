@@ -1,4 +1,4 @@
-//! `althing file health`: one state for all capsules, and the progress of repairs.
+//! `althing file health`: overall capsule health and repair progress.
 
 use super::store::Machines;
 use crate::{commands::word, prelude::*, values};
@@ -8,9 +8,9 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(300);
-/// A member that starts needs a moment, so a wait ends only if capsules stay lost for this long.
+/// How long capsules must remain lost before `--wait` fails. Gives members time to start.
 const LOST_WAIT: Duration = Duration::from_secs(10);
-/// A wait outlasts an election or a restart of the node, if the node answers again within this time.
+/// How long `--wait` tolerates an unresponsive node, e.g. during an election or restart.
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
 
 /// Show whether all files are whole, degraded, being repaired or lost; exit code 1 if any is lost
@@ -153,7 +153,7 @@ fn text(health: &Health, machines: &Machines) -> String {
     blocks.join("\n\n")
 }
 
-/// All lost capsules that the answer names, and the first few of the others.
+/// Lists affected paths: all of them for lost capsules, otherwise only the first few.
 fn named(state: State, affected: &Affected) -> Option<String> {
     const OTHERS_MAX: usize = 10;
     let shown =

@@ -34,7 +34,7 @@ pub(crate) struct Args {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let mut all = pages(&remote, &args).await.inspect_err(|error| {
-        // The refusal proposes a grant for the whole realm. A guest rarely needs that grant.
+        // The node's error suggests a realm-wide grant, which guests rarely need.
         if error.kind == Kind::Denied && args.folder == "/" {
             context.out.note(
                 "if your token is for one folder, name it: `althing file list /FOLDER`. `althing access` shows \
@@ -42,7 +42,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
             );
         }
     })?;
-    // As with `ls`, the name of a capsule lists this capsule.
+    // Like `ls`, list a single file if the path refers to one.
     if all.capsules.is_empty() && all.folders.is_empty() && args.after.is_none() {
         all.capsules.extend(select::stat(&remote, &args.folder).await.map(|stat| stat.capsule));
         let doubt = crate::commands::doubts::of_empty_list(&args.folder);

@@ -61,7 +61,7 @@ pub(crate) enum Command {
         /// The path
         path: String,
     },
-    // Without the alias, `restore` gets the tip "remove".
+    // Without the alias, clap suggests "remove" for `restore`.
     #[command(alias = "restore")]
     Undelete(trash::Undelete),
     EmptyTrash(trash::Empty),

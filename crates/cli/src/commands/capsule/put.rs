@@ -62,7 +62,7 @@ struct Job {
     /// `None` for the marker of an empty folder.
     file: Option<PathBuf>,
     path: String,
-    /// None for a pipe.
+    /// File size, or `None` for a pipe.
     bytes: Option<u64>,
 }
 
@@ -95,7 +95,7 @@ async fn put(
 ) -> Result<Done> {
     let mut upload = Upload::new(&path::parse(&job.path)?, raw);
     let said = [
-        // The files of /proc claim to be empty.
+        // Files in /proc report a size of zero.
         ("size", job.bytes.filter(|bytes| *bytes > 0).map(|bytes| bytes.to_string())),
         ("type", attributes.content_type.clone()),
         ("metadata", Some(json!(attributes.metadata).to_string()).filter(|all| all != "{}")),
@@ -121,7 +121,8 @@ async fn put(
     put.await.map_err(|error| naming(&job.path, error))
 }
 
-/// A scan has no date inside, so the time of its file is the best guess. None for a file that is no picture or video.
+/// Adds the file's mtime to `attributes`, since scans have no embedded date. Returns `None` unless it is a photo or
+/// video.
 fn with_file_time(attributes: &Attributes, job: &Job) -> Option<Attributes> {
     let is_stored_media = job.bytes.is_some() && MediaKind::of_name(&job.path).is_some();
     let seconds = fs::metadata(job.file.as_ref().filter(|_| is_stored_media)?).ok()?.mtime();
@@ -130,9 +131,9 @@ fn with_file_time(attributes: &Attributes, job: &Job) -> Option<Attributes> {
     attributes.check().is_ok().then_some(attributes)
 }
 
-/// The jobs for all files. An inner error is a file in a folder that cannot be put.
+/// Builds the list of uploads. Inner errors are files inside a folder that cannot be uploaded.
 fn plan(args: &Args) -> Result<Vec<Result<Job>>> {
-    // Otherwise `put *.jpg` would take the last photo for a folder.
+    // Otherwise `put *.jpg` would treat the last photo as the destination folder.
     if args.files.len() > 1 && !args.path.ends_with('/') {
         return Err(Error::invalid(format!(
             "path {}: several files need a folder; end the path with a slash",

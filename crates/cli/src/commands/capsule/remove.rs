@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// Remove all files below PATH too; asks first
     #[arg(short, long)]
     recursive: bool,
-    /// Destroy the files at once, with all their versions in the trash and in snapshots of folders; only for owners
+    /// Delete permanently, including all versions in the trash and in folder snapshots; owners only
     #[arg(long)]
     for_good: bool,
     /// Do not ask
@@ -73,7 +73,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     }
 }
 
-/// Says whether the removed files can come back.
+/// Returns a note on whether the removed files can be restored.
 async fn fate(remote: &Remote, path: &str, is_folder: bool) -> String {
     let undelete = format!("`althing file undelete {}`", printable(&shell_word(path)));
     match policy::rule(remote, path).await.and_then(|rule| rule.policy.trash_time()) {

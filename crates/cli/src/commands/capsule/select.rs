@@ -9,14 +9,14 @@ use althing_capsules::{
 };
 use althing_protocol::Hash;
 
-/// Only the fields that folder operations need, since a folder may have millions of capsules.
+/// Minimal capsule metadata for folder operations, which may involve millions of capsules.
 pub(crate) struct Item {
     pub path: String,
     pub size: u64,
     pub modified_us: u64,
-    /// BLAKE3 of the original, if the caller may know it.
+    /// BLAKE3 hash of the original, if the caller has permission to see it.
     pub hash: Option<Hash>,
-    /// Bytes after the `on-read` transforms, if the node knows them.
+    /// Size after the `on-read` transforms, if known.
     pub read_size: Option<u64>,
     pub is_transformed: bool,
     /// The prefix of the policy that applies.
@@ -42,11 +42,11 @@ impl From<Capsule> for Item {
 
 pub(crate) enum Selected {
     One(Item),
-    /// A path that ends with a slash, and all capsules below it in the order of their paths.
+    /// A folder path with a trailing slash, and all capsules below it, sorted by path.
     Folder(String, Vec<Item>),
 }
 
-/// The capsule that `path` names. If there is none, or `path` ends with a slash, the folder.
+/// Resolves `path` to a capsule, or to a folder if there is no such capsule or `path` ends with a slash.
 pub(crate) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
     let missing = match path.ends_with('/') {
         true => empty(path),
@@ -70,7 +70,7 @@ pub(crate) async fn stat(remote: &Remote, path: &str) -> Result<Stat> {
     remote.send(CAPSULE_STAT, &StatInput { path: path.into() }).await
 }
 
-/// All capsules whose paths begin with `prefix`.
+/// Lists all capsules whose paths start with `prefix`.
 pub(crate) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<Item>> {
     let limit = Some(PAGE_ITEMS_MAX);
     let mut input = ListInput { prefix: prefix.into(), recursive: true, after: None, limit };
@@ -90,7 +90,8 @@ pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
     Some(!page.capsules.is_empty())
 }
 
-/// A capsule with the name of a folder is nearly always a forgotten slash, and the next such slip would replace it.
+/// Rejects a new file named like an existing folder. This usually means a missing slash, and repeating the mistake
+/// would overwrite the file.
 pub(super) async fn check_is_no_folder(remote: &Remote, path: &str) -> Result<()> {
     if is_folder(remote, path).await != Some(true) || stat(remote, path).await.is_ok() {
         return Ok(());
@@ -106,18 +107,18 @@ pub(crate) fn empty(folder: &str) -> Error {
     ))
 }
 
-/// `path` with a slash at both ends.
+/// Ensures that `path` has leading and trailing slashes.
 pub(crate) fn folder(path: &str) -> String {
     let path = rooted(path);
     if path.ends_with('/') { path } else { path + "/" }
 }
 
-/// The last part of `path`. It is empty if `path` stands for the content of a folder.
+/// Returns the last segment of `path`, or an empty string if it refers to a folder's contents.
 pub(crate) fn name(path: &str) -> &str {
     path.rsplit('/').next().filter(|name| !matches!(*name, "." | "..")).unwrap_or_default()
 }
 
-/// The path that `source` gets. Below a `target` that ends with a slash, `source` keeps its name.
+/// Returns the destination path for `source`, appending its name if `target` ends with a slash.
 pub(crate) fn placed(source: &str, target: &str) -> String {
     if target.ends_with('/') { format!("{target}{}", name(source)) } else { target.to_owned() }
 }

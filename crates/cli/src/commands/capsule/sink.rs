@@ -11,10 +11,10 @@ use std::{
 };
 use tokio::{fs::File, io::AsyncWriteExt as _};
 
-/// The most bytes printed to a terminal.
+/// Maximum number of bytes printed to a terminal.
 const SHOWN_BYTES_MAX: usize = 4 << 20;
 
-/// Prints text. A capsule must not be able to control the terminal.
+/// Prints the download as text, sanitised so that it cannot control the terminal.
 pub(super) async fn to_terminal(mut download: Download<'_>) -> Outcome {
     let mut bytes = Vec::new();
     while let Some(piece) = download.next().await? {
@@ -36,7 +36,7 @@ pub(super) async fn to_terminal(mut download: Download<'_>) -> Outcome {
 
 pub(super) async fn to_stdout(download: Download<'_>, progress: &Progress) -> Outcome {
     let failed = |error| Stop::of_stdout(&error);
-    // The standard library's stdout would search all bytes for line ends.
+    // Bypass `Stdout`, whose line buffering would scan all data for newlines.
     let stdout = io::stdout().as_fd().try_clone_to_owned().map_err(failed)?;
     copy(download, &mut File::from_std(stdout.into()), progress, failed).await.map(drop)
 }
@@ -66,7 +66,7 @@ pub(super) async fn to_file(
     progress: &Progress,
 ) -> Result<u64> {
     let failed = |error| file_error(path, &error);
-    // A private file stays private.
+    // Preserve the mode of an existing file, so that it stays private.
     let old = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file);
     let mode = old.map_or(0o666, |old| old.permissions().mode() & 0o777);
     let temporary = tempfile::Builder::new()
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_path_leaves_the_folder() {
+    fn path_traversal_is_rejected() {
         let root = tempfile::tempdir().unwrap();
         for below in ["..", "../a", "a/../../b", "/a", "/", "a//b", "a//", "./a"] {
             assert!(inside(root.path(), below).is_err(), "{below}");

@@ -8,7 +8,7 @@ use althing_capsules::api::{
 };
 use std::time::{Duration, SystemTime};
 
-/// Keep snapshots of the files in a folder; the folder stays at its path
+/// Manage snapshots of a folder, without moving the folder
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -17,7 +17,7 @@ Examples:
   althing file list /photos --deleted --snapshot monday
   althing file undelete /photos/a.jpg --snapshot monday")]
 pub(crate) enum Command {
-    /// Take a snapshot; it copies nothing
+    /// Take a snapshot; no data is copied
     Take {
         /// The folder
         folder: String,
@@ -34,7 +34,7 @@ pub(crate) enum Command {
         /// Keep this many of the schedule's snapshots [default: as before, or 30]
         #[arg(long, value_name = "COUNT")]
         keep: Option<usize>,
-        /// End the schedule; its snapshots stay
+        /// Stop the schedule; keeps its snapshots
         #[arg(long, conflicts_with_all = ["every", "keep"])]
         off: bool,
     },

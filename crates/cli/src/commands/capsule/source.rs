@@ -26,9 +26,9 @@ use tokio::{
 const READ_BYTES: usize = 512 << 10;
 /// Read size for a pipe: its buffer capacity.
 const PIPE_BYTES: usize = 64 << 10;
-/// A pipe cannot be read again, so a part of this size stays in memory until the node has it.
+/// Part size for pipe uploads. Pipes cannot be reread, so each part is buffered until the node acknowledges it.
 const PART_BYTES: usize = 8 << 20;
-/// After this time a part is sent, even an empty one. So the node keeps the upload of a slow pipe.
+/// Maximum delay before sending a part, even an empty one, so that a slow pipe's upload does not expire.
 const PART_WAIT: Duration = Duration::from_secs(20);
 
 /// Uploads the file at `path`, or stdin for `-`, and returns the number of bytes. The upload of a regular file is named
@@ -46,7 +46,7 @@ pub(super) async fn send(
     }
     let file = tokio::fs::File::open(path).await.map_err(failed)?.into_std().await;
     let metadata = file.metadata().map_err(failed)?;
-    // The files of /proc claim to be empty.
+    // Files in /proc report a size of zero.
     if !metadata.is_file() || metadata.len() == 0 {
         return send_pipe(client, upload, read_ahead(file, path.to_owned()), progress).await;
     }
@@ -66,7 +66,7 @@ pub(super) async fn send(
     client.append(upload, offset, |offset| stream::try_unfold(offset, read)).await
 }
 
-/// As [`send`], without a progress bar.
+/// Like [`send`], but without a progress bar.
 pub(crate) async fn send_file(client: &Client, upload: &mut Upload, path: &Path) -> Result<u64> {
     send(client, upload, path, &Progress::hidden()).await
 }
@@ -82,7 +82,7 @@ pub(crate) async fn upload(
     Ok(althing_capsules::Upload { name: upload.name, size })
 }
 
-/// A file that must stay as it was when it was opened.
+/// A file reader that fails if the file is modified after opening.
 struct Unchanged {
     file: File,
     path: PathBuf,
@@ -90,7 +90,7 @@ struct Unchanged {
 }
 
 impl Unchanged {
-    /// The next bytes from `offset` on; empty at the end. Blocks.
+    /// Reads a chunk at `offset`. Returns an empty chunk at EOF. Blocking.
     fn read(&self, offset: u64) -> Result<Bytes> {
         let failed = |error| file_error(&self.path, &error);
         let mut piece = vec![0; READ_BYTES];
@@ -112,7 +112,7 @@ fn version(file: &Metadata) -> Hash {
     Hash::of(format!("{} {} {} {times:?}", file.dev(), file.ino(), file.len()).as_bytes())
 }
 
-/// The pieces of `pipe`. A thread reads the next part while the last one is sent.
+/// Reads `pipe` on a background thread, so that reading overlaps with sending.
 fn read_ahead(mut pipe: File, name: PathBuf) -> mpsc::Receiver<Result<Vec<u8>>> {
     let (sender, receiver) = mpsc::channel(PART_BYTES / PIPE_BYTES);
     thread::spawn(move || {

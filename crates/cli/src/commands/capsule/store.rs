@@ -1,4 +1,4 @@
-//! `althing file status`, `verify` and `gc`: a row for each machine.
+//! `althing file status`, `verify` and `gc`, which print one row per machine.
 
 use crate::{
     commands::{members, names::Names},
@@ -106,7 +106,7 @@ pub(super) async fn collect(context: &Context) -> Outcome {
     survey.check_all_answered().and(shown)
 }
 
-/// The names of the members. A caller without the grant for members sees numbers.
+/// Maps member ids to names. Ids are shown instead if the caller may not list members.
 pub(super) struct Machines(BTreeMap<u64, String>);
 
 impl Machines {
@@ -122,7 +122,7 @@ impl Machines {
     }
 }
 
-/// The answers of all members, and the names of their machines.
+/// Responses from all members, along with their machine names.
 struct Survey<T> {
     answers: Answers<T>,
     machines: Machines,

@@ -20,7 +20,7 @@ use std::time::{Duration, UNIX_EPOCH};
 /// Maximum paths listed after an undelete.
 const NAMED_MAX: usize = 20;
 
-/// Bring a file or a folder back from the trash, or from a snapshot
+/// Restore a file or folder from the trash or a snapshot
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Each free path gets its newest version. Files that were added meanwhile stay.
@@ -43,7 +43,7 @@ pub(crate) struct Undelete {
     /// Undo only the changes made within this time, like 2h
     #[arg(long, value_name = "TIME", group = "choice", value_parser = values::duration)]
     since: Option<Duration>,
-    /// The versions of this snapshot
+    /// Restore from this snapshot
     #[arg(long, value_name = "NAME", group = "choice")]
     snapshot: Option<String>,
 }
@@ -101,7 +101,7 @@ pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
     })
 }
 
-/// The first group of a UUID.
+/// Shortens a UUID to its first group.
 fn name(id: &str) -> String {
     id.chars().take_while(|c| *c != '-').collect()
 }
@@ -188,7 +188,7 @@ pub(crate) async fn count(remote: &Remote, input: &EmptyInput) -> Result<TrashSt
 pub(crate) async fn destroy(remote: &Remote, input: &EmptyInput) -> Result<TrashStep> {
     let step = |after| EmptyInput { after, sign: remote.signs(), ..input.clone() };
     steps(remote, TRASH_EMPTY, step).await.map_err(|error| match error.cause {
-        // The node's own refusal would advise the grant that makes the caller an owner.
+        // Replace the node's error, which suggests a grant that would make the caller an owner.
         Some(Cause::OwnersOnly) => Error::denied(
             "trash: only an owner of the realm can destroy files permanently; ask an owner",
         ),
@@ -218,7 +218,7 @@ pub(super) fn destroyed(done: &TrashStep) -> String {
     text
 }
 
-/// Calls an action until it has no work left, and sums up its steps.
+/// Calls `action` repeatedly until it is done, and sums the results.
 async fn steps<I: Serialize + JsonSchema>(
     remote: &Remote,
     action: Op<I, TrashStep>,

@@ -1,4 +1,4 @@
-//! The tokens, keys and extensions that lose a folder's files when these move.
+//! Finds the tokens, keys and extensions that lose access when a folder is moved.
 
 use crate::{
     commands::{grant, names::Names},
@@ -18,7 +18,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// A line for each grant that reaches files in the folder `from`, and not in `to`. Both end with a slash.
+/// Describes each grant that covers files in the folder `from` but not in `to`. Both must end with a slash.
 pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result<Vec<String>> {
     let Grants { grants } = remote.send(GRANT_LIST, &Nothing {}).await?;
     let Roles { members } = remote.send(ROLE_LIST, &Nothing {}).await?;
@@ -43,7 +43,7 @@ pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result
             Some(name) => format!("the extension {name}: continues to work only in {from}"),
             None => {
                 let name = grant::named(&names, subject);
-                // A name that two keys share is shown with digits, and no command takes it.
+                // Ambiguous names are displayed with a key suffix that commands do not accept, so use the key itself.
                 let typed = if subject == NOBODY || name.contains(' ') { subject } else { &name };
                 let [word, method, path] =
                     [typed, &format!("{program}/{method}"), &path].map(|it| shell_word(it));
@@ -56,7 +56,7 @@ pub(crate) async fn left_behind(remote: &Remote, from: &str, to: &str) -> Result
     Ok(lines.iter().map(|line| format!("  {}", printable(line))).collect())
 }
 
-/// The flag for a new grant that ends within a minute of `ends_us`.
+/// Formats an `--expires` flag that matches `ends_us` to within a minute.
 fn expires_flag(ends_us: u64) -> String {
     let left =
         Duration::from_micros(ends_us).saturating_sub(UNIX_EPOCH.elapsed().unwrap_or_default());

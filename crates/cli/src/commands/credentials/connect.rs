@@ -1,4 +1,4 @@
-//! `althing credentials connect`: the person's part of OAuth 2. The node exchanges the code for the tokens.
+//! `althing credentials connect`: the interactive part of the OAuth 2 flow. The node exchanges the code for tokens.
 
 use super::{list, loopback::Listener, secret};
 use crate::{prelude::*, values::duration};
@@ -19,12 +19,12 @@ Examples:
     --client-id 4711 --scope mail.read --scope offline_access
   althing credentials connect work")]
 pub(crate) struct Args {
-    /// 1 to 64 of a-z 0-9 - _
+    /// Name (1-64 of a-z0-9-_)
     name: String,
     /// Only this address may receive the access token; repeat for more
     #[arg(long = "for", value_name = "ADDRESS")]
     receivers: Vec<String>,
-    /// The user that goes with the token, as IMAP needs it
+    /// The user name for the token, required by IMAP
     #[arg(long)]
     user: Option<String>,
     /// The provider's authorization endpoint
@@ -33,16 +33,16 @@ pub(crate) struct Args {
     /// The provider's token endpoint
     #[arg(long, value_name = "URL")]
     token_url: Option<String>,
-    /// The id under which you have registered Althing with the provider
+    /// The client id registered with the provider
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
     /// Read the client's secret from this file, or from a prompt or stdin with -
     #[arg(long, value_name = "FILE")]
     client_secret_file: Option<String>,
-    /// A permission to ask for; repeat for more
+    /// An OAuth scope to request; repeatable
     #[arg(long = "scope", value_name = "SCOPE")]
     scopes: Vec<String>,
-    /// The browser comes back to `http://127.0.0.1:PORT/` [default: a free port]
+    /// Port for the redirect to `http://127.0.0.1:PORT/` [default: a free port]
     #[arg(long)]
     port: Option<u16>,
     /// Wait this long for the browser
@@ -95,7 +95,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.item(&done, || format!("credential {name}: connected"))
 }
 
-/// The account of this name, or an empty one. A caller who may not list credentials gives all options.
+/// Returns the existing OAuth credential `name`, or an empty one. Callers who may not list credentials must pass every
+/// option.
 async fn connected(remote: &Remote, name: &str) -> Result<Credential> {
     let all = none_if(&[Kind::Denied], list(remote).await)?;
     let mut all = all.into_iter().flat_map(|all| all.output.credentials);

@@ -1,6 +1,6 @@
 //! Listens on loopback for the provider's OAuth redirect.
 //!
-//! Any page and any local program can reach the port. Only a request that repeats the secret `state` ends the wait.
+//! Any web page or local program can reach the port, so only a request with the secret `state` is accepted.
 
 use althing_operations::text::on_one_line;
 use althing_outbound::http::Url;
@@ -15,7 +15,7 @@ use tokio::{
 
 /// Maximum size of the request headers. They include the cookies of other servers on loopback.
 const HEAD_BYTES_MAX: u64 = 128 << 10;
-/// Browsers open connections that they never use. Each may occupy a slot for this long.
+/// Timeout for reading request headers, because browsers open connections that they never use.
 const HEAD_WAIT: Duration = Duration::from_secs(10);
 const CONNECTIONS_MAX: usize = 64;
 /// Maximum length of the provider's text in a message.
@@ -23,7 +23,7 @@ const WORDS_CHARS_MAX: usize = 200;
 
 pub(super) struct Listener {
     socket: TcpListener,
-    /// The address to which the provider sends the browser.
+    /// The redirect URI.
     pub(super) address: String,
 }
 
@@ -46,7 +46,7 @@ impl Listener {
         Ok(Self { socket, address })
     }
 
-    /// The first request that repeats `state`.
+    /// Waits for the first request with a matching `state`.
     pub(super) async fn visit(&self, state: &str, wait: Duration) -> Result<Visit> {
         let accepted = stream::repeat(()).then(|()| self.socket.accept());
         let visits = accepted.map(|accepted| async move {
@@ -81,7 +81,7 @@ impl Visit {
         Some(Self { query: url.query_pairs().into_owned().collect(), stream })
     }
 
-    /// The authorization code, or the provider's refusal.
+    /// Returns the authorization code, or the provider's error.
     pub(super) fn code(&self) -> Result<&str> {
         let field = |name: &str| self.query.get(name).map(String::as_str);
         field("code").ok_or_else(|| {
@@ -100,14 +100,14 @@ impl Visit {
         self.send("200 OK", text).await;
     }
 
-    /// The text may hold the provider's words, so the browser must not read it as HTML.
+    /// Sends a plain-text response. `text` may come from the provider, so it must not be rendered as HTML.
     async fn send(mut self, status: &str, text: &str) {
         let page = format!(
             "HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nX-Content-Type-Options: nosniff\r\n\
              Cache-Control: no-store\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{text}",
             text.len()
         );
-        // The result is also printed in the terminal.
+        // Ignore errors, since the result is also printed in the terminal.
         let _ = timeout(HEAD_WAIT, self.stream.write_all(page.as_bytes())).await;
     }
 }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_the_request_with_the_state_ends_the_wait() {
+    async fn requests_without_the_right_state_are_ignored() {
         let listener = Listener::bind(None).await.unwrap();
         let at = listener.socket.local_addr().unwrap();
         assert!(Listener::bind(Some(at.port())).await.err().unwrap().message.contains("--port"));

@@ -46,12 +46,12 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Store {
-    /// 1 to 64 of a-z 0-9 - _
+    /// Name (1-64 of a-z0-9-_)
     name: String,
     /// Only this address may receive the password or key; repeat for more [default: it is a webhook]
     #[arg(long = "for", value_name = "ADDRESS")]
     receivers: Vec<String>,
-    /// The user that goes with the password
+    /// The user name for the password
     #[arg(long, requires = "receivers", conflicts_with_all = ["api_key", "header"])]
     user: Option<String>,
     /// The secret is an API key, which is sent as `Authorization: Bearer KEY`
@@ -67,7 +67,7 @@ pub(crate) struct Store {
     /// Read the secret from this file
     #[arg(long)]
     file: Option<String>,
-    /// Takes a secret that was given by mistake, because the parser's error would repeat it
+    /// Captures a secret passed by mistake, so that clap's error does not echo it
     #[arg(hide = true)]
     surplus: Vec<String>,
 }

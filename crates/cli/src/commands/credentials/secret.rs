@@ -9,7 +9,7 @@ use std::io::{self, IsTerminal as _, Write as _, stderr, stdin};
 /// Large enough for the longest secret in UTF-16, with a BOM and a newline.
 const FILE_BYTES_MAX: usize = 4 * SECRET_BYTES_MAX;
 
-/// Strips the newlines and blank lines that editors and `echo` add.
+/// Reads a secret, stripping the newlines and blank lines that editors and `echo` add.
 pub(crate) fn read(file: Option<String>, prompt: &str) -> Result<String> {
     let text = match file.filter(|file| file != "-") {
         Some(file) => Source::File(file).read_text(FILE_BYTES_MAX)?,

@@ -51,7 +51,7 @@ impl Log {
         }
     }
 
-    /// Prints the last `wanted` of the new lines.
+    /// Prints new log lines, limited to the last `wanted`.
     async fn print_new_lines(&mut self, remote: &Remote, wanted: usize) -> Outcome {
         let printed = match &mut self.tail {
             Some(Tail::Program(tail)) => tail.print_new_lines(remote, wanted).await,
@@ -71,7 +71,7 @@ impl Log {
     }
 }
 
-/// Reads the lines of a plugin, and the problems that keep it from running, each once.
+/// Follows a plugin's log and its startup problems, without repeating lines.
 #[derive(Default)]
 struct PluginTail {
     last_us: u64,

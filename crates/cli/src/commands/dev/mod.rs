@@ -73,7 +73,7 @@ struct Version {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let project = Project::open(&args.dir)?;
     let out = context.out;
-    // A small node may compile for minutes before it answers.
+    // Use a long timeout, because compiling can take minutes on a slow node.
     let remote = context.patient_remote().await?;
     let mut saves = Saves::of(&project, out)?;
     let mut running = None;
@@ -114,7 +114,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
 }
 
-/// Reopens the project, because its manifest may have changed.
+/// Builds the project in `dir`, reloading its manifest in case it changed.
 async fn build(dir: &Path) -> Result<Version> {
     let project = Project::open(dir)?;
     let (route, file) = if project.is_script() {
@@ -143,7 +143,7 @@ async fn build(dir: &Path) -> Result<Version> {
     Ok(Version { name: project.name().to_owned(), route, file, hash })
 }
 
-/// A wrong flag ends the command, because editing the sources cannot fix it.
+/// Checks the flags against the program kind. Errors are fatal, because editing the sources cannot fix them.
 fn check_flags(Version { name, route, .. }: &Version, args: &Args) -> Result<()> {
     match (route, &args.prefix) {
         (Route::Transform, None) => Err(Error::invalid(format!(

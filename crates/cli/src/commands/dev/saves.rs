@@ -1,15 +1,15 @@
-//! Waits until the author saves a source of a project.
+//! Watches a project's source files for changes.
 
 use crate::{commands::build, prelude::*};
 use althing_ingest::{Touched, Watch};
 use althing_packaging::Project;
 use std::path::{Path, PathBuf};
 
-/// Outside `src`, only files with these extensions or names count, since the command's own output may be redirected to
-/// a file there.
+/// Outside `src`, only these extensions and names trigger a rebuild, since the command's own output may be redirected
+/// to a file there.
 const FILE_EXTENSIONS: [&str; 7] = ["rs", "toml", "wit", "py", "js", "mjs", "ts"];
 const NAMES: [&str; 2] = ["requirements.txt", "package.json"];
-/// Folders that a build or a test writes.
+/// Build and test output directories, which are ignored.
 const BUILD_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
 pub(in crate::commands) struct Saves {
@@ -26,7 +26,7 @@ impl Saves {
         Ok(Self { dir, watch })
     }
 
-    /// Returns at once if a source was saved since the last call.
+    /// Waits for a source change. Returns immediately if one occurred since the last call.
     pub(in crate::commands) async fn next(&mut self) -> Result<()> {
         loop {
             let Touched::Paths(paths) = self.watch.next().await? else { return Ok(()) };

@@ -6,10 +6,10 @@ use althing_extensions::{Extension, Permit, RequestShown, VersionShown};
 use althing_protocol::{Error, Result};
 use std::io::{IsTerminal as _, stdin};
 
-/// An author's text must not push the node's own text off the screen.
+/// Length limit for author-supplied text, so that it cannot push trusted output off the screen.
 const AUTHOR_CHARS_MAX: usize = 300;
 
-/// The answers of a script.
+/// Flags that answer the consent prompts non-interactively.
 #[derive(Clone, Debug, Default, PartialEq, clap::Args)]
 pub(super) struct Answers {
     /// Do not ask; allow all requests, none, or the requests with these numbers, like 1,3
@@ -39,12 +39,12 @@ fn choice(text: &str) -> Result<Choice, &'static str> {
 }
 
 impl Answers {
-    /// These answers without a prompt: a request that no flag allows is refused.
+    /// Returns a copy that never prompts and denies any request not allowed by a flag.
     pub(super) fn unattended(&self) -> Self {
         Self { grant: self.grant.clone().or(Some(Choice::Numbers(Vec::new()))), yes: self.yes }
     }
 
-    /// The grants with which the `staged` version may run. None if the version must wait.
+    /// Asks for consent to run `staged`. Returns the approved grants, or `None` if the version remains pending.
     pub(super) fn to_version(
         &self,
         extension: &Extension,
@@ -63,7 +63,7 @@ impl Answers {
         let doubts = |active| !changes.is_empty() || lacks_new_grant(active, staged, &grants);
         let is_doubtful = extension.active.as_ref().is_some_and(doubts);
         let may_run = match is_asked {
-            // The owner gets at least one question.
+            // Always prompt at least once.
             true if is_doubtful || open(staged).next().is_none() => {
                 ask("\nRun this version?")? == Some(true)
             }
@@ -72,7 +72,7 @@ impl Answers {
         Ok(may_run.then_some(grants))
     }
 
-    /// The grants of the open requests that the owner allows. None if stdin ends before the last answer.
+    /// Asks about each open request and returns the approved grants, or `None` if stdin closes early.
     pub(super) fn to_requests(&self, version: &VersionShown) -> Result<Option<Vec<Permit>>> {
         let count = version.requests.len();
         let mut grants = Vec::new();
@@ -99,12 +99,12 @@ impl Answers {
     }
 }
 
-/// The requests that are not granted, with their numbers.
+/// Iterates over the ungranted requests and their 1-based numbers.
 fn open(version: &VersionShown) -> impl Iterator<Item = (usize, &RequestShown)> {
     (1..).zip(&version.requests).filter(|(_, request)| !request.granted)
 }
 
-/// Whether the owner refuses a grant for which the active version did not ask.
+/// Whether the owner denied a grant that is new in the staged version.
 fn lacks_new_grant(active: &VersionShown, staged: &VersionShown, allowed: &[Permit]) -> bool {
     let was_asked = |permit| active.requests.iter().any(|old| old.grants.contains(permit));
     let mut wanted = open(staged).flat_map(|(_, request)| &request.grants);
@@ -149,7 +149,7 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", preview(text.as_bytes(), AUTHOR_CHARS_MAX))
 }
 
-/// None at the end of stdin.
+/// Asks a yes/no question. Returns `None` on EOF.
 fn ask(question: &str) -> Result<Option<bool>> {
     eprint!("{question} [y/N] ");
     loop {
@@ -167,7 +167,7 @@ fn ask(question: &str) -> Result<Option<bool>> {
             "y" | "yes" => return Ok(Some(true)),
             "n" | "no" | "" => return Ok(Some(false)),
             _ if stdin().is_terminal() => eprint!("Answer y or n: "),
-            // The next line of a pipe is meant for the next question.
+            // Don't re-prompt on a pipe: its next line answers the next question.
             _ => return Err(Error::invalid(format!("answer {answer:?}: expected y or n"))),
         }
     }

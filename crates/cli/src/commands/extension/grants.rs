@@ -26,7 +26,7 @@ Examples:
 pub(crate) struct Grant {
     /// The extension
     name: String,
-    /// One grant, as a denial names it
+    /// A grant, as shown in a denial
     #[arg(value_name = "PROGRAM/METHOD", conflicts_with_all = ["grant", "yes", "set", "unset"])]
     method: Option<String>,
     /// Only at this path and below it [default: everywhere]
@@ -37,7 +37,7 @@ pub(crate) struct Grant {
     choices: Choices,
 }
 
-/// Take grants away from an extension
+/// Revoke an extension's grants
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -52,7 +52,7 @@ pub(crate) struct Revoke {
     /// Only the grants for this path, and for paths below it
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// The grants for all methods
+    /// Revoke for all methods
     #[arg(long, conflicts_with = "method")]
     all: bool,
 }

@@ -49,7 +49,7 @@ pub(crate) struct Args {
     dry_run: bool,
 }
 
-/// The owner's decisions about a version.
+/// Consent and settings flags for installing a version.
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::commands) struct Choices {
     #[command(flatten)]
@@ -64,13 +64,13 @@ pub(in crate::commands) struct Choices {
 }
 
 impl Choices {
-    /// The changed settings, in the form that operations accept.
+    /// Returns the setting changes, with `None` for a reset.
     pub(super) fn settings(&self) -> BTreeMap<String, Option<String>> {
         let unset = self.unset.iter().map(|key| (key.clone(), None));
         unset.chain(self.set.iter().cloned().map(|(key, value)| (key, Some(value)))).collect()
     }
 
-    /// The node checks this too, but only after the owner has answered all questions.
+    /// Rejects unknown settings early. The node would only do so after all prompts.
     fn check(&self, manifest: &Manifest) -> Result<()> {
         match self.settings().keys().find(|key| !manifest.settings.contains_key(*key)) {
             Some(key) => Err(Error::invalid(format!(
@@ -115,7 +115,7 @@ fn describe(context: &Context, package: &Package) -> Outcome {
     })
 }
 
-/// Stages `package`. If the owner agrees, the package runs.
+/// Stages `package`, and activates it if the owner consents.
 pub(super) async fn bring(
     remote: &Remote,
     package: &Package,
@@ -125,8 +125,8 @@ pub(super) async fn bring(
     let staged = stage(remote, package).await?;
     let decided = decide(remote, staged, choices).await;
     let name = package.manifest.name.clone();
-    // A failed version must not keep waiting for the owner's consent. After a conflict, the staged version may be a
-    // different one.
+    // Discard a failed version so that it is not left pending, except after a conflict, when a different version may be
+    // staged.
     if let Err(error) = &decided
         && !matches!(error.kind, Kind::Unavailable | Kind::Conflict)
         && let Err(error) = remote.send(EXTENSION_DISCARD, &NameInput { name }).await
@@ -150,7 +150,7 @@ async fn stage(remote: &Remote, package: &Package) -> Result<Extension> {
     remote.send(EXTENSION_STAGE, &input).await
 }
 
-/// Installs the component `file`. A version that does not run afterwards is an error.
+/// Installs the component `file`. Fails unless the version ends up running.
 pub(in crate::commands) async fn file(
     remote: &Remote,
     file: &Path,
@@ -164,13 +164,13 @@ pub(in crate::commands) async fn file(
     }
 }
 
-/// Stages the shipped extension `name`, which then waits for the owner's answer.
+/// Stages the shipped extension `name`, pending the owner's consent.
 pub(crate) async fn stage_shipped(remote: &Remote, name: &str) -> Result<()> {
     let package = Files::default().package(remote.out, name.as_ref()).await?;
     stage(remote, &package).await.map(drop)
 }
 
-/// Asks about the staged version. If the owner agrees, the version runs.
+/// Asks for consent and, if given, activates the staged version.
 pub(super) async fn decide(
     remote: &Remote,
     extension: Extension,

@@ -24,7 +24,7 @@ pub(crate) struct Journal {
 /// Print the last lines that an extension has logged
 #[derive(Debug, clap::Args)]
 pub(crate) struct LogsArgs {
-    /// Wait for more
+    /// Follow output
     #[arg(short, long)]
     follow: bool,
     #[command(flatten)]
@@ -73,7 +73,7 @@ fn print(out: Output, lines: &[LogLine]) -> Outcome {
     })
 }
 
-/// Reads the lines of an extension, each line once.
+/// Follows an extension's log without repeating lines.
 pub(in crate::commands) struct Tail {
     name: String,
     member: Option<u64>,
@@ -85,8 +85,8 @@ impl Tail {
         Self { name: name.to_owned(), member: None, last: None }
     }
 
-    /// Prints the last `wanted` lines added since the previous call. Timestamps cannot identify them, because the next
-    /// node has a different clock.
+    /// Prints up to `wanted` of the latest new lines. Timestamps cannot serve as a cursor, because the extension may
+    /// move to a node with a different clock.
     pub(in crate::commands) async fn print_new_lines(
         &mut self,
         remote: &Remote,
@@ -100,7 +100,7 @@ impl Tail {
         print(remote.out, &lines[first..])
     }
 
-    /// Prints new lines, also across elections and restarts.
+    /// Prints new lines continuously, surviving elections and restarts.
     pub(super) async fn follow(&mut self, remote: &Remote) -> Outcome {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;

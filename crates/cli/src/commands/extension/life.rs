@@ -11,7 +11,7 @@ use althing_operations::Op;
 /// The shortest id prefix that selects a version.
 const ID_DIGITS_MIN: usize = 6;
 
-/// Go back to an earlier version of an extension; its grants stay as they are
+/// Roll an extension back to an earlier version; its grants are unchanged
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without --to, the extension goes back to the version before the current one. The current version is
@@ -19,7 +19,7 @@ kept, so the same command goes forward again.")]
 pub(crate) struct Rollback {
     /// The extension
     name: String,
-    /// A kept version, or the start of its id
+    /// An earlier version, or its id prefix
     #[arg(long, value_name = "ID|VERSION")]
     to: Option<String>,
     /// Only show the version
@@ -105,7 +105,7 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
         let plan = || format!("would delete extension {name} with {parts}{when}");
         return context.out.show(&document, plan);
     }
-    // The node refuses an enabled extension, and names the remedy.
+    // Don't prompt for an enabled extension: the node rejects the removal and explains why.
     if !is_enabled && !args.yes {
         let also = "Its open jobs are cancelled, and its own credentials are deleted.";
         confirm(args.yes, &format!("{also} Delete extension {name} with {parts}?"))?;

@@ -7,7 +7,7 @@ use althing_extensions::{
     api::{EXTENSION_LIST, ListInput},
 };
 
-/// Characters of an author's text in a table.
+/// Maximum length of author-supplied text in a table cell.
 const CELL_CHARS_MAX: usize = 80;
 
 pub(super) async fn all(context: &Context) -> Outcome {
@@ -144,7 +144,7 @@ fn versions(extension: &Extension) -> String {
     table(&["VERSION", "IS", "PUBLISHER"], rows, "")
 }
 
-/// The requests to which `althing extension grant NAME --grant N` answers.
+/// Formats the requests, numbered as for `althing extension grant NAME --grant N`.
 fn requests(extension: &Extension) -> String {
     let version = extension.staged.as_ref().or(extension.active.as_ref());
     Columns::of((1_u32..).zip(version.iter().flat_map(|version| &version.requests)))

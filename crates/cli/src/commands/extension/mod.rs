@@ -41,12 +41,12 @@ pub(crate) enum Command {
     },
     Reload(reload::Args),
     Rollback(life::Rollback),
-    /// Stop an extension; its grants stay, and its events wait
+    /// Stop an extension; keeps its grants and queues events
     Disable(Named),
-    /// Make a disabled extension run again
+    /// Re-enable a disabled extension
     Enable(Named),
     Remove(life::Remove),
-    /// Delete the version that is waiting for your answer
+    /// Delete the version awaiting your approval
     Discard(Named),
     Grant(grants::Grant),
     Revoke(grants::Revoke),
@@ -56,7 +56,7 @@ The node that runs the extension keeps this journal in memory. The extension's c
 realm's log too, at the index in the column ENTRY.")]
     Audit(journal::Journal),
     Logs(journal::LogsArgs),
-    /// Move all grants to the extensions' new keys, if a rotation of the realm keys could not
+    /// Move all grants to the extensions' new keys, if a realm key rotation failed to
     Rekey,
 }
 
@@ -84,14 +84,14 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Logs(args) => journal::logs(context, &args).await,
         Command::Rekey => grants::rekey(context).await,
     };
-    // An error may quote text from a guest.
+    // Sanitise the error, which may contain text from a guest.
     if let Err(Stop::Failed(error)) = &mut outcome {
         error.message = printable_lines(&error.message);
     }
     outcome
 }
 
-/// Connects for a change. A small node may compile for minutes before it answers.
+/// Connects with a long timeout, because compiling can take minutes on a slow node.
 async fn connect(context: &Context) -> Result<Remote> {
     context.refuse_key("changes of extensions")?;
     context.patient_remote().await
@@ -107,14 +107,14 @@ fn named(version: &VersionShown) -> String {
     deploy::named(&printable(&version.version), &version.id)
 }
 
-/// The extension after a change.
+/// Formats an extension's active version, state and problems.
 fn status(extension: &Extension) -> String {
     let Extension { name, active, .. } = extension;
     let line = |active| format!("{name}: {} is {}", named(active), word(extension.state));
     active.iter().map(line).chain(problems(extension)).collect::<Vec<_>>().join("\n")
 }
 
-/// The problems that somebody must fix, one per line.
+/// Returns one line per problem that needs attention.
 fn problems(extension: &Extension) -> impl Iterator<Item = String> {
     let Extension { name, trouble, staged, needs_rekey, .. } = extension;
     let waits = |staged| {

@@ -1,4 +1,4 @@
-//! `althing extension reload`: once, or after each change of a project.
+//! `althing extension reload`: reloads an extension once, or on every source change.
 
 use super::{
     connect,
@@ -71,7 +71,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     context.out.show(&extension, || status(&extension))
 }
 
-/// The project in the folder `source`, or the project of that name in the current folder.
+/// Opens the project in the current directory if it is named `source`, or else the one at that path.
 fn project(source: &Path) -> Result<Project> {
     match Project::open(Path::new(".")) {
         Ok(here) if source == here.name() => Ok(here),
@@ -83,7 +83,7 @@ fn project(source: &Path) -> Result<Project> {
     }
 }
 
-/// A reload never installs a new extension, even after a typo in the manifest's name.
+/// Loads the package and checks that it is installed, so that a typo in the manifest cannot install a new extension.
 async fn package(remote: &Remote, source: &Path, manifest: Option<PathBuf>) -> Result<Package> {
     let package = Files { manifest, ..Files::default() }.package(remote.out, source).await?;
     check_is_installed(remote, &package.manifest.name).await.map(|()| package)
@@ -111,7 +111,7 @@ async fn watch(remote: &Remote, project: &Project, choices: &Choices) -> Outcome
     }
 }
 
-/// Reloads now, and after each change. A failure is only printed.
+/// Reloads immediately and after each change. Errors are printed but not fatal.
 async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outcome {
     let dir = project.dir();
     let mut sent = None;

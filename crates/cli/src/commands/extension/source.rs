@@ -6,7 +6,7 @@ use crate::{
 };
 use std::path::{Path, PathBuf};
 
-/// The files beside a component, as for `althing deploy`.
+/// Overrides for a component's manifest, signature and name, as in `althing deploy`.
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct Files {
     /// The package's manifest [default: the component with the extension .toml]
@@ -15,13 +15,13 @@ pub(super) struct Files {
     /// A publisher's signature [default: the component with the extension .sig, if it exists]
     #[arg(long, value_name = "FILE")]
     pub signature: Option<PathBuf>,
-    /// Install it under this name, whatever name the manifest gives
+    /// Install under this name, overriding the manifest
     #[arg(long = "as", value_name = "NAME")]
     pub name: Option<String>,
 }
 
 impl Files {
-    /// The package that `source` names. Sources are built first.
+    /// Resolves `source` to a package, building it if needed.
     pub(super) async fn package(&self, out: Output, source: &Path) -> Result<Package> {
         let file = component(out, ShippedPackages::EXTENSIONS, source).await?;
         let mut package = Package::unsigned(&file, self.manifest.as_deref(), self.name.as_deref())?;

@@ -13,9 +13,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The rate is measured over this number of changes, so it suits quick jobs and slow jobs.
+/// Window for the rate estimate. Counted in samples rather than time, to suit both fast and slow jobs.
 const SAMPLES_MAX: usize = 64;
-/// A note is not repeated while it is among this number of the latest notes.
+/// Number of recent notes remembered for deduplication.
 const NOTES_MAX: usize = 8;
 
 /// The progress of several jobs.
@@ -39,7 +39,7 @@ impl Tally {
         self.done + self.failed + self.cancelled
     }
 
-    /// The exit code for the jobs of `group`, as for a single job.
+    /// Derives the exit status for `group`, using the same codes as for a single job.
     pub(super) fn verdict(self, out: Output, group: &str) -> Outcome {
         let flag = format!("--group {}", shell_word(group));
         if self.failed > 0 {
@@ -77,17 +77,17 @@ pub(super) struct Bar {
 }
 
 impl Bar {
-    /// For several jobs.
+    /// Creates a progress bar for multiple jobs.
     pub(super) fn new(out: Output) -> Self {
         Self::styled(out, "{wide_bar} {msg}")
     }
 
-    /// For one job.
+    /// Creates a spinner for a single job.
     pub(super) fn spinner(out: Output) -> Self {
         Self::styled(out, "{spinner} {elapsed}  {wide_msg}")
     }
 
-    /// For notes only.
+    /// Creates a hidden bar that only prints notes.
     pub(super) fn hidden(out: Output) -> Self {
         Self { out, line: ProgressBar::hidden(), notes: RefCell::default(), pace: Pace::default() }
     }
@@ -112,7 +112,7 @@ impl Bar {
         }
     }
 
-    /// The rate comes from `group`, because `tally` also grows by jobs that were done long ago.
+    /// Updates the bar. The rate is computed from `group`, because `tally` includes jobs finished in earlier runs.
     pub(super) fn show(&mut self, tally: Tally, group: JobCounts) {
         self.line.set_length(tally.ended() + tally.left);
         self.line.set_position(tally.ended());
@@ -123,13 +123,13 @@ impl Bar {
     }
 }
 
-/// The latest changes of a count, newest first.
+/// Recent samples of a counter, newest first, for estimating its rate.
 #[derive(Default)]
 struct Pace(VecDeque<(Instant, u64)>);
 
 impl Pace {
     fn per_second(&mut self, now: Instant, count: u64) -> Option<f64> {
-        // A retry takes dead jobs out of the count.
+        // The count can decrease when dead jobs are retried.
         self.0.retain(|(_, earlier)| *earlier <= count);
         if self.0.front().is_none_or(|(_, last)| *last < count) {
             self.0.push_front((now, count));
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_jobs_get_a_larger_unit() {
+    fn slow_rates_use_a_larger_time_unit() {
         assert_eq!(forecast(12.5, 1_000), "12.5/s, 1m 20s to go");
         assert_eq!(forecast(0.25, 1_000), "15.0/min, 1h 6m to go");
         assert_eq!(forecast(1.0 / 1_024.0, 1), "3.5/h, 17m 4s to go");

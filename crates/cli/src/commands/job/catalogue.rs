@@ -1,4 +1,4 @@
-//! `althing job types`, and the comparison of a request with these types.
+//! `althing job types`, and validation of job requests against the known types.
 
 use crate::{commands::arguments::compare_args, prelude::*, schema};
 use althing_client::shell_word;
@@ -6,15 +6,15 @@ use althing_jobs::Usage;
 use althing_node::api::JOBS_TYPES;
 use althing_operations::jobs::{JobType, JobTypes, JobWork};
 
-/// At this similarity, a name counts as a typo of another.
+/// Minimum similarity for treating a name as a typo.
 const LIKENESS_MIN: f64 = 0.7;
 
 pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
     remote.answer(JOBS_TYPES, &Nothing {}).await
 }
 
-/// Refuses a misspelt type, and a request that no worker of the type takes. Any other unknown type
-/// passes, because its worker may start later.
+/// Rejects misspelt types and requests that no worker of that type accepts. Other unknown types are allowed, because
+/// their worker may start later.
 pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
     let name = &work.job_type;
     let named = types.iter().filter(|known| known.name == *name);
@@ -31,7 +31,7 @@ pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
 
 fn compare(known: &JobType, work: &JobWork) -> Result<(), String> {
     let Some(Value::Object(mut schema)) = known.schema.clone() else { return Ok(()) };
-    // A schema with an unknown keyword would let all arguments pass.
+    // Strip our custom keyword, because schemas with unknown keywords are not enforced.
     schema.remove(Usage::KEYWORD);
     compare_args(&schema.into(), &json!({ "args": work.arguments }))
         .map_err(|reason| format!("arguments of {}: {reason}", known.name))?;
@@ -39,12 +39,12 @@ fn compare(known: &JobType, work: &JobWork) -> Result<(), String> {
     usage.check(work.inputs.len(), work.places.len()).map_err(|error| error.message)
 }
 
-/// Only a host command declares its usage.
+/// Returns the type's declared usage. Only host commands have one.
 pub(super) fn usage(known: &JobType) -> Option<Usage> {
     serde_json::from_value(known.schema.as_ref()?.get(Usage::KEYWORD)?.clone()).ok()
 }
 
-/// The flags that each job of the type must have.
+/// Lists the flags that this job type requires.
 fn required_flags(known: &JobType) -> String {
     let Some(usage) = usage(known) else { return String::new() };
     let flags =

@@ -30,7 +30,7 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// The operations for one job and for several, and the word for success.
+    /// Returns the single-job operation, the bulk operation and the verb for the success message.
     fn names(self) -> (Op<IdInput, JobStatus>, Op<IdsInput, JobsChanged>, &'static str) {
         match self {
             Self::Cancel => (JOBS_CANCEL, JOBS_CANCEL_MANY, "cancelled"),
@@ -38,12 +38,12 @@ impl Change {
         }
     }
 
-    /// Some jobs are changed only if the user names their state.
+    /// Whether this change applies to a job in `state`. Some states require an explicit `--state`.
     fn suits(self, state: JobState, filter: &Filter) -> bool {
         match (self, state) {
             (Self::Cancel, JobState::Dead) => filter.state.is_some(),
             (Self::Cancel, state) => state.is_open(),
-            // The retry of a group must not start a job that is meant for tomorrow, or not wanted.
+            // Retrying a group must not implicitly start delayed or cancelled jobs.
             (Self::Retry, JobState::Delayed | JobState::Cancelled) => filter.state.is_some(),
             (Self::Retry, state) => state == JobState::Dead,
         }
@@ -71,7 +71,7 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
         }));
     }
     if change == Change::Cancel && !is_named {
-        // A worker may have finished a job since the list.
+        // Ignore jobs that finished after they were listed.
         all.refused.retain(|one| !matches!(one.error().kind, Kind::Conflict | Kind::NotFound));
     }
     context.out.show(&all, || format!("{done} {}", counted(all.jobs.len() as u64, "job")))?;
@@ -83,7 +83,7 @@ pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcom
 
 async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<u64>> {
     if let Some(name) = &filter.group {
-        // A misspelt group must not look like a group without open jobs.
+        // Fail on an unknown group, so that a typo does not look like an empty result.
         remote.send(JOBS_GROUP, &NameInput { name: name.clone() }).await?;
     }
     let mut ids = Vec::new();
@@ -95,7 +95,7 @@ async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<
         let Some(more) = page.next else { break };
         next = Some(more);
     }
-    // A job waits only for older jobs, and dies if one of them is dead or cancelled.
+    // Order matters: a job depends only on older jobs, and fails if one of those is dead or cancelled.
     ids.sort_unstable();
     ids.dedup();
     if change == Change::Cancel {

@@ -1,4 +1,4 @@
-//! Waits for jobs. Like the jobs themselves, a wait survives a node outage.
+//! Waits for jobs to finish, tolerating node outages.
 
 use super::{bar::Bar, list::PAGE_JOBS, plain, show};
 use crate::prelude::*;
@@ -15,7 +15,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The longest poll interval.
 pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// Polls a node.
+/// Polls a node for job status.
 pub(super) struct Follower<'a> {
     remote: &'a Remote,
     pub bar: Bar,
@@ -27,7 +27,7 @@ impl<'a> Follower<'a> {
         Self { remote, bar, begun: Instant::now() }
     }
 
-    /// Runs an operation that is safe to repeat, until the node answers.
+    /// Retries an idempotent operation until the node responds.
     pub(super) async fn ask<I: Serialize + JsonSchema, O: DeserializeOwned>(
         &self,
         op: Op<I, O>,
@@ -44,12 +44,12 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// The pauses grow with the wait, so a short job is not slowed, and a long job costs few reads.
+    /// Sleeps between polls, backing off over time so that short jobs return quickly and long ones need few requests.
     pub(super) async fn pause(&self) {
         tokio::time::sleep((self.begun.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX)).await;
     }
 
-    /// The counts of a group. If its jobs wait for a person, says why.
+    /// Fetches a group's job counts, and prints a note if the jobs need manual intervention.
     pub(super) async fn group(&self, name: &str) -> Result<JobCounts> {
         let counts = self.ask(JOBS_GROUP, &NameInput { name: name.into() }).await?.counts;
         if counts.running == 0 && counts.queued + counts.blocked > 0 {
@@ -65,7 +65,7 @@ impl<'a> Follower<'a> {
         Ok(counts)
     }
 
-    /// Visits the jobs of a group, or those of them in `state`.
+    /// Visits each job in `group`, optionally filtered by `state`.
     pub(super) async fn each(
         &self,
         group: &str,
@@ -95,7 +95,7 @@ impl<'a> Follower<'a> {
     }
 }
 
-/// Waits for a job to end. Only its answer goes to stdout, and the exit code reflects its final state.
+/// Waits for a job to finish. Only its result goes to stdout, and the exit code reflects its final state.
 pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
     let follower = Follower::new(remote, Bar::spinner(out));
     let job = loop {

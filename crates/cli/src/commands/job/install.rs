@@ -25,7 +25,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The folder among the user's tools that keeps compiled tasks.
+/// Cache directory for compiled tasks, relative to the user's tools directory.
 const CACHE: &str = "compiled-tasks";
 
 /// Install a task, so that workers can run its jobs
@@ -103,7 +103,7 @@ pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
 struct Package {
     name: ProgramId,
     bytes: Vec<u8>,
-    /// The entry in the catalogue of job types, so that no node has to run the task for it.
+    /// Metadata for the job type catalogue, precomputed so that nodes need not run the task.
     metadata: BTreeMap<String, String>,
 }
 
@@ -150,7 +150,7 @@ impl Package {
     }
 }
 
-/// Starts the task as a worker does. So a package that no worker could start is not installed.
+/// Loads the task like a worker would and returns its description, so that unrunnable packages are never installed.
 fn describe(bytes: &[u8]) -> Result<Description> {
     let _patience = Patience::with("compiling the task");
     let Description { schema, place } =

@@ -8,7 +8,7 @@ use althing_protocol::v1;
 use clap::builder::NonEmptyStringValueParser;
 use std::time::Duration;
 
-/// The largest page that the node returns.
+/// Maximum page size supported by the node.
 pub(super) const PAGE_JOBS: u64 = 1_000;
 
 /// List jobs, newest first

@@ -46,7 +46,7 @@ fn print(out: Output, logs: &Answer<JobLogs>, is_last: bool) -> Outcome {
         out.note(&format!("the realm no longer keeps {} before this text", size(logs.dropped)));
     }
     let mut text = plain(&logs.text);
-    // A worker may report in the middle of a line.
+    // A log chunk may end mid-line.
     if !is_last && !logs.text.ends_with('\n') {
         text.pop();
     }

@@ -1,5 +1,5 @@
-//! `althing job map`. The command keeps nothing on this machine: a second run sends the same requests,
-//! and their idempotency keys name the jobs of the first run.
+//! `althing job map`. Keeps no local state: a rerun sends the same requests, which idempotency keys resolve to the
+//! existing jobs.
 
 use super::{
     bar::{Bar, Tally},
@@ -22,7 +22,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The JSON of one call stays well below the size of an envelope.
+/// Maximum JSON size per request, well below the envelope limit.
 const CALL_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 8;
 /// Maximum failures listed.
 const NAMED_MAX: u64 = 10;
@@ -45,10 +45,10 @@ Examples:
 pub(crate) struct Args {
     #[command(flatten)]
     work: Work,
-    /// The folder of the realm with the inputs
+    /// The input folder in the realm
     #[arg(long, value_name = "PREFIX", value_parser = NonEmptyStringValueParser::new())]
     over: String,
-    /// The folder of the realm for the results
+    /// The output folder in the realm
     #[arg(long, value_name = "PREFIX")]
     to: String,
     /// Only files whose names end with this text, ignoring case; may be repeated
@@ -66,11 +66,11 @@ pub(crate) struct Args {
 struct Summary {
     group: String,
     inputs: u64,
-    /// Inputs that got a job in this run.
+    /// Number of jobs created by this run.
     new: u64,
     #[serde(flatten)]
     tally: Tally,
-    /// The paths that more than one job has written, so that only the last result is there.
+    /// Paths written by more than one job, where only the last result survives.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     overwritten: BTreeSet<String>,
 }
@@ -78,7 +78,7 @@ struct Summary {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let out = context.out;
     let mut work = args.work.read(&Files { input: Vec::new(), to: vec![args.to.clone()] })?;
-    // In the check, the folder stands for the one input of each job.
+    // For validation, use the folder as a placeholder for each job's input.
     work.inputs.push(args.over.clone());
     let remote = context.remote().await?;
     args.work.check(&remote, &mut work).await?;
@@ -127,18 +127,18 @@ fn report(out: Output, summary: &Summary) -> Outcome {
     tally.verdict(out, group)
 }
 
-/// One run of the command. Its group may also hold jobs of capsules that have changed or gone since.
+/// State of one `job map` invocation. Its group may also contain jobs for since-changed or deleted capsules.
 struct Run<'a> {
     follower: Follower<'a>,
     mapping: Mapping,
     unsent: VecDeque<Source>,
-    /// The jobs of this run's inputs.
+    /// Ids of the jobs for this run's inputs.
     jobs: HashSet<u64>,
-    /// The other jobs of the group that were open before this run.
+    /// Unrelated jobs in the group that were already open.
     foreign: HashSet<u64>,
-    /// The counts of the group before this run.
+    /// The group's job counts before this run.
     before: JobCounts,
-    /// The jobs in `jobs` that were dead or cancelled when this run asked for them.
+    /// Jobs in `jobs` that were already dead or cancelled on submission.
     found: Tally,
     summary: Summary,
 }
@@ -161,7 +161,7 @@ impl<'a> Run<'a> {
         Ok(Self { follower, mapping, unsent, jobs, foreign, before, found, summary })
     }
 
-    /// If the queue is full, waits for room.
+    /// Submits all remaining jobs, waiting whenever the queue is full.
     async fn send_all(&mut self) -> Result<()> {
         let mut count = limits::BATCH_PAYLOADS_MAX;
         let mut moved = Instant::now();
@@ -214,7 +214,7 @@ impl<'a> Run<'a> {
         Ok(true)
     }
 
-    /// Waits until the jobs of this run have ended.
+    /// Waits for this run's jobs to finish.
     async fn wait(&mut self) -> Result<()> {
         while self.poll().await?.open() > self.foreign.len() as u64 {
             self.follower.pause().await;
@@ -234,7 +234,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Reads the counts of the group, and moves the bar.
+    /// Fetches the group's job counts and updates the progress bar.
     async fn poll(&mut self) -> Result<JobCounts> {
         if self.jobs.is_empty() {
             return Ok(self.before);
@@ -253,7 +253,7 @@ impl<'a> Run<'a> {
         Tally { done: others - open, failed, cancelled, left: open + self.unsent.len() as u64 }
     }
 
-    /// The bar is only an estimate. The summary checks each job that is not done.
+    /// Builds the exact summary by checking each unsuccessful job, since the progress bar only estimates.
     async fn finish(mut self) -> Result<Summary> {
         let counts = self.poll().await?;
         let failed = self.count(JobState::Dead, counts.dead, self.before.dead).await?;
@@ -263,7 +263,7 @@ impl<'a> Run<'a> {
         Ok(Summary { tally: self.tally(counts, failed, cancelled), overwritten, ..self.summary })
     }
 
-    /// The paths that several of this run's jobs have written.
+    /// Returns the paths written by more than one job in this run.
     async fn overwritten(&self) -> Result<BTreeSet<String>> {
         let mut once = HashSet::new();
         let mut again = BTreeSet::new();
@@ -276,7 +276,7 @@ impl<'a> Run<'a> {
         Ok(again)
     }
 
-    /// This run's jobs in `state`. The group has `now` jobs in that state, and had `before`.
+    /// Counts this run's jobs in `state`. `now` and `before` are the group's current and initial counts for that state.
     async fn count(&self, state: JobState, now: u64, before: u64) -> Result<u64> {
         if now == 0 {
             return Ok(0);
@@ -297,7 +297,7 @@ impl<'a> Run<'a> {
             }
         };
         self.follower.each(&self.mapping.group, Some(state), visit).await?;
-        // A failure counts even if the realm no longer keeps its job.
+        // Also count failed jobs that the realm has already pruned.
         Ok(own.max(now.saturating_sub(before.max(others))))
     }
 }

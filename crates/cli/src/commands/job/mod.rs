@@ -1,4 +1,4 @@
-//! `althing job`: work that one machine asks for and a worker does.
+//! `althing job`: submits and manages jobs for workers.
 
 mod bar;
 mod catalogue;
@@ -54,7 +54,7 @@ pub(crate) enum Command {
     Logs(logs::Args),
     /// Cancel waiting or running jobs, or dismiss dead jobs
     Cancel(change::Args),
-    /// Run dead or cancelled jobs again, or end the wait of a delayed job
+    /// Run dead or cancelled jobs again, or start a delayed job now
     Retry(change::Args),
     Watch(watch::Args),
     #[command(subcommand)]
@@ -98,12 +98,12 @@ pub(super) fn one_of<T: DeserializeOwned + Clone + Send + Sync + 'static>(
     PossibleValuesParser::new(words).try_map(|word| serde_json::from_value(word.into()))
 }
 
-/// Reads a duration as microseconds.
+/// Parses a duration into microseconds.
 fn duration_us(text: &str) -> Result<u64, String> {
     u64::try_from(values::duration(text)?.as_micros()).map_err(|_| "is too long".to_owned())
 }
 
-/// A duration in its two largest units, like `3h 20m`.
+/// Formats a duration using its two largest units, e.g. `3h 20m`.
 fn roughly(duration: Duration) -> String {
     output::duration(duration.as_secs()).split(' ').take(2).collect::<Vec<_>>().join(" ")
 }

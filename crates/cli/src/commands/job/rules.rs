@@ -20,7 +20,7 @@ Examples:
   althing job rules --limit gpu=1 --limit type=transcode=2
   althing job rules --keep 30d"))]
 pub(crate) struct Args {
-    /// Keep a job that has ended, and its idempotency key, for this time
+    /// How long to keep finished jobs and their idempotency keys
     #[arg(long, value_name = "DURATION", value_parser = duration_us)]
     keep: Option<u64>,
     /// Keep at most this number of jobs in each of the states done, dead and cancelled
@@ -85,7 +85,7 @@ async fn configure(
 ) -> Outcome {
     let rules = remote.answer(JOBS_CONFIGURE, &input).await?;
     remote.out.show(&rules, || words(&rules))?;
-    // The rules have changed, so a failed read must not fail the command.
+    // Ignore read errors, since the rules were already updated.
     for JobType { name, .. } in catalogue::ask(remote).await.iter().flat_map(|all| &all.types) {
         if input.pause.contains(name) || input.limit.contains_key(name) {
             remote.out.note(&format!(

@@ -95,7 +95,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
     let former = find(remote, &input.name).await.ok();
     let set = remote.send(JOBS_SCHEDULE, &input).await?;
-    // Only the query has the later firings, and the caller may lack its grant.
+    // Query for the upcoming firings, which the `set` response omits. The caller may lack permission for this.
     let schedule = find(remote, &input.name).await.unwrap_or(set);
     if let Some(former) = former {
         remote.out.note(&replaced(&former, &schedule));

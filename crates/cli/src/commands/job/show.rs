@@ -1,4 +1,4 @@
-//! `althing job show`, and the formatting of a job.
+//! `althing job show` and job formatting.
 
 use crate::{commands::names::Names, prelude::*};
 use althing_node::api::realm::JOBS_SHOW;
@@ -6,7 +6,7 @@ use althing_operations::jobs::{
     IdInput, JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob,
 };
 
-/// Each step back in a chain of `--after` costs a read.
+/// How far to follow `--after` dependencies. Each step costs a request.
 const CHAIN_STEPS_MAX: usize = 8;
 
 pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
@@ -49,14 +49,14 @@ fn described(job: &ShownJob, names: &Names) -> String {
     fields(&pairs)
 }
 
-/// The retry of a job does not revive the jobs that died with it.
+/// Returns retry instructions for a dead job with dependencies, since retries do not cascade to dependants.
 pub(super) fn revival(job: &ShownJob) -> Option<String> {
     (job.state == JobState::Dead && !job.after.is_empty()).then(|| {
         format!("first retry any dead or cancelled job that it waits for, then run `althing job retry {}`", job.id)
     })
 }
 
-/// Names and values; a value is empty if the work does not have it.
+/// Returns label and value pairs for displaying `work`. Unset fields have empty values.
 pub(super) fn work(work: &JobWork) -> Vec<(&'static str, String)> {
     let arguments = (!work.arguments.is_empty()).then(|| json!(work.arguments));
     let mut pairs = vec![("type", work.job_type.clone()), ("arguments", or_blank(arguments))];
@@ -71,7 +71,7 @@ pub(super) fn work(work: &JobWork) -> Vec<(&'static str, String)> {
     pairs
 }
 
-/// The paths that the job wrote.
+/// Lists the paths that the job wrote.
 pub(super) fn written(job: &ShownJob) -> impl Iterator<Item = String> {
     let more = (job.written_count as usize).saturating_sub(job.written.len());
     job.written.iter().cloned().chain((more > 0).then(|| format!("{more} more")))
@@ -82,7 +82,7 @@ pub(super) fn status(status: &JobStatus) -> String {
     format!("job {} {existed}is {}", status.id, status.state.word())
 }
 
-/// Why no worker takes `job`, or the earlier job that blocks it.
+/// Explains why no worker is picking up `job` or the dependency that blocks it.
 pub(super) async fn obstacle(remote: &Remote, job: &ShownJob) -> Option<String> {
     let mut job = job.clone();
     let mut lead = String::new();
@@ -100,7 +100,7 @@ pub(crate) fn reason(waits: &JobWait) -> String {
     waits.text.clone() + &or_blank(remedy)
 }
 
-/// The most useful fact about a job in its state.
+/// Returns the most relevant detail for the job's current state.
 pub(super) fn detail(job: &ShownJob) -> String {
     match job.state {
         JobState::Running => or_blank(job.progress.as_ref().map(progress)),

@@ -1,4 +1,4 @@
-//! The capsules that `althing job map` works on, and the request for each of them.
+//! Selects the input capsules for `althing job map` and builds their job requests.
 
 use super::{catalogue, follow::Follower};
 use crate::{
@@ -20,11 +20,11 @@ use std::collections::{HashMap, VecDeque};
 /// One version of a capsule.
 pub(super) struct Source {
     pub path: String,
-    /// A hash would not do: if a file changes and changes back, its result is out of date.
+    /// A revision rather than a content hash, because reverting a file also leaves its result stale.
     revision: u64,
 }
 
-/// The package of a task. A host command has the default.
+/// Identifies a task's package. Host commands use the default value.
 #[derive(Default)]
 pub(super) struct Code {
     hash: Option<String>,
@@ -52,15 +52,15 @@ impl Code {
     }
 }
 
-/// The same work for each capsule of a folder.
+/// A job template applied to each capsule in a folder.
 pub(super) struct Mapping {
     pub group: String,
     work: JobWork,
     code: Code,
-    /// Both folders end with a slash.
+    /// The input folder. Like `to`, it ends with a slash.
     over: String,
     to: String,
-    /// The hash of everything that decides the results, without the inputs and the code.
+    /// Hash of all parameters that affect the results, excluding the inputs and the code.
     recipe: String,
 }
 
@@ -86,7 +86,7 @@ impl Mapping {
         Ok(Self { group, work, code, over, to, recipe })
     }
 
-    /// The capsules to process. With `endings`, only those whose names have one of these suffixes, ignoring case.
+    /// Lists the capsules to process, optionally filtered by case-insensitive suffix.
     pub(super) async fn sources(
         &self,
         follower: &Follower<'_>,
@@ -143,7 +143,7 @@ impl Mapping {
         follower.each(&self.group, None, sort).await?;
         for ids in outdated.chunks(BATCH_PAYLOADS_MAX) {
             let changed = follower.ask(JOBS_CANCEL_MANY, &IdsInput { ids: ids.into() }).await?;
-            // A job that has ended meanwhile does no harm.
+            // Ignore jobs that finished in the meantime.
             let mut errors = changed.refused.iter().map(JobRefusal::error);
             if let Some(error) = errors.find(|e| !matches!(e.kind, Kind::Conflict | Kind::NotFound))
             {
@@ -155,7 +155,7 @@ impl Mapping {
 
     fn takes(&self, path: &str, endings: &[String]) -> bool {
         let is_result = self.to.starts_with(&self.over) && path.starts_with(&self.to);
-        // Clients of S3 mark a folder by an empty capsule whose path ends with a slash.
+        // Paths ending in a slash are folder markers created by S3 clients.
         if is_result || is_reserved(path) || path.ends_with('/') {
             return false;
         }
@@ -180,7 +180,7 @@ impl Mapping {
     }
 }
 
-/// A 128-bit hash that is independent of field order.
+/// Computes a 128-bit hash that is independent of field order.
 fn digest(mut value: Value) -> String {
     value.sort_all_objects();
     blake3::hash(value.to_string().as_bytes()).to_hex()[..32].to_owned()

@@ -36,7 +36,7 @@ pub(crate) struct Args {
     /// Start no sooner than at this time in UTC, like 2030-12-24T18:00:00Z
     #[arg(long, value_name = "TIME", value_parser = time_us)]
     at: Option<u64>,
-    /// If the realm keeps a job of yours with this key, do not create a second one
+    /// Do not create a job if you already have one with this key
     #[arg(long, value_name = "TEXT")]
     idempotency_key: Option<String>,
     /// Put the job into this group, for list, watch, cancel and retry
@@ -47,7 +47,7 @@ pub(crate) struct Args {
     wait: bool,
 }
 
-/// A time without a zone is refused, because the user may mean local time.
+/// Parses an RFC 3339 time into microseconds. The zone is required, because the user might mean local time.
 fn time_us(text: &str) -> Result<u64, &'static str> {
     let us = humantime::parse_rfc3339(text).ok().and_then(values::time_us);
     us.ok_or("is not a time in UTC; write it like 2030-12-24T18:00:00Z, or use --in")
@@ -88,7 +88,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         out.note(&show::status(&status));
         return follow::job(out, &remote, status.id).await;
     }
-    // The job exists now, so a failed read must not fail the command.
+    // Ignore read errors, since the job was already created.
     let job = show::ask(&remote, status.id).await.ok();
     status.json["waits"] = json!(job.as_ref().and_then(|job| job.waits.as_ref()));
     out.show(&status, || show::status(&status))?;
@@ -100,7 +100,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
-/// A missing input is not an error: the capsule may arrive before a worker takes the job.
+/// Warns about missing inputs. They are not an error, because they may be uploaded before the job starts.
 async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput) {
     if out.json() || !input.after.is_empty() {
         return;

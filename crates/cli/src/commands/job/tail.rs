@@ -6,7 +6,7 @@ use althing_node::api::realm::{JOBS_LIST, JOBS_LOGS};
 use althing_operations::jobs::{JobState, ListInput, LogsInput, ShownJob};
 use std::collections::BTreeMap;
 
-/// Follows the newest page of jobs of a type.
+/// Follows the most recent jobs of one type (up to one page).
 pub(in crate::commands) struct Tail {
     job_type: String,
     seen: BTreeMap<u64, Seen>,
@@ -14,9 +14,9 @@ pub(in crate::commands) struct Tail {
 
 #[derive(Clone, Copy, Default)]
 struct Seen {
-    /// The entry that changed the job last.
+    /// Log index of the job's last change.
     changed: u64,
-    /// The bytes of its log that were read.
+    /// Number of log bytes read so far.
     log_bytes: u64,
 }
 
@@ -59,7 +59,7 @@ impl Tail {
     }
 }
 
-/// How the job's last attempt has ended, unless one runs now.
+/// Describes the outcome of the job's last attempt. Returns `None` while it is running.
 fn end_of(job: &ShownJob) -> Option<String> {
     let state = job.state.word();
     match (job.state, &job.error) {

@@ -64,7 +64,7 @@ async fn all(out: Output, remote: &Remote) -> Outcome {
     }
 }
 
-/// Prints transitions until the connection ends. `next` is an entry, and a position among its events.
+/// Prints job transitions until the connection closes. `next` is the cursor: entry index and event position.
 async fn print_from(out: Output, remote: &Remote, next: &mut (u64, u32)) -> Outcome {
     let mut events = remote.client.events(next.0, SYS, "").await?;
     while let Some(at) = events.try_next().await? {
@@ -79,7 +79,7 @@ async fn print_from(out: Output, remote: &Remote, next: &mut (u64, u32)) -> Outc
     Ok(())
 }
 
-/// The data of an event `jobs.STATE`, with its entry and its state.
+/// A job state change, decoded from a `jobs.STATE` event.
 #[derive(Deserialize, Serialize)]
 struct Transition {
     #[serde(default)]

@@ -1,4 +1,4 @@
-//! The flags that describe the work of a job, for `submit`, `map` and `schedule set`.
+//! Job definition flags shared by `submit`, `map` and `schedule set`.
 
 use super::{catalogue, duration_us};
 use crate::{prelude::*, values::Source};
@@ -7,7 +7,7 @@ use althing_operations::jobs::JobWork;
 use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
 use serde_json::Map;
 
-/// Allows for indentation and two bytes per character.
+/// Size limit for the arguments input, allowing for indentation and two bytes per character.
 const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;
 
 #[derive(Debug, clap::Args)]
@@ -20,16 +20,16 @@ pub(super) struct Work {
     /// A label that the worker must have: gpu=yes, 'memory>=8GiB', member=desktop; may be repeated
     #[arg(long, value_name = "CONDITION")]
     require: Vec<String>,
-    /// After this number of failed attempts, the job is dead [default: 3]
+    /// Give up after this many failed attempts [default: 3]
     #[arg(long, value_name = "NUMBER")]
     attempts: Option<u32>,
     /// Higher numbers run first [default: 0]
     #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
     priority: Option<i32>,
-    /// The longest wait after the first failure; each further failure doubles it [default: 10s]
+    /// Maximum delay before the first retry; doubles after each failure [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = duration_us)]
     backoff: Option<u64>,
-    /// If the job is not done this long after its earliest start, it is dead
+    /// Give up if the job is not done this long after its earliest start
     #[arg(long, value_name = "DURATION", value_parser = duration_us)]
     deadline: Option<u64>,
     /// Do not compare type and arguments with `althing job types`
@@ -45,13 +45,13 @@ pub(super) struct Files {
     /// A file that the job reads; may be repeated
     #[arg(long, value_name = "PATH")]
     pub input: Vec<String>,
-    /// A folder that the result may write; may be repeated. Files go to the first folder
+    /// A folder that the job may write to; may be repeated. Files go to the first one
     #[arg(long, value_name = "PATH")]
     pub to: Vec<String>,
 }
 
 impl Work {
-    /// Needs no node.
+    /// Builds the job definition from the flags, without contacting a node.
     pub(super) fn read(&self, files: &Files) -> Result<JobWork> {
         let mut arguments = self.arguments.as_ref().map(object).transpose()?.unwrap_or_default();
         if !self.words.is_empty() && arguments.insert("args".into(), json!(self.words)).is_some() {
@@ -73,9 +73,9 @@ impl Work {
         })
     }
 
-    /// Compares `work` with the catalogue. If `work` has no place, it gets the place of its type.
+    /// Validates `work` against the catalogue, and defaults its output folder to the job type's.
     pub(super) async fn check(&self, remote: &Remote, work: &mut JobWork) -> Result<()> {
-        // The grant for requests is enough to ask for a job.
+        // Permission to read the catalogue is not required for submitting jobs.
         let answer = none_if(&[Kind::Denied], catalogue::ask(remote).await)?;
         let types = answer.map(|answer| answer.output.types).unwrap_or_default();
         if !self.unchecked {
@@ -94,7 +94,7 @@ impl Work {
     }
 }
 
-/// For a type that may write files: an unknown type, or a task with inputs.
+/// Warns if `--to` is missing. Call for types that may write files: unknown types and tasks with inputs.
 pub(super) fn note_no_place(out: Output, work: &JobWork) {
     if work.places.is_empty() {
         out.note(&format!("if {} writes files, the job needs --to", work.job_type));
@@ -110,12 +110,13 @@ fn object(source: &Source) -> Result<Map<String, Value>> {
              files with --input. The command line of a WASI command goes after `--`"
         ))
     })?;
-    // serde accepts a duplicate field, and drops one of its values.
+    // Also parse strictly, because serde silently drops duplicate fields.
     json::parse("arguments", text.as_bytes())?;
     Ok(arguments)
 }
 
-/// An empty text is refused: an unset variable of a script must not open the whole tree to a result.
+/// Parses an output folder. Rejects an empty string, so that an unset shell variable cannot make the whole tree
+/// writable.
 fn place(text: &str) -> Result<String> {
     if text == "/" { Ok(text.into()) } else { path::parse(text.trim_end_matches('/')) }
 }

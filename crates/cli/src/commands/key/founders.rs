@@ -1,4 +1,4 @@
-//! The checks before a key loses its rights.
+//! Lockout checks that run before a key is revoked.
 //!
 //! The realm only ensures that some key can still grant. That key may be `local`, which is lost with its machine, or a
 //! key that nobody has. These checks therefore count only the founder keys that a person is likely to hold.
@@ -27,14 +27,14 @@ impl Founders {
         Ok(Self { held, first: first.filter(|key| rights.is_founder(key)), names })
     }
 
-    /// A founder that remains without `key`.
+    /// Returns a founder key other than `key`, if any.
     pub(super) fn other_than(&self, key: &PublicKey) -> Option<PublicKey> {
-        // Never give up an available key for one that may be lost.
+        // The genesis founder may be lost, so it cannot substitute for a key that the user holds.
         let first = self.first.filter(|_| !self.held.contains(key));
         self.held.iter().copied().chain(first).find(|other| other != key)
     }
 
-    /// Refuses to take the rights of the last founder.
+    /// Fails if `key` is the last founder.
     pub(super) fn keep_one(&self, rights: &Rights, name: &str, key: &PublicKey) -> Result<()> {
         if !rights.is_founder(key) || self.other_than(key).is_some() {
             return Ok(());
@@ -49,8 +49,8 @@ impl Founders {
         )))
     }
 
-    /// Refuses a key that a node keeps. Such a key has a command of its own, and without the rights of `local`,
-    /// even a founder could not reach the node.
+    /// Rejects keys held by a node. They are managed by other commands, and revoking `local` would lock even a founder
+    /// out of the node.
     pub(super) fn refuse_keys_of_nodes(&self, name: &str, key: &PublicKey) -> Result<()> {
         let hex = key.to_string();
         let Some(named) = self.names.iter().find(|named| named.key == hex && named.is != "founder")

@@ -1,4 +1,4 @@
-//! `althing key recovery`, and the recovery key of a new realm.
+//! `althing key recovery`, and recovery key generation for new realms.
 
 use super::words;
 use crate::{
@@ -45,7 +45,7 @@ pub(crate) struct Args {
     words: Option<String>,
 }
 
-/// Whether a new realm gets a recovery key.
+/// Flags that control whether a new realm gets a recovery key.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Wish {
     /// Make a recovery key with the realm, and print its words [default: if stdout is a terminal]
@@ -57,7 +57,7 @@ pub(crate) struct Wish {
 }
 
 impl Wish {
-    /// The recovery key for a new realm, if the user wants one.
+    /// Generates a recovery key for a new realm, if the user wants one.
     pub(crate) fn key(&self, context: &Context) -> Result<Option<Paper>> {
         match (self.recovery, self.no_recovery) {
             (true, _) => Ok(Some(Paper(generate()?))),
@@ -71,7 +71,7 @@ impl Wish {
 pub(crate) struct Paper(SecretKey);
 
 impl Paper {
-    /// Generates a key only if a person is reading stdout. The words would leak in a journal or a script's log.
+    /// Generates a key only if stdout is a terminal, so that the words do not leak into logs.
     pub(crate) fn for_terminal(context: &Context) -> Result<Option<Self>> {
         (stdout().is_terminal() && !context.out.json()).then(|| generate().map(Self)).transpose()
     }
@@ -92,7 +92,7 @@ impl Paper {
         Ok(())
     }
 
-    /// Other commands ignore a closed stdout. Here it is an error, because the only copy of the words is lost.
+    /// Converts a failure to print the words into an error. Even a closed stdout counts, because the only copy is lost.
     pub(crate) fn unseen(stop: Stop, remedy: &str) -> Stop {
         let reason = match stop {
             Stop::Failed(error) => error.message,
@@ -101,7 +101,7 @@ impl Paper {
         Error::unavailable(format!("recovery words: not printed ({reason}); {remedy}")).into()
     }
 
-    /// Hands the words to the user, in the file `out` or on stdout.
+    /// Writes the recovery words to the file `out`, or to stdout.
     fn deliver(&self, context: &Context, out: Option<&Path>) -> Outcome {
         let sheet = self.sheet()?;
         if let Some(out) = out {
@@ -128,7 +128,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         ))
         .into());
     }
-    // The words go out first: no backup may be encrypted to a key that nobody has.
+    // Output the words first, so that backups are never encrypted to a key that nobody has.
     let paper = Paper(generate()?);
     let out = args.out.as_deref().filter(|out| *out != "-");
     paper.deliver(context, out)?;

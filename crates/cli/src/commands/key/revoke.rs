@@ -1,4 +1,4 @@
-//! `althing key revoke`: a key loses all rights now.
+//! `althing key revoke`: immediately revokes all of a key's permissions.
 
 use super::founders::Founders;
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_protocol::PublicKey;
 
-/// Revoke all rights of a key now, and list the changes that the key made
+/// Revoke all of a key's permissions now, and list the changes it made
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The key loses its grants and roles, and its programs go to a founder. No change is undone. The
@@ -20,7 +20,7 @@ Examples:
 pub(crate) struct Args {
     /// Name of the key, or the public key in hexadecimal
     key: String,
-    /// List the changes from this entry of the log on [default: from the first entry]
+    /// List changes starting at this log entry [default: the first entry]
     #[arg(long, value_name = "INDEX")]
     since: Option<u64>,
 }
@@ -90,7 +90,7 @@ fn programs_note(programs: &Result<Vec<String>>, heir: Option<String>) -> Option
     }
 }
 
-/// The effects of the revocation that the user may not expect. `rights` are those from before.
+/// Returns warnings about surprising effects of the revocation. `rights` is the state before it.
 fn notes(rights: &Rights, key: &PublicKey) -> Vec<String> {
     let recovery = "This was the recovery key. Backups need a new one: althing key recovery";
     let founder = "The key could grant. Its grants to other keys, its tokens and its invitations are still valid; \

@@ -1,7 +1,7 @@
-//! `althing key rotate`: a new key takes the place of an old one.
+//! `althing key rotate`: replaces a key with a new one.
 //!
-//! The steps have an order in which a crash loses nothing: the new key is on disk before it gets a right, and has
-//! all rights before the old key loses one. The same command resumes an interrupted rotation.
+//! The steps are ordered for crash safety: the new key is saved before it is granted anything, and has all permissions
+//! before the old key loses any. Rerunning the command resumes an interrupted rotation.
 
 use super::founders::Founders;
 use crate::{
@@ -13,7 +13,7 @@ use althing_client::{Keystore, outbox::Outbox};
 use althing_node::outputs::programs::Program;
 use althing_protocol::PublicKey;
 
-/// How much of a key's name is used as the prefix for the names of its new and old keys.
+/// Maximum length of the name prefix used for the temporary and retired keys.
 const STEM_CHARS_MAX: usize = 40;
 
 /// Move the grants, roles and programs of a key to a new key
@@ -26,14 +26,14 @@ Examples:
   althing key rotate founder
   althing key rotate camera --to camera2")]
 pub(crate) struct Args {
-    /// Name of a key of your keystore; with --to also a public key in hexadecimal
+    /// Name of a key in your keystore or, with --to, a public key in hex
     key: String,
-    /// Move the rights to this existing key, by name or in hexadecimal, and leave the keystore alone
+    /// Move the permissions to this existing key (name or hex), without changing the keystore
     #[arg(long, value_name = "KEY")]
     to: Option<String>,
 }
 
-/// The key that is rotated, and the realm before the change.
+/// The key being rotated, with the realm's permissions before the rotation.
 struct Old<'a> {
     name: &'a str,
     key: PublicKey,
@@ -92,7 +92,7 @@ impl<'a> Old<'a> {
         Ok(Self { name, key, rights, founders, programs })
     }
 
-    /// A name that belongs to this rotation only.
+    /// Builds a keystore name unique to this rotation.
     fn named(&self, part: &str) -> String {
         let stem = String::from_iter(self.name.chars().take(STEM_CHARS_MAX));
         format!("{stem}.{part}-{}", short(&self.key.to_string()))
@@ -114,7 +114,7 @@ impl<'a> Old<'a> {
         }
         self.check_has_rights()?;
         self.founders.refuse_keys_of_nodes(name, new)?;
-        // Nothing proves that somebody has a key that is not in the keystore.
+        // A successor outside the keystore may not be held by anyone, so require another founder.
         let is_held = keys.list()?.iter().any(|info| info.public.as_ref() == Ok(new));
         if is_held { Ok(()) } else { self.founders.keep_one(&self.rights, self.name, &self.key) }
     }

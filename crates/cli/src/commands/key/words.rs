@@ -1,4 +1,4 @@
-//! A secret key as 24 English words of BIP-39. The words spell the key's seed and a checksum.
+//! Encodes a secret key's seed and a checksum as 24 English BIP-39 words.
 
 use crate::commands::credentials::secret;
 use althing_protocol::{Error, Result, SecretKey};
@@ -8,19 +8,19 @@ use zeroize::Zeroizing;
 
 const WORDS: usize = 24;
 const WORDS_PER_LINE: usize = 4;
-/// The first letters tell the words of the list apart, and metal plates have no room for more.
+/// Shortest accepted abbreviation. It identifies a BIP-39 word, and is all that fits on metal backup plates.
 const LETTERS_MIN: usize = 4;
-/// The most wrong letters for which a word from the list is still suggested.
+/// Maximum edit distance for suggesting a word.
 const TYPOS_MAX: usize = 2;
 
-/// The words of `key`, in order.
+/// Encodes `key` as words.
 pub(super) fn of(key: &SecretKey) -> Result<Vec<&'static str>> {
     let words = Mnemonic::from_entropy(key.seed().as_slice())
         .map_err(|error| Error::internal(format!("words of the key: {error}")))?;
     Ok(words.words().collect())
 }
 
-/// The words with their numbers, as a person copies them.
+/// Formats the words as a numbered grid for writing down.
 pub(super) fn sheet(words: &[&str]) -> Zeroizing<String> {
     let cells = Vec::from_iter((1..).zip(words).map(|(n, word)| format!("{n:>4}. {word:<8}")));
     let lines = cells.chunks(WORDS_PER_LINE).map(|line| line.concat().trim_end().to_owned());
@@ -48,8 +48,8 @@ pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
     parse(&text).map_err(|reason| Error::invalid(format!("recovery words{source}: {reason}")))
 }
 
-/// Takes lines until all words are there, so that the rest of a pasted sheet does not reach the shell. Two empty
-/// lines end the input.
+/// Prompts until all words are read, so that the rest of a multi-line paste does not reach the shell. Two empty lines
+/// end the input.
 fn ask() -> Result<Zeroizing<String>> {
     let mut text = Zeroizing::new(String::new());
     let mut was_empty = false;
@@ -69,7 +69,7 @@ fn ask() -> Result<Zeroizing<String>> {
     }
 }
 
-/// Each word of `text`, with its preceding number. A line that begins with `#` is a comment.
+/// Splits `text` into words with their optional numbers. Skips lines starting with `#`.
 fn entries(text: &str) -> Vec<(Option<usize>, &str)> {
     let lines = text.split(['\n', '\r']).filter(|line| !line.trim_start().starts_with('#'));
     let mut entries = Vec::new();
@@ -92,7 +92,7 @@ fn parse(text: &str) -> Result<SecretKey, String> {
             "expected {WORDS} words, got {count}; give the words of `althing key recovery`, and no other text"
         ));
     }
-    // A sheet may have its words in columns.
+    // Sort by number, since the words may be laid out in columns.
     if (1..=WORDS).all(|n| entries.iter().any(|(number, _)| *number == Some(n))) {
         entries.sort_by_key(|(number, _)| *number);
     }
@@ -107,7 +107,7 @@ fn parse(text: &str) -> Result<SecretKey, String> {
     Ok(SecretKey::from_seed(seed))
 }
 
-/// The list word that equals or starts with `typed`, which is word number `n`.
+/// Looks up `typed`, which may be abbreviated, in the word list. `n` is its position, for error messages.
 fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
     let list = Language::English.word_list().iter().copied();
     let is_meant =

@@ -1,4 +1,4 @@
-//! The flags by which a write requires a lease.
+//! Flags that make a write conditional on holding a lease.
 
 use crate::{
     commands::lock::{FENCE_VARIABLE, LEASE_VARIABLE, fence_variable_of},
@@ -25,13 +25,13 @@ impl Lease {
         self.lease.is_some()
     }
 
-    /// The fields `lease` and `fence` of an input.
+    /// Returns the request's `lease` and `fence` fields.
     pub(super) fn required(&self) -> Result<(Option<String>, Option<u64>)> {
         let Some(name) = &self.lease else { return Ok((None, None)) };
         Ok((Some(name.clone()), self.fence(name)?))
     }
 
-    /// Adds the lease to the input of an operation. Without a lease, older nodes can still read the input.
+    /// Adds the lease fields to `input`. They are omitted if there is no lease, for compatibility with older nodes.
     pub(super) fn add_to(&self, mut input: Value) -> Result<Value> {
         let (Some(name), Some(fields)) = (&self.lease, input.as_object_mut()) else {
             return Ok(input);
@@ -46,7 +46,8 @@ impl Lease {
         Ok(input)
     }
 
-    /// The commands of one machine share a key, so only the fence tells a former holder from the next.
+    /// Returns the fence from `--fence` or the environment. Commands on one machine share a key, so only the fence
+    /// distinguishes successive holders.
     fn fence(&self, name: &str) -> Result<Option<u64>> {
         let is_innermost = env::var_os(LEASE_VARIABLE).is_some_and(|held| held == name);
         let variable = if is_innermost { FENCE_VARIABLE.into() } else { fence_variable_of(name) };
@@ -59,7 +60,7 @@ impl Lease {
         })
     }
 
-    /// A put with a condition. `kv.cas` takes no lease, so the put becomes a transaction.
+    /// Performs a conditional put as a transaction, because `kv.cas` does not support leases.
     pub(super) async fn put_if(
         &self,
         context: &Context,
@@ -67,7 +68,7 @@ impl Lease {
         expected: Expected,
         bind: bool,
     ) -> Result<Answer<PutOutput>> {
-        // For the outbox, a transaction whose condition fails is a success.
+        // The outbox would report a transaction with a failed condition as successful.
         context.refuse_later("--lease with a condition")?;
         let condition = Condition {
             key: put.key.clone(),

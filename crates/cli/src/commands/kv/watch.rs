@@ -22,12 +22,12 @@ Examples:
   althing kv watch /notes/ --prefix
   althing kv watch /notes/ --prefix --from 1")]
 pub(crate) struct Args {
-    /// The key; with --prefix, the start of the keys
+    /// The key or, with --prefix, a key prefix
     key: String,
     /// Watch all keys that start with KEY
     #[arg(long)]
     prefix: bool,
-    /// Begin with the changes of this entry, instead of those from now on
+    /// Start at this log entry instead of now
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(u64).range(1..))]
     from: Option<u64>,
     /// KEY is in base64, for a key that is not text
@@ -62,7 +62,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 /// The connection state last reported to the user.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Node {
-    /// It has not answered yet. An error then ends the command.
+    /// Never connected. Errors are fatal in this state.
     New,
     Here,
     Away,
@@ -80,7 +80,7 @@ async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result
         Err(error) => return Ok(Err(error)),
     };
     if *node == Node::Away {
-        // Among several members, another one may have answered.
+        // In a cluster, we may have reconnected to a different member.
         match url.starts_with("https://") {
             true => eprintln!("going on at {url}"),
             false => eprintln!("the node is back"),

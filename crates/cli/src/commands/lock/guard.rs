@@ -1,4 +1,4 @@
-//! The process between `althing lock` and its command. It ends the command at a deadline.
+//! Watchdog process that runs the command for `althing lock` and kills it at a deadline.
 
 use super::signals;
 use althing_jobs::descendants;
@@ -19,7 +19,7 @@ use tokio::{
     signal::unix::{self, SignalKind},
 };
 
-/// The first argument of a guard. The path of its orders and the command follow.
+/// First argument that selects guard mode. It is followed by the control pipe's path and the command.
 const ARGUMENT: &str = "--guard-of-lock";
 /// The shell's conventional exit codes.
 const CANNOT_RUN: u8 = 126;
@@ -32,18 +32,18 @@ const KILLED: u8 = 137;
 pub(super) struct Deadline {
     /// The uptime at which SIGTERM is sent.
     pub(super) term: Duration,
-    /// SIGKILL comes this much later.
+    /// Delay between SIGTERM and SIGKILL.
     pub(super) grace: Duration,
 }
 
-/// A line from `althing lock` to the guard.
+/// A control message from `althing lock` to the guard process.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) enum Order {
     Until(Deadline),
     Signal(i32),
 }
 
-/// The pipe to a guard. If the pipe closes, the guard ends the command.
+/// Control pipe to the guard process. Closing it terminates the command.
 pub(super) struct Orders {
     reader: PipeReader,
     writer: PipeWriter,
@@ -56,7 +56,7 @@ impl Orders {
     }
 }
 
-/// The handle that `althing lock` has to a guard.
+/// Handle to the guard process.
 pub(super) struct Guard(tokio::process::Child);
 
 impl Guard {
@@ -67,7 +67,7 @@ impl Guard {
     ) -> io::Result<(Self, Orders)> {
         let orders = io::pipe().map(|(reader, writer)| Orders { reader, writer })?;
         orders.send(Order::Until(deadline));
-        // Stdin belongs to the command, and the command would inherit any other descriptor of the guard.
+        // Pass the pipe by path: stdin belongs to the command, and any inherited descriptor would leak into it.
         let path = format!("/proc/{}/fd/{}", process::id(), orders.reader.as_raw_fd());
         descendants::adopt()?;
         // This path still works after an upgrade has replaced the binary.
@@ -76,10 +76,10 @@ impl Guard {
         Ok((Self(guard.spawn()?), orders))
     }
 
-    /// The exit code of the command, once all its processes have ended.
+    /// Waits for all of the command's processes to exit, and returns its exit code.
     pub(super) async fn wait(&mut self) -> io::Result<u8> {
         let status = self.0.wait().await;
-        // If the guard was killed, this process has adopted the command.
+        // If the guard was killed, the command has been reparented to this process.
         if !status.as_ref().is_ok_and(|status| status.code().is_some()) {
             descendants::kill_all();
         }
@@ -111,9 +111,9 @@ pub(crate) fn serve_if_guard() {
     process::exit(code.into());
 }
 
-/// Returns when the command has ended, or when it is time for SIGKILL.
+/// Runs the command until it exits or SIGKILL is due.
 async fn serve(orders: &OsString, command: &mut process::Command) -> io::Result<u8> {
-    // A service manager signals every process. The guard must outlive the command.
+    // Service managers signal every process, so catch signals to make sure that the guard outlives the command.
     drop(signals::catch()?);
     descendants::adopt()?;
     let endings = unix::signal(SignalKind::child())?;
@@ -123,7 +123,7 @@ async fn serve(orders: &OsString, command: &mut process::Command) -> io::Result<
         _ => return Err(io::Error::other("the lease has no time left")),
     };
     let mut running = Running { pid: Pid::from_child(&command.spawn()?), code: None, endings };
-    // The command stays in the group that has the terminal. Ctrl-Z must not stop the guard.
+    // Leave the command's foreground process group, so that Ctrl-Z does not suspend the guard.
     setpgid(None, None)?;
     while running.reap() && running.code.is_none() {
         tokio::select! {
@@ -148,7 +148,7 @@ async fn next(orders: &mut Lines<BufReader<pipe::Receiver>>) -> Option<Order> {
 /// The guard's handle to the command.
 struct Running {
     pid: Pid,
-    /// The exit code of its first process.
+    /// Exit code of the command's main process, once it has exited.
     code: Option<u8>,
     endings: unix::Signal,
 }
@@ -165,12 +165,12 @@ impl Running {
 
     fn signal(&self, number: i32) {
         if let Some(signal) = Signal::from_named_raw(number) {
-            // The command may have become a process of another user.
+            // This can fail if the command has switched to another user.
             let _ = kill_process(self.pid, signal);
         }
     }
 
-    /// Asks all processes to end, and gives them time until the uptime `latest`.
+    /// Sends SIGTERM to all descendants and waits for them until uptime reaches `latest`.
     async fn terminate(&mut self, latest: Duration) {
         if self.reap() && uptime::now() < latest {
             descendants::signal(Signal::TERM);

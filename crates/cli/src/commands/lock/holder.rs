@@ -1,4 +1,4 @@
-//! The lease of `althing lock`: the wait for the name, the renewals, and the time that is left.
+//! Acquires and renews the lease for `althing lock`, and tracks its expiry.
 
 use super::{Args, guard::Deadline, lock_folder::LockFolder};
 use crate::{context::ANSWER_WAIT, prelude::*};
@@ -16,36 +16,36 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::{mem, time::Duration};
 use tokio::time::{sleep, timeout};
 
-/// If a release gets no answer, this many more nodes are asked.
+/// How many other nodes to try if a release gets no response.
 const RELEASE_RETRIES: u32 = 2;
-/// The interval for polling a held name, and for retrying an offline node.
+/// Interval for polling a contended lease and for retrying an offline node.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The poll interval after several lost races.
+/// Maximum poll interval, reached after repeatedly losing the race for the lease.
 const PAUSE_MAX: Duration = Duration::from_secs(4);
-/// The longest wait for one node. Then the next node is asked.
+/// Per-node timeout before failing over to the next node.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(10);
-/// The longest time between SIGTERM and SIGKILL.
+/// Maximum delay between SIGTERM and SIGKILL.
 const GRACE_MAX: Duration = Duration::from_secs(10);
 
-/// A lease that this process has, or had.
+/// A lease acquired by this process. It may have been lost since.
 pub(super) struct Holder<'a> {
     link: Link<'a>,
     args: &'a Args,
     pub(super) fence: u64,
-    /// The uptime at which the last call that succeeded was sent. Its entry cannot be older.
+    /// Uptime when the last successful request was sent, a lower bound on when the lease was renewed.
     renewed: Duration,
-    /// Why the calls since then have failed.
+    /// The latest error since the last successful renewal.
     failure: Option<Error>,
 }
 
 impl<'a> Holder<'a> {
-    /// Waits for the name. While others hold the name, this function only reads.
+    /// Waits for the lease and acquires it. Only polls with reads while someone else holds it.
     pub(super) async fn acquire(context: &'a Context, args: &'a Args) -> Result<Self> {
         let ttl_us = u64::try_from(args.ttl.as_micros()).unwrap_or(u64::MAX);
         leases::check_ttl(ttl_us)?;
         let input =
             AcquireInput { name: args.name.clone(), ttl_us: Some(ttl_us), note: args.note()? };
-        // A signing connection holds the key's persistent session, which the command may need.
+        // Drop a signing connection, because it locks the key's persistent session, which the command may need.
         let client = Some(context.remote().await?.client).filter(|it| it.author().is_none());
         let mut link =
             Link { context, client, lock_folder: LockFolder::take(context), turn: 0, acquires: 0 };
@@ -63,7 +63,7 @@ impl<'a> Holder<'a> {
                 Err(error) => return Err(error),
             };
             let left = patience.unwrap_or(Duration::MAX).saturating_sub(uptime::now() - begun);
-            // An acquire without an answer may have taken the name.
+            // An acquire request that got no response may still have succeeded.
             let is_in_doubt = link.acquires > 0 && obstacle.kind == Kind::Unavailable;
             if left.is_zero() && !(is_in_doubt && mem::take(&mut has_last_try)) {
                 return Err(obstacle.reworded(printable(&obstacle.message)));
@@ -75,7 +75,7 @@ impl<'a> Holder<'a> {
         }
     }
 
-    /// If the answer to the acquire was slow, renews before the command starts.
+    /// Renews the lease before the command starts if acquiring it was slow.
     async fn freshened(mut self) -> Result<Self> {
         let sent = uptime::now();
         if sent >= self.renewed + self.period() {
@@ -89,9 +89,9 @@ impl<'a> Holder<'a> {
         self.args.ttl / 5
     }
 
-    /// The command is dead one period before the lease ends, because the next leader's clock may be ahead.
+    /// Returns the kill deadline: one renewal period before the lease expires, in case a new leader's clock is ahead.
     pub(super) fn deadline(&self) -> Deadline {
-        // The realm has ended the lease, so another holder may run already.
+        // The lease is gone and another holder may already be running, so kill immediately.
         if self.failure.as_ref().is_some_and(is_about_lease) {
             return Deadline::default();
         }
@@ -99,7 +99,7 @@ impl<'a> Holder<'a> {
         Deadline { term: self.renewed + self.args.ttl - self.period() - grace, grace }
     }
 
-    /// Why the command may no longer run, if so. A loss is final.
+    /// Returns the reason if the lease has been lost. A loss is permanent.
     pub(super) fn loss(&self) -> Option<&str> {
         let reason = self.failure.as_ref().map(|error| error.message.as_str());
         let late = "no renewal came in time; if the machine or the realm is slow, raise --ttl";
@@ -115,7 +115,7 @@ impl<'a> Holder<'a> {
         let sent = uptime::now();
         match self.call(LEASES_RENEW, ANSWER_WAIT_MAX.min(self.period())).await {
             Err(error) => self.failure = Some(error),
-            // The guard has begun to end the command.
+            // Too late: the guard is already terminating the command.
             Ok(()) if self.loss().is_some() => {}
             Ok(()) => (self.renewed, self.failure) = (sent, None),
         }
@@ -148,13 +148,13 @@ impl<'a> Holder<'a> {
     }
 }
 
-/// Each lost race costs an entry of the log. So the losers poll less often, and at different moments.
+/// Computes a jittered exponential backoff, since every failed acquire costs a log entry.
 fn pause_after(lost_races: u32) -> Duration {
     let longest = PAUSE_MAX.min(PAUSE * 8_u32.saturating_pow(lost_races));
     longest.mul_f64(0.5 + f64::from(uptime::now().subsec_micros() % 100) / 200.0)
 }
 
-/// An observer, a realm at semantics 1 and a session have conflicts too. Those say nothing about the name.
+/// Whether `error` is a lease conflict, as opposed to a conflict caused by an observer, semantics 1 or a session.
 fn is_about_lease(error: &Error) -> bool {
     error.is(Cause::LeaseConflict)
 }
@@ -163,26 +163,26 @@ fn is_worth_waiting(error: &Error) -> bool {
     is_about_lease(error) || error.kind == Kind::Unavailable
 }
 
-/// A connection that moves on to the next node when a node gives no answer.
+/// A connection that fails over to the next node when one does not respond.
 struct Link<'a> {
     context: &'a Context,
     client: Option<Client>,
     lock_folder: Option<LockFolder>,
     turn: usize,
-    /// The acquires that were sent.
+    /// Number of acquire requests sent.
     acquires: u32,
 }
 
 impl Link<'_> {
-    /// Acquires a free name. Returns the fence, and the uptime at which the call was sent.
+    /// Acquires the lease if it is free. Returns the fence and the uptime when the request was sent.
     async fn take(&mut self, input: &AcquireInput) -> Result<(u64, Duration)> {
         let name = &input.name;
         let wait = ANSWER_WAIT_MAX;
         let found = self.ask(LEASES_GET, &LeasesGetInput { name: name.clone() }, wait).await?;
         let held = match found.lease {
             None => None,
-            // The note is unique, so the answer to an acquire was lost. If another key has copied the note,
-            // the realm refuses the renewal.
+            // Our note is unique, so an earlier acquire succeeded but its response was lost. If another key copied the
+            // note, the realm rejects the renewal.
             Some(ShownLease { fence, note, .. }) if input.note == note => {
                 Some(HeldInput { name: name.clone(), fence })
             }
@@ -229,11 +229,11 @@ impl Link<'_> {
     }
 
     async fn connect(&mut self) -> Result<Client> {
-        // After a write without an answer, the same session could repeat the outcome of an older renewal.
+        // Don't reuse the session after an unanswered write: it could replay the outcome of an earlier renewal.
         let lock_folder = self.lock_folder.as_ref().filter(|_| self.acquires == 0);
         let session_file = lock_folder.map(|lock_folder| lock_folder.session_file.clone());
         let options = Options { answer_timeout: ANSWER_WAIT, session_file, ..Options::default() };
-        // A node that has started again may have another port.
+        // Rediscover the endpoints, since a restarted node may use a different port.
         let nodes = self.context.endpoints()?;
         let signer = self.context.signer()?;
         let last_turn = self.turn + nodes.len() - 1;

@@ -1,7 +1,7 @@
-//! The sessions that `althing lock --key` keeps from run to run.
+//! Persistent sessions for `althing lock --key`.
 //!
-//! COMMAND may need the key's kept session, and a new session for each run would push that session out of the
-//! realm. So each lock takes the first free lock folder: a folder beside the key, with a kept session of its own.
+//! COMMAND may need the key's persistent session, and opening a new one on every run would eventually evict it. So each
+//! lock claims the first free lock folder next to the key, which holds its own persistent session.
 
 use crate::prelude::*;
 use althing_protocol::limits;
@@ -11,14 +11,14 @@ use std::{
     path::PathBuf,
 };
 
-/// A folder that this process alone uses.
+/// A session directory locked exclusively by this process.
 pub(super) struct LockFolder {
     pub(super) session_file: PathBuf,
     _locked: File,
 }
 
 impl LockFolder {
-    /// None without `--key`, and if no folder can be used.
+    /// Claims the first free lock folder. Returns `None` without `--key` or if none is available.
     pub(super) fn take(context: &Context) -> Option<Self> {
         let key = context.globals.key.as_deref()?;
         let seats = Context::keystore().ok()?.path(key).ok()?.with_extension("locks");

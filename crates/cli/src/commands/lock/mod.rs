@@ -1,11 +1,11 @@
-//! `althing lock`: runs a command while this process holds a name.
+//! `althing lock`: runs a command while holding a named lease.
 //!
 //! ```text
 //! althing lock ── orders ──> guard ──> COMMAND ──> its children
 //! ```
 //!
-//! `althing lock` renews the lease, and each renewal moves the guard's deadline ahead. The guard needs no
-//! node. So if `althing lock` hangs, is stopped or is killed, COMMAND still ends in time.
+//! `althing lock` renews the lease, and each renewal extends the guard's deadline. The guard does not depend on a node,
+//! so COMMAND is terminated in time even if `althing lock` hangs, is suspended or is killed.
 
 mod guard;
 mod holder;
@@ -29,17 +29,17 @@ use std::{
     time::Duration,
 };
 
-/// COMMAND finds the name in this variable.
+/// Environment variable that passes the lease name to COMMAND.
 pub(super) const LEASE_VARIABLE: &str = "ALTHING_LEASE";
-/// COMMAND finds the fence in this variable.
+/// Environment variable that passes the fence to COMMAND.
 pub(super) const FENCE_VARIABLE: &str = "ALTHING_FENCE";
 
-/// A second variable with the fence of `name`. An inner lock of another name does not replace it.
+/// Returns the per-lease fence variable for `name`, which nested locks on other names do not overwrite.
 pub(super) fn fence_variable_of(name: &str) -> String {
     format!("{FENCE_VARIABLE}_{}", HEXUPPER.encode(name.as_bytes()))
 }
 
-/// Run a command while you hold a name that nobody else in the realm holds
+/// Run a command while holding a realm-wide lock
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 COMMAND gets the name in ALTHING_LEASE and the fence in ALTHING_FENCE. If the lease cannot be
@@ -52,15 +52,15 @@ Examples:
   althing lock backup --no-wait --ttl 2m -- ./backup.sh
   althing lock printer -- sh -c 'althing kv put /printer desktop --lease printer && ./serve'")]
 pub(crate) struct Args {
-    /// The name to hold
+    /// The lock's name
     name: String,
-    /// If this machine stops responding, the name is free after this time: 1s to 24h
+    /// If this machine stops responding, the lock expires after this time: 1s to 24h
     #[arg(long, default_value = "30s", value_name = "DURATION", value_parser = values::duration)]
     ttl: Duration,
-    /// If the name is held, give up at once
+    /// If the lock is held, give up at once
     #[arg(long, conflicts_with = "wait")]
     no_wait: bool,
-    /// If the name is held, give up after this time [default: never]
+    /// If the lock is held, give up after this time [default: never]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     wait: Option<Duration>,
     /// A note to show in `althing leases` [default: process, machine and program]
@@ -72,11 +72,11 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// Ends with a random marker, so this process can recognize its own lease.
+    /// Builds the lease note, with a random suffix so that this process can recognise its own lease.
     fn note(&self) -> Result<String> {
         let mark = format!(" #{:016x}", RandomState::new().hash_one(process::id()));
         let room = limits::NAME_BYTES_MAX - mark.len();
-        // The arguments of the program stay out of the log, because they may hold secrets.
+        // Don't log the program's arguments, which may contain secrets.
         let words = self.note.clone().unwrap_or_else(|| {
             let machine = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
             let id = process::id();
@@ -97,7 +97,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let outcome = supervise(&mut holder, &args).await.unwrap_or_else(|error| {
         Err(Error::unavailable(format!("guard of the command: {error}")).into())
     });
-    // No process of the command is left here.
+    // All of the command's processes have exited by now.
     if let (Err(error), Ok(()) | Err(Stop::Code(_))) = (holder.release().await, &outcome) {
         let note = format!("the command has ended, but the release failed: {}", error.message);
         context.out.note(&note);
@@ -105,7 +105,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     outcome
 }
 
-/// Returns when all processes of the command have ended.
+/// Runs the command under a guard until all of its processes have exited.
 async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> {
     let mut signals = signals::catch()?;
     let fence = holder.fence.to_string();
@@ -134,7 +134,7 @@ async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> 
     Ok(Err(Error::conflict(printable(&message)).into()))
 }
 
-/// Renews the lease until the lease is lost.
+/// Keeps renewing the lease until it is lost.
 async fn keep(holder: &mut Holder<'_>, orders: &Orders) {
     while holder.loss().is_none() {
         holder.renew().await;

@@ -1,4 +1,4 @@
-//! The signals that `althing lock` passes on to its command.
+//! Signal forwarding from `althing lock` to its command.
 
 use althing_jobs::descendants::stat_field;
 use futures::stream::{self, Stream};
@@ -9,7 +9,7 @@ use tokio::signal::unix::{SignalKind, signal};
 const PASSED_ON: [Signal; 6] =
     [Signal::HUP, Signal::INT, Signal::QUIT, Signal::TERM, Signal::USR1, Signal::USR2];
 
-/// From now on, these signals no longer end this process.
+/// Installs handlers for the forwarded signals, so that they no longer terminate this process.
 ///
 /// An ignored signal stays ignored, so that the command inherits the effect of `nohup`.
 pub(super) fn catch() -> io::Result<impl Stream<Item = Signal> + Unpin> {

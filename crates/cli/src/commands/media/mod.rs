@@ -72,7 +72,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// The pictures and videos below `folder`, the oldest first.
+/// Lists the pictures and videos below `folder`, oldest first.
 pub(super) async fn find(
     remote: &Remote,
     folder: &str,

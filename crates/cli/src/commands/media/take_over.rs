@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 
 const PICTURES: &str = "/photos/";
 const THUMBNAILS: &str = "/processed_photos/";
-/// No JPEG of 256 pixels is larger. A larger file is the result of somebody's own job.
+/// Upper bound on the size of a 256-pixel JPEG. Larger files come from a user's own job.
 const THUMBNAIL_BYTES_MAX: u64 = 100 << 10;
 
 /// After an upgrade: attach the thumbnails in /processed_photos to their pictures
@@ -45,7 +45,7 @@ pub(crate) struct Args {
     dry_run: bool,
 }
 
-/// A thumbnail in the open folder, or in its trash.
+/// A legacy thumbnail in the unprotected output folder or its trash.
 struct OpenThumbnail {
     path: String,
     picture: String,
@@ -81,7 +81,7 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outc
     // Remove the extension last, so `althing status` keeps prompting after an interrupted run.
     if let Some(old) = &old {
         remote.send(EXTENSION_REMOVE, old).await?;
-        // Its jobs may have written more thumbnails meanwhile.
+        // The extension's jobs may have written more thumbnails in the meantime.
         for thumbnail in open_thumbnails(remote).await? {
             thumbnail.take_over(remote).await?;
         }
@@ -98,7 +98,7 @@ async fn open_thumbnails(remote: &Remote) -> Result<Vec<OpenThumbnail>> {
     let input = TrashListInput { path: THUMBNAILS.into(), ..TrashListInput::default() };
     let deleted = trash::pages(remote, input, usize::MAX).await?.versions;
     let versions = present.into_iter().map(|it| (it.path, it.size));
-    // All versions of a path are destroyed together, so a large one protects them all.
+    // All versions of a path are destroyed together, so skip the path if any version is too large.
     let mut largest = BTreeMap::<String, u64>::new();
     for (path, size) in versions.chain(deleted.into_iter().map(|it| (it.path, it.size))) {
         let known = largest.entry(path).or_default();
@@ -123,7 +123,7 @@ impl OpenThumbnail {
         if let Some(present) = none_if(&[Kind::NotFound], stat(remote, &self.path).await)? {
             let revision = present.capsule.revision;
             match self.attach(remote, revision).await {
-                // The picture is gone, or private.
+                // The picture was deleted or is private.
                 Err(error) if matches!(error.kind, Kind::NotFound | Kind::Denied) => {}
                 attached => attached?,
             }
@@ -135,7 +135,7 @@ impl OpenThumbnail {
         Ok(Done { bytes: destroyed.bytes, index: destroyed.change.index })
     }
 
-    /// Does nothing if the picture was replaced after the thumbnail's `revision`.
+    /// Attaches the thumbnail to its picture, unless the picture is newer than `revision`.
     async fn attach(&self, remote: &Remote, revision: u64) -> Result<()> {
         let picture = stat(remote, &self.picture).await?.capsule;
         if picture.revision > revision {

@@ -1,4 +1,4 @@
-//! `althing mqtt add`: a topic, or all that a device announces, becomes series.
+//! `althing mqtt add`: records a topic, or all entities of a discovered device, as series.
 
 use crate::{
     commands::{job::one_of, titles},
@@ -27,8 +27,7 @@ pub(super) struct Args {
     /// The unit of the values
     #[arg(long, default_value = "", hide_default_value = true, requires = "topic")]
     unit: String,
-    /// The time between two messages; after three such times the reading is stale
-    /// [default: 1h for a measurement, else 31d]
+    /// Expected message interval; a reading is stale after three intervals [default: 1h for a measurement, else 31d]
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     every: Option<Duration>,
     /// The number that a word stands for, such as single=1; may be repeated
@@ -37,10 +36,10 @@ pub(super) struct Args {
     /// A state is on or off, and each message of a button is a press [default: measurement]
     #[arg(long, requires = "topic", value_parser = one_of::<InputKind>(["measurement", "state", "button"]))]
     kind: Option<InputKind>,
-    /// A topic at which the device says online or offline, or true or false; may be repeated
+    /// A topic where the device reports online/offline or true/false; may be repeated
     #[arg(long, value_name = "TOPIC", requires = "topic")]
     availability: Vec<String>,
-    /// The topic that takes its commands, if the input is the state of a switch
+    /// The command topic, if the input is a switch
     #[arg(long, value_name = "TOPIC", requires = "topic")]
     command: Option<String>,
     /// The command that switches it on, or opens it
@@ -49,7 +48,7 @@ pub(super) struct Args {
     /// The command that switches it off, or closes it
     #[arg(long, value_name = "PAYLOAD", requires = "command", default_value = "OFF")]
     command_off: String,
-    /// For a sensor that only ever says on: the time after which it counts as off again
+    /// For a sensor that only reports on: how long until it counts as off again
     #[arg(long, value_name = "DURATION", requires = "topic", value_parser = values::duration)]
     off_delay: Option<Duration>,
     /// The device goes offline between its readings, so only --every decides when it is silent
@@ -95,7 +94,7 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     })
 }
 
-/// Adds the discovered device or entity that `args` names.
+/// Adds the discovered device or entity given in `args`.
 async fn add_announced(remote: &Remote, args: Args) -> Outcome {
     let wanted = args.name.as_str();
     let mut index = None;

@@ -1,4 +1,4 @@
-//! `althing device switch`, which is also `althing mqtt switch`: switches a device by hand.
+//! `althing device switch` (alias `althing mqtt switch`): switches a device manually.
 
 use super::{POLL, position};
 use crate::{
@@ -13,19 +13,19 @@ use althing_mqtt::{
 use althing_node::outputs::readings::Readings;
 use std::time::Duration;
 
-/// The report of a device that sends often may wait five seconds to be recorded.
+/// Timeout for the device to confirm its state. Messages from chatty devices can take five seconds to be recorded.
 const REPORT_WAIT: Duration = Duration::from_secs(8);
 const TRAVEL_WAIT: Duration = Duration::from_secs(120);
 
-/// Switch a recorded device on or off, and wait until it reports that
+/// Switch a recorded device on or off, and wait for confirmation
 #[derive(Debug, clap::Args)]
 pub(in crate::commands) struct Args {
-    /// The switch, or a device that has only one; by its id or its name
+    /// Id or name of the switch, or of a device with a single switch
     #[arg(value_name = "DEVICE[/NAME]")]
     switch: String,
     /// on or off, or the device's own word for that, like open, close, lock or unlock
     position: String,
-    /// How long the change stands, like 2h [default: as `althing device show` says]
+    /// How long the change lasts, like 2h [default: see `althing device show`]
     #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
     lasting: Option<u64>,
 }
@@ -43,7 +43,7 @@ pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
             )
             .await?;
     } else {
-        // This needs only a grant for the topic, and older nodes have it too.
+        // A plain publish needs only a grant for the topic, and also works on older nodes.
         let payload = command.payload(state.is_on()).to_owned();
         remote
             .send(MQTT_PUBLISH, &PublishInput { topic: command.topic, payload, retain: false })
@@ -80,14 +80,14 @@ pub(in crate::commands) async fn run(remote: &Remote, args: Args) -> Outcome {
     })
 }
 
-/// An input that has a command.
+/// An MQTT input with a command topic.
 pub(in crate::commands) struct Switch {
     pub(in crate::commands) name: String,
     pub(in crate::commands) command: Command,
 }
 
 impl Switch {
-    /// The position that a person means by `typed`.
+    /// Parses `typed` as `on`, `off` or one of the device's own terms.
     pub(in crate::commands) fn position(&self, typed: &str) -> Result<Position> {
         let plain = [Position::On, Position::Off]
             .into_iter()
@@ -102,7 +102,7 @@ impl Switch {
     }
 }
 
-/// The switch that a person means by `typed`.
+/// Resolves a user-supplied id or title to a switch.
 pub(in crate::commands) async fn find(
     remote: &Remote,
     inputs: &Inputs,
@@ -114,7 +114,7 @@ pub(in crate::commands) async fn find(
     pick(remote, inputs.iter().filter_map(switch).collect(), typed).await
 }
 
-/// As [`find`], among `switches`.
+/// Like [`find`], but searches only `switches`.
 pub(in crate::commands) async fn pick(
     remote: &Remote,
     switches: Vec<Switch>,

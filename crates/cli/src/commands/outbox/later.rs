@@ -4,7 +4,8 @@ use crate::{cli::Cli, prelude::*};
 use althing_client::shell_word;
 use clap::CommandFactory as _;
 
-/// The commands that are one replicated action. Each calls [`Context::act`] or [`Context::defer`].
+/// Commands that support `--later`. Each performs a single replicated action via [`Context::act`] or
+/// [`Context::defer`].
 const COMMANDS: &[&str] = &[
     "kv put",
     "kv del",
@@ -25,10 +26,10 @@ const COMMANDS: &[&str] = &[
     "actor unsubscribe",
 ];
 
-/// Characters of the command line that the outbox keeps as a title.
+/// Maximum length of the command line stored as an outbox title.
 const TITLE_WIDTH: usize = 100;
 
-/// Refuses `--later` for all other commands, before such a command does anything.
+/// Rejects `--later` on unsupported commands before they have any effect.
 pub(crate) fn check(context: &Context) -> Result<()> {
     if !context.globals.later {
         return Ok(());
@@ -46,7 +47,7 @@ pub(crate) fn check(context: &Context) -> Result<()> {
     )))
 }
 
-/// Signs an action into the outbox, and ends the command.
+/// Signs an action, queues it in the outbox and ends the command.
 pub(crate) fn keep(context: &Context, operation: &str, input: &Value) -> Outcome {
     let outbox = context.outbox()?;
     let name = outbox.name();
@@ -58,7 +59,7 @@ pub(crate) fn keep(context: &Context, operation: &str, input: &Value) -> Outcome
     Err(Stop::Deferred)
 }
 
-/// The command line without the global flags.
+/// Returns the command line without global flags.
 fn title(mut words: impl Iterator<Item = String>) -> String {
     let cli = Cli::command();
     let mut kept = Vec::new();

@@ -46,7 +46,7 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let outbox = context.outbox()?;
-    // A mistyped name must not look like an empty outbox.
+    // Fail on an unknown key, so that a typo does not look like an empty outbox.
     context.signer()?;
     match command {
         Command::List => list(context, &outbox),
@@ -64,7 +64,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// A command as `list` shows it. A damaged file has no title, operation or time.
+/// A row of `outbox list`. Title, operation and time are missing if the file is corrupt.
 #[derive(Default, Serialize)]
 struct Row {
     command: u64,
@@ -129,7 +129,7 @@ async fn flush(context: &Context, outbox: &Outbox) -> Outcome {
     if flushed.unknown > 0 { Err(Stop::Refuted) } else { printed }
 }
 
-/// The flush before an online command. Stdout belongs to that command.
+/// Flushes the outbox before an online command, reporting to stderr to keep that command's stdout clean.
 pub(crate) async fn flush_first(context: &Context, client: &Client) -> Result<()> {
     let outbox = context.outbox()?;
     let mut note =

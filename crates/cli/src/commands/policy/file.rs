@@ -1,4 +1,4 @@
-//! Reads a policy file, and sends its `file://` images. A node never reads a file that a policy names.
+//! Reads a policy file and uploads its `file://` images. Nodes never read local files referenced by a policy.
 
 use super::{Proposal, rule};
 use crate::{commands::capsule::upload, context::Remote, values::Source};
@@ -20,7 +20,7 @@ impl Proposal {
 
     /// Uploads the images of `policy`, and returns the input for setting or testing it.
     pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<PolicySetInput> {
-        // All files are read first, so that a missing one leaves no upload behind on the node.
+        // Read all files first, so that a missing one does not leave orphaned uploads on the node.
         let mut modules = BTreeMap::new();
         for transform in &policy.transform {
             let module = self.module(remote, transform).await?;
@@ -35,7 +35,7 @@ impl Proposal {
         Ok(PolicySetInput { prefix, policy, uploads, sign: remote.signs(), samples_max: None })
     }
 
-    /// The module of `transform`; none if the node finds the module itself.
+    /// Reads the module for `transform`. Returns `None` if the node can resolve it without an upload.
     async fn module(&self, remote: &Remote, transform: &Transform) -> Result<Option<Vec<u8>>> {
         let Some(file) = transform.image.strip_prefix("file://") else { return Ok(None) };
         let path = Path::new(&self.file).with_file_name("").join(file);
@@ -52,7 +52,7 @@ impl Proposal {
         Err(error.reworded(message))
     }
 
-    /// Whether the present policy of the prefix has a module with the hash that `transform` names.
+    /// Whether the prefix's current policy already pins a module with the same hash as `transform`.
     async fn is_pinned(&self, remote: &Remote, transform: &Transform) -> Result<bool> {
         let now = rule(remote, &self.prefix).await?;
         let is_same =

@@ -1,4 +1,4 @@
-//! `althing policy`: how the capsules under a prefix are stored and changed.
+//! `althing policy`: controls how capsules under a prefix are stored and transformed.
 
 mod file;
 mod yaml;
@@ -17,7 +17,7 @@ use althing_transforms::{Policy, Transform, Trigger};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use std::{path::Path, time::Duration};
 
-/// Timeout for the trial run in `set`, because the first capsule may be a film.
+/// Timeout for the trial run in `set`, because the sample file may be a large video.
 const TRIAL_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Set how files are stored, and which programs change them
@@ -60,7 +60,7 @@ pub(crate) struct Proposal {
     /// The policy applies to this path and everything below it
     #[arg(value_parser = NonEmptyStringValueParser::new().try_map(|it| prefix::read(&it)))]
     prefix: String,
-    /// The policy in YAML; - for stdin. A relative file:// image begins at this file's directory
+    /// The policy in YAML; - for stdin. Relative file:// images resolve from this file's directory
     file: String,
 }
 
@@ -124,8 +124,8 @@ async fn store(remote: &Remote, proposal: &Proposal, policy: &Policy) -> Result<
     Ok(index)
 }
 
-/// Makes `image` the transform `name` in the policy of `prefix`, and keeps all else. A new transform runs on reads,
-/// where a mistake loses nothing.
+/// Adds or updates the transform `name` in the policy for `prefix`. New transforms run on read, where a bug cannot lose
+/// data.
 pub(super) async fn set_transform(
     remote: &Remote,
     prefix: &str,
@@ -180,12 +180,12 @@ async fn list(context: &Context) -> Outcome {
     })
 }
 
-/// The name of the placement program.
+/// Returns the name of the policy's placement program.
 fn placer(policy: &Policy) -> Option<&str> {
     policy.placement.as_ref().map(|placement| placement.program.as_str())
 }
 
-/// The names of the transforms with this trigger.
+/// Lists the names of the transforms that run on `trigger`.
 fn chain(policy: &Policy, trigger: Trigger) -> String {
     let transforms = policy.transform.iter().filter(|transform| transform.trigger == trigger);
     let names: Vec<_> = transforms.map(|transform| transform.name.as_str()).collect();

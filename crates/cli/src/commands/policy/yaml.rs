@@ -1,11 +1,11 @@
-//! A policy as YAML. The patterns name every field, so that the compiler notices a new one.
+//! Formats a policy as YAML. Structs are destructured exhaustively, so that a new field causes a compile error.
 
 use crate::{commands::word, output::printable};
 use althing_capsules::Rule;
 use althing_operations::text::steers;
 use althing_transforms::{Placement, Policy, Resources, Transform, Verification};
 
-/// The policy of `rule`, under a comment with its prefix.
+/// Formats `rule` as YAML, with its prefix in a header comment.
 pub(super) fn document(rule: &Rule) -> String {
     let title = match rule.prefix.as_str() {
         "" => "No policy is set here. These are the defaults.".to_owned(),
@@ -16,7 +16,7 @@ pub(super) fn document(rule: &Rule) -> String {
     format!("# {title}\n{}", blocks.join("\n"))
 }
 
-/// The settings and transforms that differ, marked as in a patch.
+/// Formats the changed settings and transforms as a diff.
 pub(super) fn difference(before: &Policy, after: &Policy) -> String {
     let before = blocks(before);
     let after = blocks(after);
@@ -31,7 +31,7 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
     if lines.is_empty() { same.to_owned() } else { lines.join("\n") }
 }
 
-/// A text for each setting and each transform. The text of an absent setting is empty.
+/// Returns one YAML block per setting and transform. Unset settings yield empty strings.
 fn blocks(policy: &Policy) -> Vec<String> {
     let Policy { transform, compression, encryption, dedupe, require_signature, placement, trash } =
         policy;
@@ -95,7 +95,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_printed_policy_is_read_back(name in "(?s).{0,8}|null|no", value in "(?s).{0,16}|007|~") {
+        fn printed_policy_round_trips(name in "(?s).{0,8}|null|no", value in "(?s).{0,16}|007|~") {
             let transform = vec![Transform::of("a #b.wasm".as_ref(), &[(name, value)]).unwrap()];
             let placement = Some(Placement { program: "no".into(), args: transform[0].args.clone() });
             let rule = Rule { policy: Policy { transform, placement, ..Policy::default() }, ..Rule::default() };

@@ -16,7 +16,7 @@ fn a_failed_image_is_an_error_with_its_reason() {
     assert!(gone.message.contains("image abc"), "{gone}");
 }
 
-/// One wait. Takes the minute of each answer, and the members' reports.
+/// Returns a closure that feeds member reports into one `Progress` at a given minute.
 fn wait() -> impl FnMut(u64, &[&str]) -> Result<String> {
     let mut progress = Progress::default();
     let begun = Instant::now();
@@ -27,7 +27,7 @@ fn wait() -> impl FnMut(u64, &[&str]) -> Result<String> {
 }
 
 #[test]
-fn the_wait_lasts_while_a_member_makes_progress() {
+fn does_not_time_out_while_a_member_makes_progress() {
     let mut after = wait();
     for n in 0..100 {
         let report = format!("member 2 has compiled {n} of 100 functions");
@@ -56,7 +56,7 @@ fn a_flapping_member_times_out_and_is_named() {
 }
 
 #[test]
-fn the_answer_of_an_older_node_has_no_members() {
+fn accepts_older_response_without_members() {
     let answer = r#"{"state": "compiling", "functions_done": 3, "functions_total": 9}"#;
     let status: ImageStatus = serde_json::from_str(answer).unwrap();
     assert_eq!((status.functions_done, status.members.len()), (3, 0));

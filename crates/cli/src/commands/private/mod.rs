@@ -1,4 +1,4 @@
-//! `althing private`: folders that stay closed until an owner opens them.
+//! `althing private`: manages private folders, where grants on parent folders do not apply.
 
 mod reservation;
 pub(super) mod slips;
@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const METHODS: &str = "get|list|put|delete";
 
-/// Close a folder to all but its holders, or open it again
+/// Limit a folder to its holders, or open it again
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 A private folder stays closed when a holder's token ends or is revoked.
@@ -33,7 +33,7 @@ Examples:
   althing private add /papers role:parents
   althing private open /papers")]
 pub(crate) enum Command {
-    /// Make a folder private, or give it more holders; names everybody who can still read it
+    /// Make a folder private, or add holders; lists everybody who can still read it
     Add {
         /// The folder
         path: String,
@@ -50,7 +50,7 @@ pub(crate) enum Command {
     },
     /// List the private folders and their holders
     List,
-    /// Let the grants for the folders above apply again
+    /// Let grants on parent folders apply again
     Open {
         /// The folder
         path: String,
@@ -95,7 +95,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     context.out.show(&json!({ "path": path, "notes": notes }), || notes.join("\n"))
 }
 
-/// Normalizes the folder that the user typed. A prefix that matches no file would protect nothing.
+/// Normalises and validates a folder path. A malformed prefix would match no files and protect nothing.
 fn folder(typed: &str) -> Result<String> {
     let path = format!("/{}", prefix::read(typed)?.trim_matches('/'));
     let is_odd = |name: &str| ["", ".", ".."].contains(&name);
@@ -161,7 +161,7 @@ async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
     rights::submit(remote, &grants.iter().map(sys::grant).collect::<Vec<_>>()).await.map(drop)
 }
 
-/// Returns the path as stored in the grants.
+/// Makes a private folder non-private. Returns its path as stored in the grants.
 async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Result<String> {
     // Opening a path that was stored with a `*` must not open its parent folder.
     let is_stored = rights.grants.iter().any(|(_, it)| it.prefix == typed.as_bytes());
@@ -187,7 +187,7 @@ async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Res
         if hid_something && !grants.contains(&mark) {
             grants.push(mark);
         }
-        // A holder keeps its rights.
+        // Holders keep their access through non-exclusive grants.
         grants.extend((!grant.is_reservation()).then_some(plain));
     }
     let revocations = closing.iter().map(|(id, _)| sys::revoke(*id));

@@ -1,4 +1,4 @@
-//! Keeps a path closed while other commands give and revoke its exclusive grants.
+//! Keeps a path private while other commands add and revoke its exclusive grants.
 
 use super::{give, is_of_realm, opener, reserves_reads};
 use crate::{
@@ -9,7 +9,7 @@ use althing_operations::text::shell_word;
 use althing_protocol::{SYS, grant::reservations, v1::Grant};
 use std::collections::BTreeSet;
 
-/// Keeps the path of a new exclusive grant closed after the grant ends. Returns notes for the user.
+/// Reserves the path of a new exclusive grant, so that it stays private after the grant ends. Returns notes to print.
 pub(in crate::commands) async fn reserve(
     remote: &Remote,
     names: &Names,
@@ -36,9 +36,9 @@ pub(in crate::commands) async fn reserve(
     Ok(notes)
 }
 
-/// Keeps the private paths of the grants `ids` closed. Call it before revoking them. Returns a note for each path.
+/// Reserves the private paths of the grants `ids` before they are revoked. Returns a note for each path.
 ///
-/// A failure is only a note, because it must not keep a stolen key alive.
+/// Failures are returned as notes, because they must not block revoking a stolen key.
 pub(in crate::commands) async fn keep(
     remote: &Remote,
     rights: &Rights,
@@ -71,7 +71,7 @@ pub(in crate::commands) async fn keep(
     paths.into_iter().filter_map(note).collect()
 }
 
-/// Cleaning up grants must not open a folder.
+/// Refuses to revoke a reservation, so that cleaning up grants cannot expose a private folder.
 pub(in crate::commands) fn refuse_reservation(id: u64, grant: &Grant) -> Result<()> {
     if !grant.is_reservation() {
         return Ok(());

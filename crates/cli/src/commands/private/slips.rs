@@ -11,7 +11,7 @@ use althing_operations::text::shell_word;
 use althing_protocol::{Error, PublicKey, RequiredGrant, Result, SYS, is_prefix};
 use std::collections::BTreeSet;
 
-/// The caller's private folders. An older node names none.
+/// Returns the caller's private folders. Older nodes report none.
 async fn own(remote: &Remote) -> BTreeSet<String> {
     let access = remote.send(ACCESS_KEY, &KeyInput { key: None }).await;
     access.map(|access| access.private).unwrap_or_default()
@@ -21,10 +21,11 @@ fn has(folder: &str, path: &str) -> bool {
     is_prefix(folder.as_bytes(), path.as_bytes())
 }
 
-/// The notes on a move or a copy across the border of a private folder.
+/// Returns warnings for a move or copy into or out of a private folder.
 ///
 /// # Errors
-/// `conflict` if a whole private folder would move to an open path. The user probably wants to rename it.
+/// Returns `conflict` if an entire private folder would move to a non-private path, which is probably meant as a
+/// rename.
 pub(crate) async fn of_transfer(
     remote: &Remote,
     from: &str,
@@ -62,8 +63,8 @@ pub(crate) async fn of_transfer(
     })
 }
 
-/// After a move, the tool that copied the file here sees it as missing. Only `ingest` handles that. For a folder,
-/// checks its first files.
+/// Warns that sync tools other than `ingest` will consider a moved file missing. For a folder, checks only its first
+/// files.
 async fn source_note(remote: &Remote, path: &str) -> Option<String> {
     let input = ListInput { prefix: path.into(), recursive: true, ..ListInput::default() };
     let files = remote.send(CAPSULE_LIST, &input).await.ok()?.capsules;
@@ -88,7 +89,7 @@ async fn companion_notes(remote: &Remote, photo: &str, to: &str) -> Vec<String> 
     found.into_iter().flat_map(|found| found.paths).map(note).collect()
 }
 
-/// Names the newest snapshot that covers `path`.
+/// Returns a note about the newest snapshot that covers `path`.
 async fn snapshot_note(remote: &Remote, path: &str) -> Option<String> {
     let input = SnapshotListInput { path: path.into() };
     let snapshots = remote.send(FOLDER_SNAPSHOTS, &input).await.ok()?.snapshots;
@@ -113,13 +114,13 @@ fn trash_note(path: &str) -> String {
     )
 }
 
-/// Whether odd slashes or capitals could make `key` miss a folder.
+/// Whether `key` has irregular slashes or capital letters, and so might unintentionally fall outside a folder.
 pub(crate) fn is_odd(key: &str) -> bool {
     key.contains('/')
         && (!key.starts_with('/') || key.contains("//") || key.contains(char::is_uppercase))
 }
 
-/// A note if `path` misses a private folder only by its slashes or its capitals.
+/// Warns if `path` falls outside a private folder only because of its slashes or letter case.
 pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option<String> {
     let own = own(remote).await;
     if own.iter().any(|folder| has(folder, path)) {
@@ -139,7 +140,7 @@ pub(crate) async fn of_path(remote: &Remote, path: &str, remedy: &str) -> Option
     })
 }
 
-/// A note if `key` reads private values in the log.
+/// Warns if `key` can read private values through the log.
 pub(crate) async fn of_log_reader(remote: &Remote, key: &PublicKey) -> Option<String> {
     let rights = Rights::of(remote).await.ok()?;
     let has_private = rights.grants.iter().any(|(_, it)| it.exclusive && reserves_reads(it));

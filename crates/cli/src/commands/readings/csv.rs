@@ -3,7 +3,7 @@
 use crate::output;
 use althing_readings::csv_file::looks_like_formula;
 
-/// The BOM tells a spreadsheet that the text is UTF-8.
+/// CSV header, with a BOM so that spreadsheets detect UTF-8.
 pub(super) const HEAD: &str = "\u{feff}time (UTC),series,mean,min,max,unit\r\n";
 
 /// Formats one value. Spreadsheets recognize a timestamp if a space separates date and time.

@@ -1,4 +1,4 @@
-//! `althing readings export`: the history of series, page by page.
+//! `althing readings export`: paginated export of series history.
 
 use super::{csv, read};
 use crate::{prelude::*, values};
@@ -23,10 +23,10 @@ pub(crate) struct Args {
     /// Print CSV for a spreadsheet
     #[arg(long)]
     csv: bool,
-    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or how long ago, like 7d
+    /// Start time in UTC, like 2026-09-21T14:00:00Z or 2026-09-21, or how long ago, like 7d
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
     from: u64,
-    /// The end, likewise. It is not included: for all of 2026-09-21, write 2026-09-22
+    /// End time, same format, exclusive: for all of 2026-09-21, write 2026-09-22
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = moment)]
     to: u64,
     /// Print one value per interval, like 10m, with the minimum and the maximum
@@ -34,7 +34,7 @@ pub(crate) struct Args {
     every: Option<Duration>,
 }
 
-/// A time, or how long ago it was, in microseconds since the Unix epoch.
+/// Parses an absolute or relative time into microseconds since the Unix epoch.
 fn moment(text: &str) -> std::result::Result<u64, String> {
     let time = match humantime::parse_duration(text) {
         Ok(ago) => SystemTime::now().checked_sub(ago),
@@ -57,10 +57,10 @@ pub(super) async fn run(remote: &Remote, args: Args) -> Outcome {
     for series in &args.series {
         let mut is_empty = true;
         let mut from_us = args.from;
-        // Where values are dense, a look ahead would only make the node read them twice.
+        // Only look ahead inside gaps. In dense data it would make the node read values twice.
         let mut is_in_gap = false;
         while from_us < args.to {
-            // If the look-ahead fails, the normal requests return the values or the error.
+            // Ignore look-ahead failures, since the regular request returns either the values or the error.
             if is_in_gap
                 && every_us.is_none()
                 && (from_us - args.from).is_multiple_of(SKIP_US)

@@ -6,10 +6,10 @@ use althing_vdfs::api::{UpdateInput, VDFS_UPDATE_METADATA};
 use serde_json::Map;
 use std::time::{Duration, Instant};
 
-/// The namespace of corrections.
+/// Metadata namespace for corrections.
 const CORRECTION: &str = "receipts_correction";
 const NAME_CHARS_MAX: usize = 120;
-/// An extension with a backlog of scans takes longer than this to reach the correction.
+/// How long to wait for the correction to be applied. May be exceeded if the extension has a backlog of scans.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -32,7 +32,7 @@ pub(crate) struct Args {
     /// The currency, like EUR
     #[arg(long, value_name = "CODE", value_parser = currency)]
     currency: Option<String>,
-    /// Any name of a category
+    /// Any category name
     #[arg(long, value_name = "NAME", value_parser = name)]
     category: Option<String>,
     /// Accept the likelier reading of each value that needs review
@@ -55,7 +55,7 @@ fn name(text: &str) -> Result<String, String> {
         .ok_or_else(|| format!("must be 1 to {NAME_CHARS_MAX} characters long"))
 }
 
-/// Accepts `12.50` and `12,50`. `1.234` and `1,234` are ambiguous.
+/// Parses an amount like `12.50` or `12,50`. Rejects `1.234` and `1,234` as ambiguous.
 fn amount(text: &str) -> Result<String, String> {
     let digits = text.strip_prefix('-').unwrap_or(text);
     let (whole, part) = digits.split_once(['.', ',']).unwrap_or((digits, "0"));
@@ -73,7 +73,7 @@ fn amount(text: &str) -> Result<String, String> {
 }
 
 impl Args {
-    /// The fields to set, for a receipt with this `summary`.
+    /// Builds the correction's fields from the flags and the receipt's current `summary`.
     fn fields(&self, summary: &Summary) -> Map<String, Value> {
         let is_confirmed = |name: &str| {
             self.confirm && summary.needs_review.iter().any(|doubt| doubt.field == name)

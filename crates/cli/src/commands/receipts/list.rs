@@ -1,4 +1,4 @@
-//! The query: receipts as a table and as CSV.
+//! Lists receipts as a table or CSV.
 
 use super::{
     FOLDER, SUMMARY, cell, check_range, currency, day, is_within, show, stored::Summary, unread,
@@ -53,7 +53,7 @@ fn period(text: &str) -> Result<String, String> {
 }
 
 impl Filter {
-    /// The conditions that the node checks.
+    /// Returns the equality filters, which are evaluated on the node.
     fn equal_fields(&self) -> Map<String, Value> {
         let texts =
             [("month", &self.month), ("category", &self.category), ("currency", &self.currency)];
@@ -62,7 +62,7 @@ impl Filter {
         texts.chain(self.review.then(|| ("review".into(), true.into()))).collect()
     }
 
-    /// The other conditions.
+    /// Applies the client-side filters.
     fn takes(&self, receipt: &Summary) -> bool {
         let merchant = receipt.merchant.as_deref().unwrap_or_default().to_lowercase();
         (self.letters || receipt.review || receipt.status.as_deref() != Some("letter"))
@@ -71,7 +71,7 @@ impl Filter {
     }
 }
 
-/// The summaries that meet the filter, each with its `path`, by date.
+/// Fetches the summaries that match `filter`, with their paths, sorted by date.
 async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Answer<Summary>>> {
     check_range(filter.from.as_deref(), filter.to.as_deref())?;
     let metadata = [(SUMMARY.into(), filter.equal_fields())].into();
@@ -97,7 +97,7 @@ pub(super) async fn list(context: &Context, filter: &Filter) -> Outcome {
     Ok(unread::note(context, &remote).await?)
 }
 
-/// The table, and below it the reason of each doubt.
+/// Formats the receipt table, followed by the reasons why values need review.
 pub(super) fn with_reasons(receipts: &[Answer<Summary>]) -> String {
     let reasons = receipts.iter().flat_map(|receipt| {
         let doubts = receipt.needs_review.iter();
@@ -117,7 +117,7 @@ fn as_table(receipts: &[Answer<Summary>]) -> String {
     table(&titles, receipts.iter().map(row), "no results")
 }
 
-/// The names of the fields that need review.
+/// Lists the fields that need review.
 fn doubted(receipt: &Summary) -> String {
     let mut fields: Vec<_> =
         receipt.needs_review.iter().map(|doubt| doubt.field.as_str()).collect();
@@ -141,7 +141,7 @@ pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
         }
     }
     unread::note(context, &remote).await?;
-    // The BOM tells a spreadsheet that the text is UTF-8.
+    // Start with a BOM so that spreadsheets detect UTF-8.
     let mut lines = format!("\u{feff}{}\r\n", COLUMNS.join(","));
     lines.extend(receipts.iter().map(|receipt| line(receipt)));
     context.out.bytes(lines.as_bytes())
@@ -150,7 +150,7 @@ pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
 fn line(receipt: &Summary) -> String {
     let quoted = |text: &str| csv::cell(&printable(text));
     let text = |value: &Option<String>| quoted(value.as_deref().unwrap_or_default());
-    // A refund begins with a minus, and must stay a number.
+    // Don't escape negative amounts (refunds) as formulas. They must remain numbers.
     let amount = |value: &Option<String>| match value {
         Some(amount) if amount.parse::<f64>().is_ok() => amount.clone(),
         other => text(other),

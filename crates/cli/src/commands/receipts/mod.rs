@@ -1,7 +1,6 @@
-//! `althing receipts`: the results of the extension `receipts`.
+//! `althing receipts`: shows the results of the `receipts` extension.
 //!
-//! An extension answers no requests. These commands read the metadata, the sidecars and the report
-//! that the extension keeps in the tree.
+//! Extensions cannot be queried, so these commands read the metadata, sidecars and report that the extension stores.
 
 mod correct;
 mod list;
@@ -22,7 +21,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 const FOLDER: &str = "/receipts/";
-/// The namespace of the extension's summaries.
+/// Metadata namespace for the extension's summaries.
 const SUMMARY: &str = "receipts";
 
 /// List, sum and correct the receipts below /receipts
@@ -46,7 +45,7 @@ pub(crate) enum Command {
     Show(show::Args),
     /// Correct or confirm values of a receipt. A correction is kept when the receipt is read again
     Correct(correct::Args),
-    /// Make a folder of invented receipts, as PDFs and scans, or as mails
+    /// Generate sample receipts as PDFs and scans, or as mails
     Samples(samples::Args),
 }
 
@@ -61,7 +60,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-/// The entry of `file`, which is a path or a name in the folder.
+/// Looks up a receipt by full path, or by name relative to the receipts folder.
 async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
     let name = file.strip_prefix(FOLDER).or(file.strip_prefix(&FOLDER[1..])).unwrap_or(file);
     if name.starts_with('/') {
@@ -79,7 +78,7 @@ async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
     })
 }
 
-/// All pieces of a capsule or a sidecar.
+/// Reads an entire capsule or sidecar in pieces.
 async fn read<I: Serialize + JsonSchema>(
     remote: &Remote,
     op: Op<I, Piece>,
@@ -99,7 +98,7 @@ async fn read<I: Serialize + JsonSchema>(
     }
 }
 
-/// A field for a table, with a dash for a missing value.
+/// Formats a table cell, using a dash for a missing value.
 fn cell(value: &Option<String>) -> String {
     value.as_deref().unwrap_or("-").into()
 }
@@ -115,7 +114,7 @@ fn is_until(date: &str, last: &str) -> bool {
     date <= last || date.starts_with(last)
 }
 
-/// A missing date matches only an unbounded range.
+/// Whether `date` is in the range. A missing date matches only an unbounded range.
 fn is_within(date: Option<&str>, from: Option<&str>, to: Option<&str>) -> bool {
     from.is_none_or(|from| date.is_some_and(|date| date >= from))
         && to.is_none_or(|to| date.is_some_and(|date| is_until(date, to)))

@@ -1,4 +1,4 @@
-//! Makes the sample folder. The program `althing-models` draws the receipts.
+//! Generates sample receipts, which are rendered by `althing-models`.
 
 use crate::{models_program, prelude::*};
 use std::{
@@ -26,7 +26,7 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
-    // Six digits are easy to type again.
+    // Limit the seed to six digits so that it is easy to retype.
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(0) % 1_000_000);
     let dir = args.dir.display().to_string();
     write(&models_program::find_or_build().await?, args, seed)
@@ -38,7 +38,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
 
 fn write(program: &Path, args: &Args, seed: u64) -> io::Result<()> {
     fs::create_dir_all(&args.dir)?;
-    // Invented receipts among real ones would spoil the totals.
+    // Require an empty folder, since mixing samples with real receipts would distort the totals.
     if fs::read_dir(&args.dir)?.next().is_some() {
         return Err(io::Error::other("is not empty"));
     }

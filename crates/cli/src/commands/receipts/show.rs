@@ -1,4 +1,4 @@
-//! One receipt, from its sidecars.
+//! Displays a single receipt from its sidecars.
 
 use super::{
     cell, entry, read,
@@ -78,7 +78,7 @@ fn verdict(receipt: &Receipt) -> String {
     fields(&lines)
 }
 
-/// A doubt in one line: field, reason and candidates.
+/// Formats a review item as one line: field, reason and candidate values.
 pub(super) fn question(doubt: &Doubt) -> String {
     let mut line = format!("{}: {}", doubt.field, doubt.reason);
     if !doubt.candidates.is_empty() {

@@ -1,7 +1,7 @@
-//! The documents that the extension keeps in the tree, as far as the commands read them.
+//! The subset of the extension's stored documents that the commands read.
 //!
-//! The extension is a guest, and a realm may run another version of it. So every field may be
-//! missing, and amounts, dates and states stay text. `packages/extensions/receipts/src` has the writers.
+//! A realm may run a different version of the extension, so every field is optional, and amounts, dates and states are
+//! kept as strings. The documents are written by `packages/extensions/receipts/src`.
 
 use crate::answer::Answer;
 use althing_protocol::{Error, Result};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// The short form of a receipt, from the metadata of its file.
+/// A receipt summary, stored in its file's metadata.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Summary {
@@ -24,15 +24,14 @@ pub(super) struct Summary {
     pub category: Option<String>,
     pub review: bool,
     pub needs_review: Vec<Doubt>,
-    /// The correction that the values include.
+    /// The correction already applied to these values.
     pub correction: Option<Map<String, Value>>,
-    /// The hash of the bytes that the extension has read.
+    /// Hash of the file content that the extension processed.
     pub content: String,
 }
 
 impl Summary {
-    /// The summary of `entry`. If the metadata has another shape, the file counts as not read. The
-    /// extension follows the same rule.
+    /// Parses the summary of `entry`. Malformed metadata counts as unprocessed, as it does in the extension.
     pub(super) fn of(entry: &Entry) -> Option<Answer<Self>> {
         let mut fields = entry.metadata.get(super::SUMMARY)?.clone();
         fields.insert("path".into(), entry.path.as_str().into());
@@ -40,12 +39,12 @@ impl Summary {
     }
 }
 
-/// Whether the extension has read the present bytes of `entry`.
+/// Whether the extension has processed the current content of `entry`.
 pub(super) fn is_read(entry: &Entry) -> bool {
     Summary::of(entry).is_some_and(|summary| summary.content == entry.hash)
 }
 
-/// A question for a person.
+/// A field that needs manual review.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Doubt {
@@ -68,7 +67,7 @@ pub(super) struct Receipt {
     pub category: Option<Field>,
     pub items: Vec<Item>,
     pub needs_review: Vec<Doubt>,
-    /// The name of the mail's attachment that has the values.
+    /// Name of the mail attachment that the values were extracted from.
     pub attachment: Option<String>,
     pub model: Option<Advice>,
 }
@@ -97,7 +96,7 @@ pub(super) struct Item {
     pub source: Source,
 }
 
-/// The origin of a value, mostly a line of `ocr.txt`.
+/// Where a value was extracted from, usually a line of `ocr.txt`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Source {
@@ -110,7 +109,7 @@ pub(super) struct Source {
 #[serde(default)]
 pub(super) struct Report {
     pub needs_review: u64,
-    /// The reason why some files are not read yet.
+    /// Why some files have not been processed yet.
     pub waiting: Option<String>,
     pub months: Vec<Answer<Month>>,
 }
@@ -128,7 +127,7 @@ pub(super) struct Month {
     pub categories: BTreeMap<String, String>,
 }
 
-/// Reads the document `name`.
+/// Parses a stored JSON document. `name` is used in errors.
 pub(super) fn parse<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T> {
     serde_json::from_value(althing_protocol::json::read(name, bytes)?).map_err(|error| {
         let remedy = "`althing extension install receipts` installs the matching extension";

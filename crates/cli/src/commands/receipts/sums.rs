@@ -1,11 +1,11 @@
-//! Adds the months of the report by currency, without rounding.
+//! Sums monthly totals per currency, without rounding.
 
 use super::stored::Month;
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::collections::BTreeMap;
 
-/// One sum for each currency, in the form of a month.
+/// Returns one total per currency, represented as a `Month`.
 pub(super) fn by_currency(months: &[&Month]) -> Result<Vec<Month>> {
     let mut sums = BTreeMap::new();
     for month in months {
@@ -37,7 +37,7 @@ fn add(sum: Option<&String>, amount: Option<&String>) -> Result<String> {
     Ok(digits.strip_suffix('0').unwrap_or(&digits).into())
 }
 
-/// Some currencies have three decimals.
+/// Parses an amount into thousandths, since some currencies have three decimal places.
 fn thousandths(amount: Option<&String>) -> Option<i128> {
     let Some(amount) = amount else { return Some(0) };
     let (whole, part) = amount.split_once('.').filter(|(_, part)| part.len() <= 3)?;

@@ -1,4 +1,4 @@
-//! Files that the extension has not read yet, and the reason.
+//! Reports files that the extension has not processed yet, and why.
 
 use super::{FOLDER, SUMMARY};
 use crate::prelude::*;
@@ -14,7 +14,7 @@ const SKIPPED_EXTENSIONS: [&str; 9] =
 const MISSING: &str = "the extension is missing: run `althing extension install receipts`";
 const SEE_STATE: &str = "`althing extension list` shows the state of the extension";
 
-/// If the output lacks files that are not read yet, or the extension is missing, prints a note.
+/// Prints a note if some files are still unprocessed or the extension is not installed.
 pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if context.out.json() {
         return Ok(());
@@ -22,7 +22,7 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     let except = SKIPPED_EXTENSIONS.map(String::from).into();
     let input = UnreadInput { path: FOLDER.into(), namespace: SUMMARY.into(), except };
     let unread = match remote.send(VDFS_COUNT_UNREAD, &input).await {
-        // A key may have a grant for the totals alone, and an older node cannot count.
+        // The caller may only have access to the totals, and older nodes do not support counting.
         Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => 0,
         found => found?.count,
     };
@@ -36,7 +36,7 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     Ok(())
 }
 
-/// The reason why results are missing, with the remedy.
+/// Explains why results are missing and how to fix it.
 pub(super) async fn reason(remote: &Remote) -> &'static str {
     let Ok(list) = remote.send(EXTENSION_LIST, &ListInput::default()).await else {
         return SEE_STATE;

@@ -1,4 +1,4 @@
-//! `althing restore --path`: capsules of a backup become plain files. No realm changes.
+//! `althing restore --path`: extracts capsules from a backup as plain files, without modifying any realm.
 
 use crate::{
     commands::{
@@ -37,7 +37,7 @@ pub(super) struct Job {
 struct Summary {
     files: u64,
     bytes: u64,
-    /// Whether the files come from the trash of the backup.
+    /// Whether the files come from the backup's trash.
     deleted: bool,
     /// The message of each failure.
     failures: Vec<String>,
@@ -80,7 +80,8 @@ impl Job {
             )));
         }
         fs::create_dir_all(to).map_err(|error| file_error(to, &error))?;
-        // Two restores into one folder would use the same temporary names. Some file systems have no locks.
+        // Lock the folder, since concurrent restores would use the same temporary names. Best effort: some file systems
+        // lack locks.
         let _alone = File::open(to).inspect(|folder| drop(folder.lock()));
         let deleted = found.capsules.iter().any(|capsule| capsule.is_deleted);
         let mut summary = Summary { deleted, ..Summary::default() };
@@ -91,7 +92,7 @@ impl Job {
                 Ok(Some(bytes)) => {
                     (summary.files, summary.bytes) = (summary.files + 1, summary.bytes + bytes)
                 }
-                // The other files would fail too.
+                // Abort, since the remaining files would fail too.
                 Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
                     return Err(error);
                 }
@@ -107,7 +108,7 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     if capsule.path.ends_with('/') {
         return Ok(None);
     }
-    // A killed restore leaves this file. A person can see it, and the next restore finds it by its name.
+    // Use a visible, deterministic temporary name, so that the user or the next restore can clean up after a crash.
     let unfinished = format!("althing-unfinished-{}", Hash::of(capsule.path.as_bytes()));
     drop(fs::remove_file(file.with_file_name(&unfinished)));
     if file.symlink_metadata().is_ok() {
@@ -140,7 +141,7 @@ fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u
     Ok(Some(bytes))
 }
 
-/// The size of `file`, if it has the bytes of `capsule`. So an interrupted restore can be run again.
+/// Returns the size of `file` if it already matches `capsule`, which lets an interrupted restore resume.
 fn size_if_equal(found: &Extraction, capsule: &Archived, file: &Path) -> Option<u64> {
     let size = file.symlink_metadata().ok().filter(Metadata::is_file)?.len();
     let mut file = File::open(file).ok()?;

@@ -1,4 +1,4 @@
-//! `althing restore`: makes this machine the only member of the realm in a backup.
+//! `althing restore`: restores a realm from a backup, with this machine as its only member.
 
 mod files;
 
@@ -34,7 +34,7 @@ All other tokens, and the old keys, keep their rights. If a stranger may have th
   althing token revoke NAME      for each token but `local`, which is this machine's
   althing realm-keys rotate";
 
-/// Bring a realm or single files back from a backup
+/// Restore a realm or single files from a backup
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The command verifies the state and the chains of the log. Then this machine is the only member of
@@ -54,7 +54,7 @@ Examples:
 pub(crate) struct Args {
     /// FILE, FOLDER or s3://BUCKET/FOLDER
     place: String,
-    /// The backup, as `althing backup PLACE --list` names it [default: the newest]
+    /// Backup id from `althing backup PLACE --list` [default: the newest]
     #[arg(long)]
     id: Option<String>,
     /// File with the words of the recovery key, or - for stdin [default: ask]
@@ -72,7 +72,7 @@ pub(crate) struct Args {
     /// Restore everything that is intact in a damaged backup, and list the rest
     #[arg(long, conflicts_with = "dry_run")]
     partial: bool,
-    /// Bring back only this file or folder, as plain files
+    /// Restore only this file or folder, as plain files
     #[arg(long, requires = "to", conflicts_with_all = ["dry_run", "partial"])]
     path: Option<String>,
     /// With --path: take the newest deleted or replaced version of each file, from the backup's trash
@@ -154,8 +154,8 @@ pub(super) fn purpose(is_dry_run: bool, is_drill: bool) -> Purpose {
     }
 }
 
-/// Keeps a restore from filling the system's disk because the disk of `target` is not mounted. Any empty folder may be
-/// a mount point, so a person is asked about those.
+/// Guards against filling the system disk when the disk for `target` is not mounted. Prompts for empty folders, which
+/// may be mount points.
 fn confirm_disk(context: &Context, target: &Path, is_confirmed: bool) -> Outcome {
     let whole = std::path::absolute(target).unwrap_or_default();
     check_disk_is_mounted(&whole)?;
@@ -166,12 +166,13 @@ fn confirm_disk(context: &Context, target: &Path, is_confirmed: bool) -> Outcome
     }
     let remedy = "if you meant a disk, mount it, and restore again";
     context.out.note(&format!("{}: no disk is mounted there; {remedy}", whole.display()));
-    // Scripts often restore into a temporary folder, which is empty too.
+    // Skip the prompt in scripts, which often restore into an empty temporary folder.
     let is_confirmed = is_confirmed || !stdin().is_terminal();
     confirm(is_confirmed, &format!("Restore to {} anyway?", whole.display()))
 }
 
-/// After the loss of a disk, the newest backup lacks the very files that the person wants back.
+/// Rejects an incomplete newest backup if a complete older one exists. After a disk failure, the newest lacks exactly
+/// the lost files.
 fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
     let ids = if newest.gaps > 0 { archive.list()? } else { Vec::new() };
     let mut older = ids.iter().rev().filter_map(|id| archive.find(Some(id)).ok());
@@ -185,7 +186,7 @@ fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
     )))
 }
 
-/// If state or log is damaged, `--partial` cannot help. The remedy is then the newest backup that has both.
+/// If the state or log is damaged, suggests the newest backup with both intact, since `--partial` cannot help.
 fn with_remedy(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
     let has_state =
         |backup| Source::open(place, backup, key, true).is_ok_and(Source::has_state_and_log);

@@ -1,4 +1,4 @@
-//! `althing status --watch`: one screen that stays current, or a line for each change.
+//! `althing status --watch`: a live full-screen view, or one line per change.
 
 use super::{Report, fetch};
 use crate::{commands::up::Signals, prelude::*};
@@ -9,7 +9,7 @@ use std::{
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 const EVERY: Duration = Duration::from_secs(1);
-/// If a node hangs, the screen must not go on saying that all is well.
+/// Request timeout, so that a hung node is not displayed as healthy.
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(context: &Context) -> Outcome {
@@ -23,7 +23,7 @@ pub(super) async fn run(context: &Context) -> Outcome {
     }
 }
 
-/// Survives a node restart.
+/// Polls and displays the status, continuing across node restarts.
 async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
     let mut remote = None;
     let mut printed = String::new();
@@ -56,7 +56,7 @@ async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
     }
 }
 
-/// Reconnects after a failure, because a restarted node may have a different port.
+/// Fetches a report. Reconnects after a failure, because a restarted node may use a different port.
 async fn ask(context: &Context, connection: &mut Option<Remote>) -> Result<Report> {
     let remote = match connection.take() {
         Some(remote) => remote,
@@ -67,7 +67,7 @@ async fn ask(context: &Context, connection: &mut Option<Remote>) -> Result<Repor
     Ok(latest)
 }
 
-/// A summary that changes only when the difference matters to the user.
+/// Returns a short summary without volatile details, for detecting meaningful changes.
 fn gist(report: &Report) -> String {
     let member = format!("Member {}.", super::member(&report.status, None));
     match &report.house {
@@ -77,7 +77,7 @@ fn gist(report: &Report) -> String {
     }
 }
 
-/// Leaves out hashes and keys, which change too fast to be read, or never.
+/// Formats the full-screen view. Omits hashes, which change too fast to read, and keys, which never change.
 fn whole(report: &Report) -> String {
     let house = report.house.as_ref().and_then(|house| house.as_ref().ok());
     super::overview(&report.status, house, Vec::new())
@@ -95,14 +95,14 @@ impl Screen {
         output::print(b"\x1b[?1049h\x1b[?25l").map(|()| Self)
     }
 
-    /// Writes over the last frame, and clears only the rest of each line, so nothing flickers.
+    /// Draws over the previous frame instead of clearing the screen, to avoid flicker.
     fn draw(&self, text: &str) -> Outcome {
         let size = rustix::termios::tcgetwinsize(io::stdout()).ok();
         let size = size.filter(|size| size.ws_col > 1 && size.ws_row > 0);
         let (columns, rows) =
             size.map_or((80, 24), |size| (size.ws_col.into(), size.ws_row.into()));
         let text = format!("{}  Ctrl-C ends the view\n\n{text}", now());
-        // In the last column, the code that clears the rest would erase a character.
+        // Leave the last column empty, or the erase-to-end-of-line sequence would delete its character.
         let lines = fit(&text, columns - 1, rows);
         output::print(format!("\x1b[H{}\x1b[J", lines.join("\x1b[K\r\n")).as_bytes())
     }
@@ -110,12 +110,12 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        // If the terminal is gone, there is nothing to bring back.
+        // Ignore errors: if the terminal is gone, there is nothing to restore.
         let _ = output::print(b"\x1b[?25h\x1b[?1049l");
     }
 }
 
-/// Breaks long lines, at a blank if there is one, and leaves out the lines below the screen.
+/// Word-wraps `text` to `columns` and truncates it to `rows`.
 fn fit(text: &str, columns: usize, rows: usize) -> Vec<&str> {
     let mut lines = Vec::new();
     for mut rest in text.lines() {
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_frame_fits_its_terminal() {
+    fn frame_is_wrapped_and_truncated_to_the_terminal_size() {
         assert_eq!(
             fit("one two three\n\nääääääää", 7, 9),
             ["one", "two", "three", "", "äääääää", "ä"]

@@ -1,4 +1,4 @@
-//! `althing status --without`, and the same answer for the commands that take a machine out.
+//! `althing status --without`: predicts the impact of losing machines. Also used by commands that remove a member.
 
 use crate::prelude::*;
 use althing_node::{
@@ -15,7 +15,7 @@ pub(super) async fn run(context: &Context, machines: Vec<String>) -> Outcome {
     context.out.show(&outlook, || shown(&outlook, &away))
 }
 
-/// Offers a removal only for one machine that is `away`, and only if that loses nothing.
+/// Formats the predicted impact. Suggests removal only for a single offline machine, and only if nothing would be lost.
 fn shown(outlook: &Outlook, away: &[u64]) -> String {
     let Outlook { members, names, effects } = outlook;
     let names = printable(&names.join(" and ")).into_owned();
@@ -40,7 +40,7 @@ fn shown(outlook: &Outlook, away: &[u64]) -> String {
     text
 }
 
-/// A line for each effect. Each begins with a line break.
+/// Formats `effects` as a bullet list, with a newline before each item.
 pub(crate) fn lines(effects: &[Effect]) -> String {
     let line = |effect: &Effect| {
         let unknown = if effect.kind == EffectKind::Unknown { "unknown: " } else { "" };
@@ -49,8 +49,8 @@ pub(crate) fn lines(effects: &[Effect]) -> String {
     effects.iter().map(line).collect()
 }
 
-/// The effects of the loss of `member` that a change of the voters does not fix. None if the node is too old to tell,
-/// or if the caller may not see the house.
+/// Returns the effects of losing `member` that reconfiguring the voters would not fix, or `None` if the node is too old
+/// or the caller lacks permission.
 pub(crate) async fn lasting_effects(remote: &Remote, member: u64) -> Result<Option<Vec<Effect>>> {
     let input = WithoutInput { machines: vec![member.to_string()] };
     let unanswered = [Kind::NotFound, Kind::Denied, Kind::Conflict];
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_all_clear_is_given_for_the_work_of_a_machine_that_is_offline() {
+    fn offline_machine_is_not_reported_as_having_no_impact() {
         let outlook = Outlook { members: vec![3], names: vec!["nas".into()], effects: Vec::new() };
         assert_eq!(
             shown(&outlook, &[]),

@@ -1,4 +1,4 @@
-//! Guest tokens: the shared files, and their GPS positions.
+//! Guest tokens: which files they share, and whether GPS positions are visible.
 
 use super::New;
 use crate::{
@@ -16,7 +16,7 @@ use althing_operations::{
 };
 use althing_protocol::{SYS, v1::Grant};
 
-/// The check reads the files, and a large folder must not hold up its token.
+/// Limit on pages of files to check, so that a large folder does not delay token creation.
 const CHECKED_PAGES_MAX: usize = 3;
 
 pub(super) fn check_flags(args: &New) -> Result<()> {
@@ -28,8 +28,8 @@ pub(super) fn check_flags(args: &New) -> Result<()> {
     ))
 }
 
-/// Refuses a caller who cannot finish the token. The node's own denials would advise one grant after the other, up to
-/// the one that opens every private folder.
+/// Fails early if the caller cannot create a guest token. The node's own errors would suggest one grant after another,
+/// including one that exposes every private folder.
 pub(super) async fn check_may_share(remote: &Remote, args: &New) -> Result<()> {
     if args.role.as_deref() != Some(GUEST) || remote.signs() {
         return Ok(());
@@ -51,7 +51,7 @@ fn chosen(args: &New) -> Option<&[String]> {
     Some(args.only.as_slice()).filter(|paths| !paths.is_empty())
 }
 
-/// The guest's grants, in a realm that has the grants `existing`.
+/// Builds the guest's grants, taking the realm's `existing` grants into account.
 pub(super) fn grants(
     args: &New,
     folder: &str,
@@ -77,7 +77,7 @@ pub(super) async fn empty_paths(remote: &Remote, args: &New, folder: &str) -> Ve
     notes
 }
 
-/// Tells the owner what happens to positions, and which files the guest cannot open.
+/// Returns notes on how GPS positions are handled and which files the guest cannot open.
 pub(super) async fn notes(remote: &Remote, args: &New, folder: &str) -> Vec<String> {
     if args.positions {
         return vec!["the guest sees where photos and videos were taken".into()];

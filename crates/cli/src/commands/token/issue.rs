@@ -18,30 +18,30 @@ use althing_node::outputs::members::MemberShown;
 use althing_operations::{api::ROLE_ADD, presets, sys::RoleInput, text::shell_word};
 use althing_protocol::{AccessToken, Contact, RealmId, TokenRole, check_address, limits, v1};
 
-/// A new token, and notes about it for a person.
+/// A newly issued token, with notes to print.
 pub(super) struct Issued {
     pub(super) token: AccessToken,
     pub(super) key: String,
-    /// The address that opens the page signed in, if other machines reach a node.
+    /// Sign-in URL for the page, if a node is reachable from other machines.
     pub(super) page: Option<String>,
-    /// The endpoint for clients of S3 on other machines.
+    /// S3 endpoint for clients on other machines.
     pub(super) s3_url: Option<String>,
     pub(super) notes: Vec<String>,
 }
 
-/// The nodes that a token names.
+/// Which node addresses to embed in a token.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Names {
-    /// Every node that other machines reach, and the realm itself.
+    /// All externally reachable nodes, plus the realm's address.
     Nodes,
-    /// Those of them whose signatures count.
+    /// Only the externally reachable voters.
     Voters,
 }
 
 /// Creates the token and its grants. Undoes everything if a grant is refused.
 ///
 /// # Errors
-/// `denied` without the grants for giving roles and grants.
+/// Returns `denied` if the caller may not assign roles and grants.
 pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<Issued> {
     let address = remote.send_if_offered(ADDRESS_SHOW).await?.unwrap_or_default();
     let (realm, mut nodes) = nodes(remote, names).await?;
@@ -148,13 +148,13 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// A contact that also reaches future members: the realm's address, with its authority instead of a key.
+/// Builds a contact from the realm's address and certificate authority, which also works for future members.
 fn contact_of_realm(shown: &AddressShown) -> Option<Contact> {
     let address = shown.url.as_ref()?.strip_prefix("https://")?.to_owned();
     Some(Contact { address, key: shown.authority_id.as_ref()?.parse().ok()? })
 }
 
-/// The realm, and the nodes that clients on other machines reach, voters first.
+/// Returns the realm id and the externally reachable nodes, voters first.
 async fn nodes(remote: &Remote, names: Names) -> Result<(RealmId, Vec<Contact>)> {
     let list = members::list(remote, false).await?;
     let votes = |member: &MemberShown| member.role == v1::MemberRole::Voter.to_string();

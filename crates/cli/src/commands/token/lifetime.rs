@@ -13,15 +13,15 @@ use althing_operations::presets::member;
 use althing_protocol::{PublicKey, TokenRole, sys};
 use std::time::{Duration, UNIX_EPOCH};
 
-/// The time of the log. If the caller may not ask for it, the time of this machine.
+/// Returns the log's current time, falling back to the local clock if the caller may not read it.
 pub(crate) async fn now_us(remote: &Remote) -> u64 {
     let log_time = values::from_now_us(remote, Duration::ZERO).await.ok().flatten();
     log_time.unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64)
 }
 
-/// The token of `subject` and its expiry, if it has one.
+/// Returns the token for `subject` and its expiry, if it has one.
 async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>> {
-    // A caller that may give grants may not always see the tokens.
+    // A caller may be allowed to grant but not to list tokens.
     let Some(list) = remote.send_if_offered(TOKEN_LIST).await? else { return Ok(None) };
     let is_it =
         |token: &Listed| token.is_everywhere && subject.strip_prefix("key:") == Some(&token.key);
@@ -29,7 +29,7 @@ async fn ending(remote: &Remote, subject: &str) -> Result<Option<(Listed, u64)>>
     Ok(token.and_then(|token| token.ends_us.filter(|us| *us > 0).map(|us| (token, us))))
 }
 
-/// The expiry for a new grant or role of `subject`, which is its token's expiry.
+/// Returns the expiry for a new grant or role of `subject`, which matches its token's expiry.
 ///
 /// # Errors
 /// `conflict` if the token has expired.
@@ -44,7 +44,7 @@ pub(crate) async fn of_new_right(remote: &Remote, subject: &str) -> Result<Optio
     }
 }
 
-/// Sets the expiry of the token of `key`, unless it has an earlier one.
+/// Sets the expiry of `key`'s token, unless it already expires earlier.
 pub(crate) async fn fix(remote: &Remote, key: &PublicKey, ends_us: u64) -> Result<()> {
     let add = sys::role_add(&member(&TokenRole::End(ends_us).role(), key));
     rights::submit(remote, &[add]).await.map(drop)

@@ -1,4 +1,4 @@
-//! A token as credentials for S3.
+//! Issues tokens as S3 credentials.
 
 use super::{
     New,
@@ -13,7 +13,7 @@ use althing_node::api::{
 };
 use althing_operations::{api::KV_DELETE, sys::DeleteInput};
 
-/// Makes the token and shows its credentials. If a step fails, no token stays.
+/// Creates the token and prints its S3 credentials. Rolls back on failure.
 pub(super) async fn new(remote: &Remote, args: &New) -> Outcome {
     let issued = issue::issue(remote, args, issue::Names::Nodes).await?;
     if let Err(error) = keep(remote, args, &issued).await {
@@ -55,6 +55,6 @@ pub(super) async fn forget(remote: &Remote, key: &str) -> Result<()> {
         remote.send(KV_GET, &KvGetInput { key: key.clone(), key_base64: None }).await?;
         remote.send(KV_DELETE, &DeleteInput { key, ..Default::default() }).await
     };
-    // Only the owner may delete there. A secret without grants opens nothing.
+    // Only owners may delete the secret. Leaving it is harmless once its grants are revoked.
     none_if(&[Kind::NotFound, Kind::Denied], delete.await).map(drop)
 }

@@ -1,4 +1,4 @@
-//! The line of progress that `up` shows while it builds.
+//! The progress spinner that `up` shows during builds.
 
 use crate::output::bar_style;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressFinish};
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(200);
 
-/// A line on a terminal's stdout, which disappears when it is dropped. Pipes and files get nothing.
+/// Creates a spinner on stdout that is cleared on drop. Hidden unless stdout is a terminal.
 pub(super) fn line(text: String) -> ProgressBar {
     let line = ProgressBar::with_draw_target(None, ProgressDrawTarget::stdout())
         .with_style(bar_style("{spinner} {elapsed:>3} {wide_msg}"))

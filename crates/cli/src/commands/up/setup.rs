@@ -1,4 +1,4 @@
-//! What `up` installs while the node already serves: samples, the simulated board's plugins, and `althing-models`.
+//! Background installation for `up`: samples, the simulated board's plugins and `althing-models`.
 
 use super::{invitation, progress};
 use crate::{
@@ -14,18 +14,18 @@ use indicatif::ProgressBar;
 use std::path::Path;
 use tokio::sync::OnceCell;
 
-/// The README uses these, so they come first.
+/// Packages used in the README, which are installed first.
 const IN_README: [&str; 3] = ["counter", "ledger", "bme280"];
-/// Each of these holds an interpreter, which takes long to compile, so they come last.
+/// Packages that embed an interpreter. They are slow to compile, so they are installed last.
 const WITH_INTERPRETER: [&str; 2] = ["counter-js", "counter-python"];
 
 pub(super) struct Setup<'a> {
     pub(super) samples: bool,
     pub(super) board: Option<Board<'a>>,
     pub(super) models_program: bool,
-    /// The file that gets the output of builds, unless stderr does.
+    /// Log file for build output, or `None` for stderr.
     pub(super) log: Option<&'a Path>,
-    /// The address of the page, if it may be shown.
+    /// The page URL, or `None` if it must not be printed.
     pub(super) page: Option<String>,
 }
 
@@ -40,21 +40,21 @@ enum Item<'a> {
     Plugin(Folder, Shipped),
     Rules(&'a Board<'a>),
     Program(&'static str),
-    /// A package that the README tells the reader to install. It is only built, so that the reader need not wait.
+    /// A package that is built but not installed, so that the README's install step is fast.
     Prebuilt {
         folder: &'static str,
         name: &'static str,
     },
 }
 
-/// The items that were skipped for one reason, such as a missing compiler.
+/// Items skipped for the same reason, such as a missing compiler.
 struct Skipped {
     names: Vec<&'static str>,
     reason: String,
 }
 
 impl Setup<'_> {
-    /// The node serves without these things, so each one that fails is reported and skipped.
+    /// Installs all items. They are optional, so failures are reported and skipped.
     pub(super) async fn run(&self, context: &Context) -> Outcome {
         let items = self.items(context).await?;
         if items.is_empty() {
@@ -67,7 +67,7 @@ impl Setup<'_> {
         }
         let skipped = self.install(context, &items).await;
         let mut ending = summary(what, &skipped);
-        // This build is the longest, and no sample needs it.
+        // Build `althing-models` last: it takes longest and no sample needs it.
         if self.models_program {
             out.say(ending)?;
             ending = self.build_models_program().await;
@@ -130,7 +130,7 @@ impl Setup<'_> {
         skipped
     }
 
-    /// Returns a sentence with the result.
+    /// Builds `althing-models` and returns a status message.
     async fn build_models_program(&self) -> String {
         let _line = self.progress("althing-models, which reads pictures and PDFs".to_owned());
         let Err(error) = models_program::provide().await else {
@@ -140,7 +140,7 @@ impl Setup<'_> {
         format!("This machine cannot read pictures and PDFs yet: {}", error.message)
     }
 
-    /// Without a log, the output of the builds shows their progress.
+    /// Shows a spinner only if build output goes to a log file. Otherwise the output itself shows progress.
     fn progress(&self, text: String) -> Option<ProgressBar> {
         self.log.map(|_| progress::line(text))
     }
@@ -167,7 +167,7 @@ impl Item<'_> {
         }
     }
 
-    /// Items with a lower number are installed earlier.
+    /// Returns the installation order, lowest first.
     fn turn(&self) -> u8 {
         match self {
             Self::Files => 0,
@@ -175,7 +175,7 @@ impl Item<'_> {
             Self::Plugin(_, plugin) if IN_README.contains(&plugin.name) => 2,
             Self::Plugin(..) => 3,
             Self::Program(name) if WITH_INTERPRETER.contains(name) => 6,
-            // These build while the node compiles the plugins that the rules wait for.
+            // Build these while the node is compiling the plugins that the rules depend on.
             Self::Program(_) | Self::Prebuilt { .. } => 4,
             Self::Rules(_) => 5,
         }
@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_programs_of_readme_come_first_and_interpreters_last() -> Result<()> {
+    fn readme_programs_are_installed_first_and_interpreters_last() -> Result<()> {
         let programs = crate::shipped::all()?;
         let mut items: Vec<_> = programs.iter().map(|it| Item::Program(it.name)).collect();
         items.sort_by_key(Item::turn);

@@ -1,4 +1,4 @@
-//! `althing zfs adopt`: the capsules of a folder move into a dataset.
+//! `althing zfs adopt`: moves a folder's capsules into a dataset.
 
 use super::{ROOT, volume};
 use crate::{
@@ -41,7 +41,7 @@ pub(super) async fn run(remote: &Remote, args: &Args, yes: bool) -> Outcome {
     let own_name = from.rsplit('/').nth(1).unwrap_or_default();
     let to = format!("{ROOT}{}/", args.dataset.as_deref().unwrap_or(own_name));
     let items = starting_with(remote, &from).await?;
-    // If the dataset has files, an earlier run has moved the last capsule.
+    // An empty folder is fine if the dataset has files: an earlier run already moved everything.
     if items.is_empty() && is_folder(remote, &to).await != Some(true) {
         return Err(empty(&from).into());
     }
@@ -88,7 +88,8 @@ async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
     moved
 }
 
-/// Under another policy, a node may store the bytes anew, and readers may see bytes that a transform hid.
+/// Requires both paths to have the same policy. Otherwise the move could rewrite the data, or expose content that a
+/// transform hides.
 async fn check_policies(remote: &Remote, from: &str, to: &str) -> Result<()> {
     if rule(remote, from).await?.policy == rule(remote, to).await?.policy {
         return Ok(());

@@ -1,7 +1,7 @@
 //! `althing zfs`: datasets with snapshots and clones.
 //!
-//! The commands for files are those of `althing file`, so the caller's grants and the policies at the paths
-//! hold. The other commands call the contract `packages/guests/zfs`.
+//! File commands delegate to `althing file`, so the usual grants and policies apply. The other commands call the
+//! contract in `packages/guests/zfs`.
 
 mod adopt;
 mod setup;
@@ -11,9 +11,9 @@ use super::capsule::{self, copy, get, list, put, remove};
 use crate::prelude::*;
 use clap::Arg;
 
-/// The program, and the name of its mount.
+/// Name of both the program and its mount.
 const PROGRAM: &str = "zfs";
-/// The folder of the datasets.
+/// Parent folder of all datasets.
 const ROOT: &str = "/zfs/";
 
 /// Keep files in datasets, with snapshots and clones
@@ -71,7 +71,7 @@ Examples:
     Volumes(volumes::Command),
 }
 
-/// Makes an argument of `althing file` a path below [`ROOT`], if the argument is a path of the realm.
+/// Adapts the realm path arguments of `althing file` to resolve relative to [`ROOT`].
 fn in_datasets(arg: Arg) -> Arg {
     match arg.get_id().as_str() {
         "path" | "from" | "to" => arg.value_parser(path),
@@ -80,7 +80,7 @@ fn in_datasets(arg: Arg) -> Arg {
     }
 }
 
-/// A dataset or a snapshot alone stands for its folder.
+/// Resolves a path below [`ROOT`]. A bare dataset or snapshot name refers to its folder.
 fn path(text: &str) -> Result<String, String> {
     let inside = match text.strip_prefix(ROOT) {
         Some(inside) => inside,
@@ -96,14 +96,15 @@ fn path(text: &str) -> Result<String, String> {
     Ok(format!("{ROOT}{inside}{slash}"))
 }
 
-/// The name of a dataset or a snapshot. Its folder means the same.
+/// Parses a dataset or snapshot name, also accepting its folder path.
 fn volume(text: &str) -> Result<String, String> {
     let name = text.strip_prefix(ROOT).unwrap_or(text).trim_end_matches('/');
     let is_name = !name.is_empty() && !name.contains('/');
     is_name.then(|| name.to_owned()).ok_or_else(|| "expected a name without a slash".into())
 }
 
-/// The program's own refusal would suggest a clone, which is the remedy for a file in the snapshot.
+/// Rejects a snapshot's root path, suggesting `zfs destroy`. The contract's own error suggests cloning, which only
+/// helps for files inside it.
 fn refuse_snapshot(path: &str) -> Outcome {
     let Some(name) = volume(path).ok().filter(|name| name.contains('@')) else { return Ok(()) };
     let text = format!("{name}: is a snapshot; `althing zfs destroy` removes a snapshot");

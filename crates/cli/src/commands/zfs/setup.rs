@@ -1,4 +1,4 @@
-//! The first use of `althing zfs`: the program, its grant and its mount. An interrupted setup goes on next time.
+//! First-use setup for `althing zfs`: deploys the program and adds its grant and mount. Resumes if interrupted.
 
 use super::{PROGRAM, ROOT};
 use crate::{
@@ -21,7 +21,7 @@ use althing_protocol::{SYS, capsules::MOUNTS};
 const SEMANTICS_MIN: u32 = 2;
 
 pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
-    // This caller could not set anything up either.
+    // A caller that may not inspect the setup could not perform it either.
     let found = none_if(&[Kind::Denied], current_setup(remote).await)?;
     let Some((mounted, program)) = found else { return Ok(()) };
     if let Some(other) = mounted.as_deref().filter(|name| *name != PROGRAM.as_bytes()) {
@@ -46,7 +46,7 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     }
     let draft = grant::draft(&format!("program:{PROGRAM}"), SYS, "get");
     grant::add(remote, &Grant { prefix: Some(ROOT.trim_end_matches('/').into()), ..draft }).await?;
-    // The build takes a while, and the mount would hide the capsules that came meanwhile.
+    // Check again after the slow build, since the mount would hide capsules added in the meantime.
     check_root_is_free(remote).await?;
     let key = Some(format!("{MOUNTS}{PROGRAM}"));
     let value = Some(PROGRAM.into());
@@ -55,7 +55,7 @@ pub(super) async fn provide(remote: &Remote, yes: bool) -> Outcome {
     Ok(())
 }
 
-/// The value of the mount's key, and the program.
+/// Fetches the mount key's value and the program, if they exist.
 async fn current_setup(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
     let input = KvGetInput { key: Some(format!("{MOUNTS}{PROGRAM}")), key_base64: None };
     let item = none_if(&[Kind::NotFound], remote.send(KV_GET, &input).await)?;
@@ -64,8 +64,8 @@ async fn current_setup(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Progr
     Ok((mounted, programs.into_iter().find(|row| row.program == PROGRAM)))
 }
 
-/// `althing packages install` deploys our program without a mount. Builds differ between machines, so identify it by
-/// its manifest.
+/// Checks that an existing `zfs` program is the shipped one, which `althing packages install` deploys without a mount.
+/// Compares manifests, since builds differ between machines.
 fn check_is_shipped(program: &Program) -> Result<()> {
     let shipped = shipped::all()?.into_iter().find(|package| package.name == PROGRAM);
     let description = shipped.map(|package| package.manifest.description);

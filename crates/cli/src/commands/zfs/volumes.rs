@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// Keep the current files of a dataset under a name
+    /// Take a named snapshot of a dataset
     Snapshot {
         /// Like photos@monday
         #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
@@ -23,7 +23,7 @@ pub(super) enum Command {
         #[arg(value_parser = volume)]
         dataset: String,
     },
-    /// Give a dataset the files of a snapshot again; asks first. All snapshots stay
+    /// Roll a dataset back to a snapshot; asks first. Keeps all snapshots
     Rollback {
         /// The snapshot
         #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
@@ -38,7 +38,7 @@ pub(super) enum Command {
         #[arg(value_parser = volume)]
         to: Option<String>,
     },
-    /// Remove a snapshot or a dataset; asks first. Files that no other one has go to the trash
+    /// Remove a snapshot or a dataset; asks first. Files not used elsewhere go to the trash
     Destroy {
         /// Like photos or photos@monday
         #[arg(value_parser = volume)]
@@ -51,7 +51,7 @@ pub(super) enum Command {
 
 #[derive(Clone, Debug)]
 pub(super) struct Snapshot {
-    /// Like `photos@monday`.
+    /// The full name, e.g. `photos@monday`.
     full: String,
     dataset: String,
     name: String,
@@ -131,7 +131,7 @@ pub(super) async fn list(remote: &Remote) -> Outcome {
     })
 }
 
-/// The snapshots of `dataset`, the oldest first.
+/// Lists the snapshots of `dataset`, oldest first.
 async fn snapshots(remote: &Remote, dataset: &str) -> Result<Vec<Volume>> {
     let mut snapshots: Vec<Volume> =
         all(remote, "snapshots", json!({ "dataset": dataset })).await?;
@@ -169,7 +169,7 @@ async fn destroy(remote: &Remote, name: String, recursive: bool, yes: bool) -> O
     remote.out.show(&json!({ "destroyed": names }), || format!("destroyed {name}{also}"))
 }
 
-/// Has the contract release the capsules that have lost their last name.
+/// Calls the contract until it has released all unreferenced capsules.
 async fn free(remote: &Remote, mut left: Freeing) -> Result<()> {
     while left.freeing {
         let Some(next) = none_if(&[Kind::Denied], call(remote, "free", json!({})).await)? else {
@@ -191,7 +191,7 @@ async fn call<T: DeserializeOwned>(remote: &Remote, method: &str, args: Value) -
     Op::<(), T>::new(PROGRAM_CALL.name()).decode(&output.into())
 }
 
-/// The items of all pages of a query.
+/// Collects the items from all pages of a query.
 async fn all<T: DeserializeOwned>(
     remote: &Remote,
     method: &str,

@@ -39,7 +39,7 @@ fn answer(house: &House, answers: &str) -> Ran {
     house.user.run_with(&["extension", "grant", "x"], answers.as_bytes())
 }
 
-/// The active version, the staged version, and the methods of the grants.
+/// Returns the extension's active version, staged version and granted methods.
 fn standing(house: &House) -> Value {
     let x = house.json("extension list x");
     let methods = x["grants"].as_array().unwrap().iter().map(|held| &held["grant"]["method"]);
@@ -47,7 +47,7 @@ fn standing(house: &House) -> Value {
 }
 
 #[test]
-fn a_version_waits_until_each_request_has_an_answer() {
+fn version_stays_pending_until_every_request_is_answered() {
     let house = House::new();
     package(&house, "1", &[READS, WRITES], "nop");
     house.ends(INSTALL, 1, "althing extension grant x");
@@ -64,7 +64,7 @@ fn a_version_waits_until_each_request_has_an_answer() {
 }
 
 #[test]
-fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
+fn upgrade_requires_a_successful_start_and_owner_consent() {
     let house = House::new();
     package(&house, "1", &[READS], "nop");
     house.says(&format!("{INSTALL} --grant none"));
@@ -91,7 +91,7 @@ fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
 }
 
 #[test]
-fn a_mistake_names_its_remedy_and_installs_nothing() {
+fn invalid_install_suggests_a_fix_and_changes_nothing() {
     let house = House::new();
     package(&house, "1", &[OCR], "nop");
     house.take("target/guests/counter.wasm", "counter.wasm");
@@ -146,7 +146,7 @@ fn each_command_accepts_a_raw_module_as_an_extension() {
 }
 
 #[test]
-fn a_rotation_that_the_user_signs_moves_the_grants() {
+fn user_signed_key_rotation_moves_extension_grants() {
     let house = House::new();
     package(&house, "1", &[READS], "nop");
     let before = house.json(&format!("{INSTALL} --grant all"));
@@ -160,7 +160,7 @@ fn a_rotation_that_the_user_signs_moves_the_grants() {
 }
 
 #[test]
-fn a_final_star_means_the_folder_in_a_manifest_and_in_a_grant() {
+fn trailing_star_matches_the_folder_in_manifests_and_grants() {
     let house = House::new();
     let prefixes = || {
         let x = house.json("extension list x");

@@ -1,4 +1,4 @@
-//! `reload --watch`, with a project that has no dependencies and so builds at once.
+//! Tests `reload --watch`, using a dependency-free project that builds quickly.
 
 use super::{WRITES, standing};
 use althing_harness::{House, Running};
@@ -38,7 +38,7 @@ fn wait_for(watch: &mut Running, pointer: &str, text: &str) {
 }
 
 #[test]
-fn a_watch_outlives_failures_and_gives_no_grant() {
+fn watch_survives_failures_and_never_adds_grants() {
     let house = House::new();
     write_project(&house);
     house.says("extension install x");

@@ -1,4 +1,4 @@
-//! The time at which a picture or a video was taken.
+//! Tests capture date extraction for photos and videos.
 
 use super::{HEIC, PHOTO, UNDATED};
 use althing_harness::{Cluster, House, Machine};
@@ -14,7 +14,7 @@ fn boxed(kind: &[u8; 4], content: &[u8]) -> Vec<u8> {
     [&(8 + content.len() as u32).to_be_bytes(), kind, content].concat()
 }
 
-/// A video whose header follows its frames, as a camera writes it. `created` counts seconds from 1904.
+/// Builds a video with its header after the frames, as cameras write it. `created` is in seconds since 1904.
 fn video(frame_bytes: usize, created: u32) -> Vec<u8> {
     let mut header = [0, created, created, 1_000, 1_000].map(u32::to_be_bytes).concat();
     header.resize(100, 0);
@@ -23,7 +23,7 @@ fn video(frame_bytes: usize, created: u32) -> Vec<u8> {
         .concat()
 }
 
-/// A HEIF file whose Exif data follows a megabyte of pixels, as Samsung's phones write it.
+/// Builds a HEIF file with its Exif data after 1 MiB of pixels, as Samsung phones write it.
 fn heif_with_late_exif() -> Vec<u8> {
     const OFFSET: u32 = 1 << 20;
     let start = PHOTO.windows(6).position(|bytes| bytes == b"Exif\0\0").unwrap();
@@ -39,7 +39,7 @@ fn heif_with_late_exif() -> Vec<u8> {
 }
 
 #[test]
-fn the_node_reads_the_date_of_each_format_and_marks_a_guess() {
+fn dates_are_read_from_every_format_and_guesses_are_flagged() {
     let house = House::new();
     let files = [
         ("old.JPG", PHOTO.to_vec(), "1965-06-12T14:00:00, according to the camera"),
@@ -67,7 +67,7 @@ fn the_node_reads_the_date_of_each_format_and_marks_a_guess() {
 }
 
 #[test]
-fn an_ingested_archive_gets_its_dates_whether_the_json_comes_first_or_last() {
+fn takeout_json_dates_apply_regardless_of_ingest_order() {
     let house = House::new();
     house.user.write("in/a.png.supplemental-metadata.json", TAKEOUT);
     house.says("ingest in --contents --prefix /photos");
@@ -89,7 +89,7 @@ fn an_ingested_archive_gets_its_dates_whether_the_json_comes_first_or_last() {
 }
 
 #[test]
-fn a_date_is_found_and_corrected_and_follows_its_file() {
+fn dates_can_be_searched_and_corrected_and_move_with_the_file() {
     let house = House::new();
     house.says("token new ann --role household --out ann.token");
     house.says("private add /home/ann ann");
@@ -109,7 +109,7 @@ fn a_date_is_found_and_corrected_and_follows_its_file() {
 }
 
 #[tokio::test]
-async fn one_member_with_the_program_serves_the_house_and_its_dates_outlive_it() {
+async fn one_member_extracts_dates_for_the_cluster_and_they_survive_its_loss() {
     let mut cluster = Cluster::with(1, &["ai.program=/nowhere/althing-models"]).await;
     let date = ["media", "date", "/a.jpg"];
     let thumbnail = ["media", "thumbnail", "/a.jpg"];

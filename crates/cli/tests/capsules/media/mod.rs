@@ -1,11 +1,11 @@
-//! Thumbnails and dates, through a real node and its worker.
+//! Tests thumbnails and dates with a real node and its worker.
 
 mod dates;
 mod thumbnails;
 
 /// Taken on 12 June 1965, at 14:00.
 const PHOTO: &[u8] = include_bytes!("1965.jpg");
-/// Has no date.
+/// An image without a capture date.
 const UNDATED: &[u8] =
     include_bytes!("../../../../../packages/tasks/photo-thumbnails/tests/pictures/palette.png");
 /// Taken on 5 March 2021, at 18:30.

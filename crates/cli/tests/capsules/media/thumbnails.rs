@@ -1,4 +1,4 @@
-//! A thumbnail belongs to its picture.
+//! Tests that thumbnails follow their picture's permissions and lifecycle.
 
 use super::{HEIC, PHOTO, UNDATED};
 use althing_harness::House;
@@ -11,7 +11,7 @@ fn cached_bytes(house: &House) -> u64 {
 }
 
 #[test]
-fn a_thumbnail_has_the_rights_of_its_picture_and_moves_with_it() {
+fn thumbnail_inherits_permissions_and_moves_with_its_picture() {
     let house = House::new();
     house.says("token new ann --role household --out ann.token");
     house.says("token new ben --role household --out ben.token");
@@ -31,7 +31,7 @@ fn a_thumbnail_has_the_rights_of_its_picture_and_moves_with_it() {
 }
 
 #[test]
-fn thumbnail_and_date_last_in_the_trash_and_go_when_the_picture_is_destroyed() {
+fn thumbnail_and_date_survive_the_trash_but_not_permanent_deletion() {
     let house = House::new();
     let facts =
         || house.json("kv list /.althing/nodes/facts/ --all")["items"].as_array().unwrap().len();
@@ -54,7 +54,7 @@ fn thumbnail_and_date_last_in_the_trash_and_go_when_the_picture_is_destroyed() {
 }
 
 #[test]
-fn a_sidecar_is_the_tile_only_until_the_content_changes() {
+fn sidecar_thumbnail_is_invalidated_when_the_content_changes() {
     let house = House::new();
     fs::write(house.user.path("poster"), PHOTO).unwrap();
     house.put("/older.mp4", "older");
@@ -69,7 +69,7 @@ fn a_sidecar_is_the_tile_only_until_the_content_changes() {
 }
 
 #[test]
-fn a_thumbnail_shows_only_what_the_transforms_let_through() {
+fn thumbnail_does_not_bypass_transforms() {
     let house = House::new();
     house.put("/photos/a.jpg", PHOTO);
     fs::write(house.user.path("tile"), house.bytes("media thumbnail /photos/a.jpg")).unwrap();
@@ -82,8 +82,8 @@ fn a_thumbnail_shows_only_what_the_transforms_let_through() {
 }
 
 #[test]
-fn a_bad_file_is_named_and_stays_downloadable() {
-    // Without a cache, each thumbnail goes straight to its reader.
+fn invalid_image_is_reported_but_can_still_be_downloaded() {
+    // Disable the cache, so that each thumbnail is served directly.
     let house = House::configured("[capsules]\ncache_bytes = 0\n");
     let mut huge = PHOTO.to_vec();
     let frame = huge.windows(2).rposition(|marker| marker == b"\xff\xc0").unwrap();
@@ -103,7 +103,7 @@ fn a_bad_file_is_named_and_stays_downloadable() {
 }
 
 #[test]
-fn a_pdf_shows_page_by_page() {
+fn pdf_has_a_thumbnail_per_page() {
     let house = House::new();
     house.put("/a.pdf", althing_receipt_samples::sample(1, 1).unwrap().bytes);
     let page = house.bytes("media thumbnail /a.pdf --large --page 1");

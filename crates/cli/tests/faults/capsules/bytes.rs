@@ -1,4 +1,4 @@
-//! A read returns the stored bytes or an error.
+//! Tests that reads return either the stored bytes or an error.
 
 use super::{MIB, alone, flip, noise};
 use crate::capsules::HttpClients as _;
@@ -7,7 +7,7 @@ use serde_json::json;
 use std::{fs, io::Write, process::Stdio, thread};
 
 #[tokio::test]
-async fn any_size_and_range_comes_back() {
+async fn all_sizes_and_ranges_round_trip() {
     let node = alone(&[]).await;
     let http = node.http();
     let large = noise(1, 20 * MIB);
@@ -32,7 +32,7 @@ async fn any_size_and_range_comes_back() {
 }
 
 #[tokio::test]
-async fn an_insertion_stores_few_new_bytes_also_after_a_start_and_a_rotation() {
+async fn insertion_is_deduplicated_even_after_restart_and_key_rotation() {
     let mut node = alone(&[]).await;
     let http = node.http();
     let bytes = noise(2, 24 * MIB);
@@ -51,10 +51,10 @@ async fn an_insertion_stores_few_new_bytes_also_after_a_start_and_a_rotation() {
 }
 
 #[tokio::test]
-async fn a_flipped_cut_or_swapped_chunk_is_an_error_and_a_new_put_does_not_inherit_it() {
+async fn corrupt_truncated_or_swapped_chunk_fails_reads_and_is_not_reused() {
     let node = alone(&[]).await;
     let http = node.http();
-    // Without encryption, only the names protect the chunks.
+    // Without encryption, only the hash in a chunk's name protects its integrity.
     http.set_policy("/", json!({"encryption": "none"}));
     let all = ["/a", "/b", "/c"];
     for path in all {
@@ -77,7 +77,7 @@ async fn a_flipped_cut_or_swapped_chunk_is_an_error_and_a_new_put_does_not_inher
 }
 
 #[tokio::test]
-async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
+async fn put_is_streamed_and_an_interrupted_body_creates_no_capsule() {
     let node = alone(&[]).await;
     let http = node.http();
     let bytes = noise(3, 10 * MIB);
@@ -109,7 +109,7 @@ async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
 }
 
 #[tokio::test]
-async fn one_upload_more_than_the_limit_is_refused() {
+async fn uploads_over_the_concurrency_limit_are_rejected() {
     let node = alone(&[]).await;
     for upload in 0..althing_capsules::limits::UPLOADS_MAX {
         node.http().put(&format!("/a?upload={upload}"), b"x").ok();
@@ -133,7 +133,7 @@ async fn one_of_two_concurrent_puts_wins_intact() {
 }
 
 #[tokio::test]
-async fn a_kill_among_many_small_puts_loses_no_acknowledged_one() {
+async fn acknowledged_small_puts_survive_a_kill() {
     let mut node = alone(&[]).await;
     let http = node.http();
     let bytes = |number: u64| noise(number, 4 << 10);
@@ -157,7 +157,7 @@ async fn a_kill_among_many_small_puts_loses_no_acknowledged_one() {
 }
 
 #[tokio::test]
-async fn a_kill_at_any_stage_of_puts_and_gc_leaves_the_last_capsule_or_the_next() {
+async fn kill_during_put_or_gc_leaves_the_old_or_new_version() {
     let mut node = alone(&[]).await;
     let version = |number: u64| noise(number, 7 * MIB);
     let http = node.http();

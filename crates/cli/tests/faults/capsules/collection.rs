@@ -1,4 +1,4 @@
-//! Garbage collection frees space, and deletes nothing that is needed.
+//! Tests that garbage collection frees space without deleting live data.
 
 use super::{MIB, alone, noise};
 use crate::{
@@ -11,7 +11,7 @@ use serde_json::json;
 use std::{fs, thread};
 
 #[tokio::test]
-async fn a_second_path_or_a_snapshot_keeps_chunks_and_a_restore_reports_missing_ones() {
+async fn gc_keeps_chunks_used_by_a_path_or_snapshot_and_restore_reports_missing_ones() {
     let mut node = alone(&[]).await;
     let http = node.http();
     http.put("/a", &noise(1, 16 * MIB)).ok();
@@ -36,7 +36,7 @@ async fn a_second_path_or_a_snapshot_keeps_chunks_and_a_restore_reports_missing_
 }
 
 #[tokio::test]
-async fn a_missing_list_of_chunks_stops_the_collection() {
+async fn gc_aborts_if_a_chunk_list_is_missing() {
     let node = alone(&[]).await;
     let http = node.http();
     let bytes = noise(2, 16 * MIB);
@@ -92,9 +92,9 @@ async fn a_put_protects_reused_chunks_from_gc_on_all_nodes() {
 }
 
 #[tokio::test]
-async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
+async fn deleted_file_is_trashed_exactly_once_despite_leader_failure() {
     let mut cluster = Cluster::of(3).await;
-    // Only the first machine has an owner, so another one must lead and die.
+    // Only the first machine has owner permissions, so make another one the leader to kill.
     let leader = 1;
     let bytes = noise(4, MIB);
     cluster.hand_over(leader).await;
@@ -117,7 +117,7 @@ async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
 }
 
 #[tokio::test]
-async fn a_clock_that_is_a_year_ahead_takes_nothing_from_the_trash() {
+async fn clock_a_year_ahead_does_not_purge_the_trash() {
     let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;

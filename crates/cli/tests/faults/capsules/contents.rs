@@ -1,4 +1,4 @@
-//! Contracts read and write capsules: on every node, again after a restart, and with damaged chunks.
+//! Tests capsule access from contracts across nodes, restarts and corrupt chunks.
 
 use super::{Http, MIB, Reply, alone, flip, noise};
 use crate::capsules::HttpClients as _;
@@ -27,7 +27,7 @@ impl Http {
         self.try_call("action:program.call.v1", call)
     }
 
-    /// Counts to the end, and compares the result with `bytes`. Returns the last entry.
+    /// Runs the count to completion and checks it against `bytes`. Returns the last entry's index.
     #[track_caller]
     fn count_all(&self, path: &str, bytes: &[u8]) -> u64 {
         let steps = std::iter::repeat_with(|| self.count_step(path, 6 * MIB).json());
@@ -38,20 +38,20 @@ impl Http {
     }
 }
 
-/// The chunks that the node keeps for entries.
+/// Lists the chunk files retained for executing log entries.
 fn kept_for_entries(machine: &Machine) -> Vec<PathBuf> {
     let mut files = machine.files("capsules/contents");
     files.retain(|file| file.file_name().unwrap().len() == 64);
     files
 }
 
-/// Damages all chunks, and keeps the node from storing better ones until [`unblock`].
+/// Corrupts all chunks, and prevents the node from repairing them until [`unblock`].
 fn damage(machine: &Machine) -> Vec<PathBuf> {
     machine.chunks().iter().for_each(|file| fs::write(file, "rot").unwrap());
     block(machine)
 }
 
-/// Puts directories in the place of the chunks for entries.
+/// Replaces the chunks retained for log entries with directories, so that they cannot be rewritten.
 fn block(machine: &Machine) -> Vec<PathBuf> {
     let kept = kept_for_entries(machine);
     for file in &kept {
@@ -88,7 +88,7 @@ fn write_report(user: &User) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_nodes_agree_through_damage_restarts_and_collections() {
+async fn nodes_stay_consistent_through_corruption_restarts_and_gc() {
     let mut cluster = Cluster::with(3, SHORT_LOG).await;
     let http = cluster.machines[0].http();
     let book = noise(1, 13 * MIB);
@@ -111,7 +111,7 @@ async fn all_nodes_agree_through_damage_restarts_and_collections() {
     cluster.agree().await;
     http.gc();
     assert!(cluster.machines.iter().all(|machine| machine.stored() < MIB));
-    // Both replay the entries, although the book is no longer stored as a file.
+    // Both nodes can replay the entries even though the input file has been deleted.
     cluster.machines[2].kill();
     cluster.machines[2].start().await;
     cluster.agree_on_leader().await;
@@ -128,7 +128,7 @@ async fn all_nodes_agree_through_damage_restarts_and_collections() {
 
 async fn each_voter_fetches(cluster: &mut Cluster, chunks: usize) {
     let http = cluster.machines[0].http();
-    // If a fetch of a node fails, only the next call makes the node fetch again.
+    // Keep calling, because a node retries a failed fetch only on the next call.
     until("each voter has the book", async || {
         http.count_step(BOOK, STEP).ok();
         cluster.machines.iter().all(|machine| kept_for_entries(machine).len() == chunks)
@@ -194,9 +194,9 @@ async fn the_chunks_go_with_the_entries(cluster: &mut Cluster) {
     }
 }
 
-/// `ALTHING_TEST_MIB=1024` counts a whole GiB.
+/// Set `ALTHING_TEST_MIB=1024` to test with 1 GiB.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
+async fn large_capsule_uses_bounded_memory_and_bad_records_do_not_stall_the_node() {
     let mib = std::env::var("ALTHING_TEST_MIB").map_or(54, |mib| mib.parse().unwrap());
     let mut machine = alone(&[]).await;
     let http = machine.http();
@@ -205,7 +205,7 @@ async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
     deploy(&machine.user);
     http.put("/books/small", &small).ok();
     http.put(BOOK, &book).ok();
-    // The memory of the puts would hide a buffer.
+    // Restart, so that memory used by the uploads does not mask a large buffer.
     machine.terminate();
     machine.start().await;
     http.count_all("/books/small", &small);
@@ -228,7 +228,7 @@ async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
     let call = json!({"program": "wc", "method": "count", "args": {}, "capsules": many});
     http.try_call("action:program.call.v1", call).refused(400, "capsules");
 
-    // The node has checked this capsule before, and must notice the damage all the same.
+    // The node must detect the corruption even though it verified this capsule earlier.
     kept_for_entries(&machine).iter().for_each(flip);
     http.count_step("/books/small", STEP).refused(500, "missing or damaged on every node");
     http.put("/books/small", &small).ok();
@@ -258,7 +258,7 @@ fn observer(member: &User, is_granted: bool) -> (User, Running) {
     (hub, node)
 }
 
-/// Writes a key, and waits until the member has signed the same chains as the hub has.
+/// Writes a key, and waits until the member has signed the same chains as the observer.
 fn follows(hub: &User, member: &User, value: &str) {
     member.says(&["kv", "put", "/lamp", value]);
     let index = member.json(&["status"])["index"].as_u64().unwrap();
@@ -269,7 +269,7 @@ fn follows(hub: &User, member: &User, value: &str) {
 }
 
 #[test]
-fn an_observer_runs_the_entries_with_the_keys_and_goes_light_without_them() {
+fn observer_falls_back_to_light_mode_without_the_realm_keys() {
     let member = User::new();
     let reached = ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0"];
     let _node = start(&member, &[&["up", "--set", "http.names=127.0.0.1"], &reached[..]].concat());
@@ -291,7 +291,7 @@ fn an_observer_runs_the_entries_with_the_keys_and_goes_light_without_them() {
     follows(&light, &member, "dim");
     let said = light.says(&["status"]);
     assert!(said.contains("--light") && said.contains("sys/get_keys"), "{said}");
-    // After a kill, the log has entries whose results are not sent again.
+    // After a kill, the observer's log contains entries whose results will not be resent.
     drop(running);
     let _node = start(&light, &["up", "--listen", "127.0.0.1:0"]);
     follows(&light, &member, "bright");

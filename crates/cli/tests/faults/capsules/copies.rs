@@ -1,4 +1,4 @@
-//! Several nodes keep the chunks, and replace each other's losses.
+//! Tests chunk replication and recovery of lost copies.
 
 use super::{MIB, flip, noise, transform};
 use crate::capsules::HttpClients as _;
@@ -7,13 +7,13 @@ use althing_testing::until;
 use std::fs;
 
 #[tokio::test]
-async fn every_byte_outlives_damage_a_lost_folder_and_a_lost_machine() {
+async fn data_survives_corruption_a_lost_folder_and_a_lost_machine() {
     let mut cluster = Cluster::of(3).await;
     let [one, two, three] = [0, 1, 2].map(|place| cluster.machines[place].http());
     let early = noise(1, 14 * MIB);
     let late = noise(2, 3 * MIB);
     three.put("/early", &early).ok();
-    // The node that took the put dies at once, with its disk.
+    // Immediately kill the node that accepted the put, and wipe its disk.
     cluster.machines[2].kill();
     fs::remove_dir_all(cluster.machines[2].data().join("capsules")).unwrap();
     cluster.agree_on_leader().await;
@@ -44,7 +44,7 @@ async fn every_byte_outlives_damage_a_lost_folder_and_a_lost_machine() {
 }
 
 #[tokio::test]
-async fn a_put_that_reaches_no_majority_of_the_keepers_is_not_acknowledged() {
+async fn put_is_not_acknowledged_without_a_majority_of_keepers() {
     let full = ["capsules.reserve_bytes=1000000000000000000"];
     let cluster = Cluster::on(vec![Machine::new(&[]), Machine::new(&full)]).await;
     let http = cluster.machines[0].http();
@@ -53,7 +53,7 @@ async fn a_put_that_reaches_no_majority_of_the_keepers_is_not_acknowledged() {
 }
 
 #[tokio::test]
-async fn a_chain_runs_at_the_keeper_and_only_its_result_travels() {
+async fn transforms_run_on_the_keeper_and_only_the_result_is_transferred() {
     let mut cluster = Cluster::of(2).await;
     let [keeper, small] = [0, 1].map(|place| cluster.machines[place].http());
     let bytes = noise(4, 8 * MIB);

@@ -1,4 +1,4 @@
-//! Results of transforms: the cache, ranges, and guests that fail.
+//! Tests transform results: caching, range reads and failing guests.
 
 use super::{MIB, UPPERCASE, alone, flip, noise, transform};
 use crate::capsules::HttpClients as _;
@@ -7,7 +7,7 @@ use serde_json::json;
 use std::{io::Read, thread};
 
 #[tokio::test]
-async fn one_run_serves_all_readers_until_the_policy_changes() {
+async fn result_is_cached_for_all_readers_until_the_policy_changes() {
     let node = alone(&[]).await;
     let text = noise(1, 4 * MIB).into_iter().map(|byte| byte.max(b' '));
     let http = node.http();
@@ -41,7 +41,7 @@ async fn one_run_serves_all_readers_until_the_policy_changes() {
 }
 
 #[tokio::test]
-async fn the_cache_stays_within_its_size_and_a_larger_result_is_whole() {
+async fn cache_respects_its_limit_and_oversized_results_are_served_in_full() {
     let node = alone(&["capsules.cache_bytes=300000"]).await;
     let http = node.http();
     http.set_transform("/t", "on-read", &transform("(local.set $len (i32.const 65536))"));
@@ -69,7 +69,7 @@ async fn a_seekable_chain_reads_only_the_range() {
 }
 
 #[tokio::test]
-async fn a_trap_is_an_error_before_the_first_byte_and_a_broken_stream_after_it() {
+async fn trap_returns_an_error_or_aborts_a_started_stream() {
     let node = alone(&[]).await;
     let http = node.http();
     let bytes = noise(3, 8 * MIB);
@@ -87,7 +87,7 @@ async fn a_trap_is_an_error_before_the_first_byte_and_a_broken_stream_after_it()
 }
 
 #[tokio::test]
-async fn a_guest_that_loops_has_streamed_its_first_bytes_and_holds_up_no_other_reader() {
+async fn looping_guest_streams_partial_output_and_does_not_block_other_readers() {
     let mut node = alone(&[]).await;
     let http = node.http();
     let bytes = noise(5, 4 * MIB);

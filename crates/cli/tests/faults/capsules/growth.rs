@@ -1,4 +1,4 @@
-//! A house on small disks fills up, grows and shrinks.
+//! Tests a cluster with small disks as it fills up, grows and shrinks.
 
 use super::{Http, HttpClients as _, noise};
 use crate::{
@@ -11,18 +11,18 @@ use serde_json::{Value, json};
 use std::fs;
 
 const FILE_BYTES: u64 = MIB / 2;
-/// A disk with less room counts as full.
+/// A disk with less free space than this counts as full.
 const BATCH_MIB: u64 = 4;
 
 struct House {
     cluster: Cluster,
     disks: Vec<SmallDisk>,
-    /// The files `/photos/0` and so on, up to this number.
+    /// Number of files written so far, named `/photos/0` and up.
     files: u64,
 }
 
 impl House {
-    /// The first three machines vote.
+    /// Starts a cluster with the given free space per machine. The first three are voters.
     async fn with_rooms(rooms_mib: &[u64]) -> Self {
         let mut founder = Machine::new(&[]);
         let disk = SmallDisk::for_files(&mut founder, rooms_mib[0] * MIB);
@@ -95,10 +95,10 @@ fn read_all(http: &Http, files: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must() {
+async fn six_unequal_disks_fill_up_and_adding_a_seventh_moves_minimal_data() {
     let mut house = House::with_rooms(&[16, 16, 32, 64, 128, 128]).await;
     let best_bytes = 128 * MIB;
-    // The members report their room each second, which is a long time for disks this small.
+    // Write in batches: members report free space only once a second, which is slow for disks this small.
     while (house.files + 8) * FILE_BYTES < best_bytes * 95 / 100 {
         house.put(8);
         house.first().http().settle().await;
@@ -113,7 +113,7 @@ async fn six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must() {
 
     house.add(128, &[]).await;
     house.check().await;
-    // The newcomer takes each later file once. Earlier files must fill the rest of it.
+    // The new member gets one copy of each future file, so existing files must move to fill its remaining space.
     let room_bytes = (512 + 7 * BATCH_MIB) * MIB / 3 - stored_bytes;
     let least_bytes = (128 + BATCH_MIB) * MIB - room_bytes;
     let moved = (house.fetched_bytes() - before) as f64 / least_bytes as f64;
@@ -123,7 +123,7 @@ async fn six_unequal_disks_are_used_up_and_a_seventh_takes_only_what_it_must() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_house_warns_in_time_and_gains_room_by_a_join_in_spite_of_a_power_cut() {
+async fn full_cluster_warns_early_and_a_join_adds_space_despite_a_power_cut() {
     let mut house = House::with_rooms(&[36, 36, 200]).await;
     house.put(68);
     let said = until_status_says(house.first(), "The room for files is running out").await;
@@ -146,7 +146,7 @@ async fn a_full_house_warns_in_time_and_gains_room_by_a_join_in_spite_of_a_power
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_retires_only_once_its_copies_have_found_room_elsewhere() {
+async fn member_leaves_only_after_its_copies_are_moved() {
     let mut house = House::with_rooms(&[100, 100, 2, 100]).await;
     house.put(40);
     house.check().await;
@@ -161,7 +161,7 @@ async fn a_member_retires_only_once_its_copies_have_found_room_elsewhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_disk_that_fills_or_vanishes_during_a_move_loses_nothing() {
+async fn no_data_is_lost_if_a_disk_fills_or_vanishes_during_a_move() {
     let mut house = House::with_rooms(&[24, 24, 24]).await;
     house.put(40);
     house.check().await;
@@ -175,7 +175,7 @@ async fn a_disk_that_fills_or_vanishes_during_a_move_loses_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_member_gives_up_its_own_copies_of_the_trash_and_no_version() {
+async fn full_member_drops_its_trash_copies_without_losing_versions() {
     let mut house = House::with_rooms(&[100, 100, 6]).await;
     house.put(40);
     until_status_says(house.first(), "Only two machines have room, so new files get two copies")

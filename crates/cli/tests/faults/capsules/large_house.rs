@@ -1,4 +1,4 @@
-//! More than three keepers, of which some are always off.
+//! Tests clusters with more than three keepers, some of them offline.
 
 use super::{HttpClients as _, MIB, alone, noise};
 use crate::survival::{FULL, OFTEN_OFF, says};
@@ -9,7 +9,7 @@ use std::fs;
 
 const SOON_GONE: &str = "capsules.gone_seconds=3";
 
-/// Three voters, and learners up to `count`. Returns once all have reported their room.
+/// Starts `count` nodes (three voters, the rest learners), and waits until all have reported their free space.
 async fn house(count: usize, settings: &[&str]) -> Cluster {
     let mut cluster = Cluster::with(3, settings).await;
     for _ in 3..count {
@@ -36,9 +36,9 @@ fn chunks_on_running(cluster: &Cluster) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn twenty_nodes_store_lose_two_members_repair_and_read_every_file() {
+async fn twenty_node_cluster_repairs_all_files_after_losing_two_members() {
     const FILES: usize = 100;
-    // All twenty share the cores of one machine.
+    // Use long timeouts, since all twenty nodes share one machine's cores.
     let mut cluster = house(20, &["capsules.gone_seconds=10", "timings.election_ms=2000"]).await;
     let file = |number: usize| noise(number as u64, 20_000);
     for number in 0..FILES {
@@ -53,7 +53,7 @@ async fn twenty_nodes_store_lose_two_members_repair_and_read_every_file() {
     }
     http.until_whole().await;
     assert!(chunks_on_running(&cluster) >= 3 * FILES);
-    // Only a repaired file is sure to outlive two further members.
+    // Kill two more members. Files are only guaranteed to survive this if they were repaired.
     for place in [5, 17] {
         cluster.machines[place].kill();
     }
@@ -63,7 +63,7 @@ async fn twenty_nodes_store_lose_two_members_repair_and_read_every_file() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn puts_and_collections_go_on_without_two_of_the_first_three_members() {
+async fn puts_and_gc_work_without_two_of_the_first_three_members() {
     let mut cluster = Cluster::with(5, &[SOON_GONE]).await;
     let http = cluster.machines[0].http();
     http.put("/early", &noise(1, 100_000)).ok();
@@ -76,7 +76,7 @@ async fn puts_and_collections_go_on_without_two_of_the_first_three_members() {
     }
     http.put("/late", &noise(3, 100_000)).ok();
     http.until_whole().await;
-    // A stand-in for a slow member may have left a fourth copy.
+    // A substitute for a slow member may have stored a fourth copy.
     http.gc();
     assert_eq!(chunks_on_running(&cluster), 9);
     http.remove("/early");
@@ -85,7 +85,7 @@ async fn puts_and_collections_go_on_without_two_of_the_first_three_members() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_skipped_member_finishes_no_old_put_and_shares_no_old_chunk() {
+async fn member_skipped_by_gc_does_not_finish_stale_puts_or_reuse_stale_chunks() {
     let mut cluster = house(4, &[SOON_GONE]).await;
     let ([first, last], bytes) = ([0, 3].map(|at| cluster.machines[at].http()), noise(1, 2 * MIB));
     first.put("/stays", b"text").ok();
@@ -106,7 +106,7 @@ async fn a_skipped_member_finishes_no_old_put_and_shares_no_old_chunk() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_laptop_stops_no_put() {
+async fn one_full_member_does_not_block_puts() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[OFTEN_OFF, FULL])).await;
     for machine in &cluster.machines {
@@ -115,7 +115,7 @@ async fn a_full_laptop_stops_no_put() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn just_after_a_start_known_chunks_are_shared_and_a_missing_one_is_noticed() {
+async fn dedupe_works_right_after_startup_and_detects_missing_chunks() {
     let mut node = alone(&[]).await;
     let folder = node.user.path("photos");
     fs::create_dir(&folder).unwrap();

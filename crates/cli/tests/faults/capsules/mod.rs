@@ -1,4 +1,4 @@
-//! Capsules on real nodes, over HTTP with curl: disks are searched, damaged, filled and lost.
+//! Capsule fault tests that drive real nodes with curl while inspecting, corrupting, filling and removing disks.
 
 mod bytes;
 mod collection;
@@ -27,7 +27,7 @@ use std::{
 const MIB: usize = 1 << 20;
 const UPPERCASE: &str = include_str!("../../../../../packages/transforms/uppercase/uppercase.wat");
 
-/// Incompressible, non-repeating bytes.
+/// Generates incompressible, non-repeating bytes.
 pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {
     let mut bytes = vec![0; length];
     StdRng::seed_from_u64(seed).fill_bytes(&mut bytes);
@@ -40,7 +40,7 @@ pub(crate) async fn alone(settings: &[&str]) -> Machine {
     machine
 }
 
-/// An ABI v0 transform that runs `code` for each chunk, and returns the chunk's first `$len` bytes.
+/// Builds an ABI v0 transform that runs `code` for each chunk and returns the chunk's first `$len` bytes.
 fn transform(code: &str) -> String {
     format!(
         r#"(module (memory (export "memory") 1) (global $calls (mut i32) (i32.const 0))
@@ -58,16 +58,16 @@ fn flip(file: &PathBuf) {
     fs::write(file, bytes).unwrap();
 }
 
-/// The answer to a request.
+/// An HTTP response.
 pub(crate) struct Reply {
     status: u16,
     body: Vec<u8>,
-    /// Whether the body had a clean end.
+    /// Whether the body was received in full.
     is_whole: bool,
 }
 
 impl Reply {
-    /// The body, if the request has succeeded.
+    /// Returns the body if the request succeeded.
     pub(crate) fn success(self) -> Option<Vec<u8>> {
         (self.is_whole && self.status / 100 == 2).then_some(self.body)
     }
@@ -98,7 +98,7 @@ impl Reply {
     }
 }
 
-/// A caller at one node.
+/// An authenticated HTTP client for one node.
 #[derive(Clone)]
 pub(crate) struct Http {
     url: String,
@@ -161,7 +161,7 @@ impl Http {
         self.try_call(operation, input).json()
     }
 
-    /// The sum of a field over the answers of all members.
+    /// Calls `operation` and sums `field` across all members' responses.
     #[track_caller]
     pub(crate) fn sum(&self, operation: &str, field: &str) -> u64 {
         let all = self.call(operation, json!({}));
@@ -204,7 +204,7 @@ impl Http {
         self.call("action:policy.set.v1", json!({"prefix": prefix, "policy": policy}));
     }
 
-    /// Waits until all capsules are whole, and nothing is left to move or delete.
+    /// Waits until all capsules are fully replicated and no moves or deletions are pending.
     pub(crate) async fn until_whole(&self) {
         until("all capsules are whole and at rest", async || {
             let reply = self.try_call("query:capsule.health.v1", json!({}));
@@ -214,7 +214,7 @@ impl Http {
         .await;
     }
 
-    /// Waits until all members have the keys and their copies, and all results are measured.
+    /// Waits until all members have the keys and their copies, and all transform result sizes are known.
     pub(crate) async fn settle(&self) {
         until("all copies are complete", async || {
             let reply = self.try_call("query:capsule.status.v1", json!({}));
@@ -230,10 +230,10 @@ impl Http {
 
 /// A machine's HTTP clients.
 pub(crate) trait HttpClients {
-    /// The caller `local`.
+    /// Returns a client authenticated as `local`.
     fn http(&self) -> Http;
 
-    /// A caller with a token that has these flags.
+    /// Returns a client with a new token created with `flags`.
     fn guest(&self, flags: &[&str]) -> Http;
 }
 

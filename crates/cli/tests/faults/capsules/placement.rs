@@ -1,4 +1,4 @@
-//! Placement programs on real nodes: the files on the disks follow the answer, and no program stops a put.
+//! Tests that on-disk layout follows a placement program's decision, and that faulty programs never block a put.
 
 use super::{
     MIB, noise,
@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, process::Command};
 use wit_component::{ComponentEncoder, StringEncoding, embed_component_metadata};
 
-/// The result is at offset 2,048: its tag, the scheme at 4, `require` at 8, `spread-by` at 24, the compression at 36
-/// and the encryption at 38. It is `replicate 2` before a folder's code runs.
+/// Wasm snippets keyed by a folder's first letter. Each edits the result at offset 2,048, initially `replicate 2`: tag,
+/// scheme at +4, `require` at +8, `spread-by` at +24, compression at +36, encryption at +38.
 const FOLDERS: [(char, &str); 12] = [
     ('t', "unreachable"),
     ('l', "(loop $next (br $next))"),
@@ -35,11 +35,11 @@ const FOLDERS: [(char, &str); 12] = [
     ('c', "(i32.store (i32.const 2084) (i32.const 0x02010201))"),
     // No compression, no encryption.
     ('n', "(i32.store (i32.const 2084) (i32.const 0x00010001))"),
-    // One copy more for each earlier call.
+    // One extra copy per previous call.
     ('m', "(i32.store8 (i32.const 2053) (global.get $calls))"),
 ];
 
-/// Makes the file of a program that acts by the first letter of the path.
+/// Writes a placement program whose behaviour depends on the path's first letter, and returns its file path.
 fn unruly(machine: &Machine) -> String {
     let case = |(letter, code): (char, &str)| {
         format!("(if (i32.eq (local.get $letter) (i32.const {})) (then {code}))", letter as u32)
@@ -82,7 +82,7 @@ async fn deploy(cluster: &Cluster, file: &str) {
     }
 }
 
-/// Lets the shipped program place the capsules under `prefix`. An empty `scheme` leaves the choice to the program.
+/// Applies the shipped placement program to `prefix`. An empty `scheme` lets the program choose.
 pub(crate) async fn place(cluster: &Cluster, prefix: &str, scheme: &str) {
     deploy(cluster, package("placement").0.to_str().unwrap()).await;
     let args = if scheme.is_empty() { json!({}) } else { json!({"scheme": scheme}) };
@@ -106,7 +106,7 @@ async fn written(cluster: &Cluster, count: usize, put: impl FnOnce()) -> Vec<Vec
     new
 }
 
-/// For each machine, the forms of its files, like `copy` or `2+1.0`.
+/// Returns the kinds of part stored on each machine, e.g. `copy` or `2+1.0`.
 fn forms(written: &[Vec<Part>]) -> Vec<String> {
     let of = |own: &Vec<Part>| BTreeSet::from_iter(own.iter().map(|part| part.form.clone()));
     written.iter().map(|own| Vec::from_iter(of(own)).join(" ")).collect()
@@ -128,7 +128,7 @@ async fn storage_follows_the_decision_and_no_program_blocks_a_put() {
     let s3 = format!("{}:9000", machines[0].address);
     machines[0].set(&format!("s3.listen={s3}"));
     let cluster = Cluster::on(machines.into()).await;
-    // A label that the owner gives overrides the node's own label.
+    // An owner-assigned label overrides the node's own.
     let hall = json!({"id": 2, "given": {"room": "hall"}});
     cluster.machines[0].http().call("action:member.set.v1", hall);
     cluster.machines[0].http().put("/first", b"makes the keys").ok();
@@ -185,7 +185,7 @@ async fn constraints_and_packing_are_followed(cluster: &Cluster) {
     http.set_policy("/none/open", json!({"placement": "unruly", "encryption": "none"}));
     // The same bytes each time: chunks with different compression or encryption must not be shared.
     let text = "a secret that repeats ".repeat(1_000);
-    // The third and the fourth byte of a chunk name its compression and its cipher.
+    // A chunk's third and fourth bytes identify its compression and cipher.
     for (path, packing) in
         [("/zstd", [1, 1]), ("/chacha/a", [2, 2]), ("/none/a", [0, 1]), ("/none/open/a", [0, 0])]
     {
@@ -228,7 +228,7 @@ async fn the_decision_comes_before_the_first_chunk(cluster: &Cluster) {
         );
         assert_eq!(explained["again"]["is_same"], true);
         assert_eq!(explained["now"]["layout"], explained["layout"]);
-        // Member 1 is the first machine, and so on.
+        // Member ids are 1-based machine indexes.
         let members = explained["layout"]["members"].as_array().unwrap().iter();
         for (index, member) in members.enumerate() {
             assert_eq!(forms(&new)[member.as_u64().unwrap() as usize - 1], format!("2+1.{index}"));
@@ -323,7 +323,7 @@ async fn parts_of_s3_lie_where_the_whole_will(cluster: &Cluster, address: &str) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_program_that_is_missing_is_named_and_stops_no_put() {
+async fn missing_program_is_reported_and_does_not_block_puts() {
     let mut node = Machine::new(&[]);
     node.user.says(&["init", "--semantics", "1"]);
     node.start().await;

@@ -1,4 +1,4 @@
-//! The power fails, and the disk forgets all that was not flushed. Before that, some flushes fail.
+//! Simulates failed flushes followed by a power cut that discards all unflushed data.
 
 use super::{HttpClients as _, noise};
 use crate::preload;
@@ -59,7 +59,7 @@ int fdatasync(int fd) { return flush(fd, SYS_fdatasync); }
 
 const WRITERS: u64 = 6;
 
-/// Small files share their flushes. Each tenth one is too large for that.
+/// Generates a test file. Most are small enough to share a flush, but every tenth is not.
 fn file(number: u64) -> (String, Vec<u8>) {
     (
         format!("/files/{number}"),
@@ -67,7 +67,7 @@ fn file(number: u64) -> (String, Vec<u8>) {
     )
 }
 
-/// Removes the names below `chunks` that were not flushed, and empties the files that were not.
+/// Simulates a power cut under `chunks`: removes unflushed directory entries and truncates unflushed files.
 fn forget_unflushed(chunks: &Path, notes: &Path) {
     let notes = fs::read_to_string(notes.join("flushed")).unwrap();
     let flushed: HashSet<&str> = notes.lines().collect();
@@ -88,7 +88,7 @@ fn forget_unflushed(chunks: &Path, notes: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_acknowledged_file_outlives_failed_flushes_and_a_power_cut() {
+async fn acknowledged_files_survive_failed_flushes_and_a_power_cut() {
     let notes = tempfile::tempdir().unwrap();
     let mut machine = Machine::new(&[]);
     let library = preload::library(notes.path(), NOTING, &format!("NOTES={:?}", notes.path()));
@@ -122,7 +122,8 @@ async fn each_acknowledged_file_outlives_failed_flushes_and_a_power_cut() {
         }
         drop(ended);
         acknowledged.extend(ends.iter().take(40).map(Option::unwrap));
-        // From here on, no new folder is durable. A second put into such a folder must not rely on the first one.
+        // Make flushing new folders fail. A second put into such a folder must not assume that the first made it
+        // durable.
         symlink("*/chunks", &fail).unwrap();
         acknowledged.extend(ends.iter().take(80).flatten());
         machine.kill();

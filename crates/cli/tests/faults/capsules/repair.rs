@@ -1,4 +1,4 @@
-//! Repairs and moves on real nodes. Each test looks at the disks afterwards.
+//! Tests repair and rebalancing on real nodes, verifying the results on disk.
 
 use super::{Http, MIB, flip, noise, placement::place, shards::parts};
 use crate::capsules::HttpClients as _;
@@ -14,7 +14,7 @@ use std::{
 const FULL: &str = "capsules.reserve_bytes=1000000000000000000";
 const ROOMY: &str = "capsules.reserve_bytes=0";
 
-/// Null if the node does not answer.
+/// Fetches the health report, or JSON null if the node does not respond.
 fn health(http: &Http) -> Value {
     let reply = http.try_call("query:capsule.health.v1", json!({}));
     serde_json::from_slice(&reply.body).unwrap_or_default()
@@ -74,7 +74,7 @@ fn assert_census(cluster: &Cluster, expected: &[(&str, usize)]) {
     assert_eq!(census(cluster), expected.collect());
 }
 
-/// The bytes of each file of a machine.
+/// Reads every copy and shard stored on `machine`.
 fn disk(machine: &Machine) -> BTreeMap<(String, String), Vec<u8>> {
     let read = |part: super::shards::Part| ((part.form, part.chunk), fs::read(part.file).unwrap());
     parts(machine).into_iter().map(read).collect()
@@ -99,7 +99,7 @@ fn assert_readable(http: &Http, files: &[(String, Vec<u8>)]) {
 }
 
 #[tokio::test]
-async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
+async fn shards_survive_a_lost_disk_a_dead_member_and_a_departure() {
     let settings = ["capsules.gone_seconds=4"];
     let mut cluster = Cluster::with(3, &settings).await;
     let http = cluster.machines[0].http();
@@ -124,7 +124,7 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
     assert_eq!(http.sum("action:capsule.verify.v1", "mended"), 3);
     assert!(disk(&cluster.machines[1]) == before);
 
-    // No member can stand in, so the shards stay as they are.
+    // With no spare member available, the shards cannot be rebuilt elsewhere.
     cluster.machines[2].kill();
     until("the house asks for a machine", async || http.needs("capsules-degraded")).await;
     let degraded = until_health(&http, "the program warns", |it| it["waiting"] == 16).await;
@@ -145,10 +145,10 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
             && disk(&cluster.machines[1]) == before
     );
 
-    // The old disk has a shard of a capsule that is gone meanwhile.
+    // Delete a capsule while the member is offline, leaving an orphaned shard on its disk.
     http.remove(&files[15].0);
     cluster.machines[2].start().await;
-    // The health check does not wait for a member that is gone.
+    // Wait for the member explicitly, since the health check ignores members marked as gone.
     until_health(&http, "the member is back", |it| it["members"][2]["state"] == "answers").await;
     wait(&cluster.machines[0]);
     assert!(census(&cluster)["2+1"] == 15 && parts(&cluster.machines[2]).len() > 1);
@@ -156,7 +156,7 @@ async fn shards_outlive_a_lost_disk_a_gone_member_and_a_member_that_leaves() {
     assert_census(&cluster, &[("2+1", 15)]);
     assert_eq!(rows(&cluster.machines[0]), 15);
 
-    // While the program gives no answer, its last decision finds the successors.
+    // With the placement program disabled, its last decision is used to pick replacement members.
     cluster.machines[0].user.says(&["disable", "placement"]);
     cluster.machines[3].user.says(&["leave", "--yes"]);
     cluster.machines.pop();
@@ -181,7 +181,7 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     cluster.machines[2].set(FULL);
     place(&cluster, "/cold", "2+1").await;
     until("the move begins", async || census(&cluster).len() > 1).await;
-    // The leader dies in the middle, and one target is full.
+    // Kill the leader mid-move, while one target is full.
     cluster.machines[0].kill();
     cluster.machines[2].start().await;
     cluster.machines[0].start().await;
@@ -207,7 +207,7 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     let busy =
         until_health(&nodes[1], "the repair runs", |it| it["state"] == "being-repaired").await;
     assert!(busy["seconds_left"].is_u64() && busy["bytes_per_second_max"] == RATE, "{busy}");
-    // A second repair of the same stripes runs beside the first.
+    // Start a concurrent second repair of the same stripes.
     nodes[1].call("action:capsule.verify.v1", json!({"prefix": "/cold/11"}));
     wait(&cluster.machines[0]);
     assert!(began.elapsed().as_secs() >= 2 && disk(&cluster.machines[0]) == before);
@@ -222,7 +222,7 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
     assert!(ran.code == 1 && ran.out.contains("lost: 12 capsules\n  /cold/00\n"), "{ran:?}");
     assert_eq!((nodes[1].get("/plain").ok(), nodes[0].gc()), (b"has three copies".to_vec(), 0));
     assert!(disk(&cluster.machines[0]).len() == 13);
-    // Any member can take the files of an old disk.
+    // Files from an old disk can be restored onto any member.
     fs::rename(attic, shards(2)).unwrap();
     until_health(&nodes[0], "the capsules are back", |it| it["is_settled"] == true).await;
     assert_census(&cluster, &[("2+1", 12), ("3 copies", 1)]);
@@ -230,7 +230,7 @@ async fn copies_stay_until_all_shards_exist_and_lost_capsules_are_listed() {
 }
 
 #[tokio::test]
-async fn a_new_member_takes_its_share_once_the_decision_is_stable() {
+async fn data_is_rebalanced_to_a_new_member_once_placement_is_stable() {
     let mut cluster = Cluster::of(1).await;
     let http = cluster.machines[0].http();
     place(&cluster, "/cold", "1").await;
@@ -241,7 +241,7 @@ async fn a_new_member_takes_its_share_once_the_decision_is_stable() {
             .await;
     assert_eq!(parts(&cluster.machines[1]), []);
 
-    // The moves begin while their target is off, and the target comes back full.
+    // Start the moves while their target is offline, then bring it back with a full disk.
     cluster.machines[1].kill();
     cluster.machines[1].set(FULL);
     cluster.machines[0].terminate();
@@ -263,7 +263,7 @@ async fn a_new_member_takes_its_share_once_the_decision_is_stable() {
     assert_eq!(waiting["waiting"], parts(&cluster.machines[1]).len());
     assert_census(&cluster, &[("1 copies", 24)]);
 
-    // This capsule has lists of chunks.
+    // This capsule is large enough to need chunk lists.
     files.push(("/cold/large".to_owned(), noise(99, 12 * MIB)));
     http.put(&files[24].0, &files[24].1).ok();
     place(&cluster, "/cold", "1+1").await;

@@ -1,4 +1,4 @@
-//! A policy cannot be bypassed, and nothing is readable without the keys.
+//! Tests that policies cannot be bypassed and that data is unreadable without the keys.
 
 use super::{UPPERCASE, alone};
 use crate::capsules::HttpClients as _;
@@ -31,7 +31,7 @@ async fn no_plaintext_is_stored_unless_the_policy_says_so() {
 }
 
 #[tokio::test]
-async fn a_writer_of_the_whole_tree_gets_around_no_policy() {
+async fn global_write_access_cannot_bypass_policies() {
     let node = alone(&[]).await;
     let owner = node.http();
     let writer = node.guest(&["--role", "writer"]);
@@ -67,7 +67,7 @@ async fn a_writer_of_the_whole_tree_gets_around_no_policy() {
 }
 
 #[tokio::test]
-async fn a_grant_for_a_folder_does_not_reach_a_folder_with_a_longer_name() {
+async fn folder_grant_does_not_cover_a_sibling_with_the_same_prefix() {
     let node = alone(&[]).await;
     let phone = node.guest(&["--grant", "sys/get|put|list", "--prefix", "/phone"]);
     phone.put("/phone/a", b"a").ok();
@@ -81,7 +81,7 @@ async fn a_grant_for_a_folder_does_not_reach_a_folder_with_a_longer_name() {
 }
 
 #[tokio::test]
-async fn keys_that_the_owner_deletes_come_back_from_the_spare_copy() {
+async fn deleted_realm_keys_are_restored_from_the_spare_copy() {
     let node = alone(&[]).await;
     let http = node.http();
     let key = json!({"key": "/.althing/nodes/keys"});

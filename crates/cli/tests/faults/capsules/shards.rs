@@ -1,4 +1,4 @@
-//! Shards on real disks: where a put leaves them, and how many of them a read can do without.
+//! Tests where shards are stored on disk, and how many a read can tolerate losing.
 
 use super::{Http, MIB, flip, noise, placement::place, transform};
 use crate::capsules::HttpClients as _;
@@ -17,7 +17,7 @@ use std::{
 pub(super) struct Part {
     /// The name of the chunk.
     pub(super) chunk: String,
-    /// `copy`, or like `2+1.0`.
+    /// `copy`, or a scheme and shard index such as `2+1.0`.
     pub(super) form: String,
     pub(super) file: PathBuf,
     pub(super) bytes: u64,
@@ -28,7 +28,7 @@ pub(super) fn parts(machine: &Machine) -> Vec<Part> {
         let steps: Vec<_> = file.iter().rev().take(3).map(|step| step.to_str().unwrap()).collect();
         let chunk = steps[0].to_owned();
         let form = steps[2].replace("chunks", "copy");
-        // The node may remove the file meanwhile.
+        // The node may delete the file concurrently.
         Some(Part { chunk, form, bytes: file.metadata().ok()?.len(), file })
     };
     let files = [machine.chunks(), machine.files("capsules/shards")].concat();
@@ -46,7 +46,7 @@ async fn put_stripes(cluster: &Cluster, path: &str, bytes: &[u8]) -> Vec<Vec<Pat
     http.put(path, bytes).ok();
     http.settle().await;
     let mut stripes = BTreeMap::<_, BTreeMap<_, _>>::new();
-    // On a busy machine, a member may be late, and a stand-in has its part for a while.
+    // Under load, a slow member's shard may temporarily be stored on a substitute.
     until("each member has one shard of each stripe", async || {
         let mut new = all_parts(cluster);
         new.retain(|part| before.iter().all(|old| old.chunk != part.chunk));
@@ -62,7 +62,7 @@ async fn put_stripes(cluster: &Cluster, path: &str, bytes: &[u8]) -> Vec<Vec<Pat
     stripes.into_values().map(|files| files.into_values().collect()).collect()
 }
 
-/// Does `work` while `files` are not on their disks.
+/// Runs `work` with `files` temporarily removed.
 fn without(files: &[&PathBuf], work: impl FnOnce()) {
     let saved: Vec<_> = files.iter().map(|file| fs::read(file).unwrap()).collect();
     files.iter().for_each(|file| fs::remove_file(file).unwrap());
@@ -70,7 +70,7 @@ fn without(files: &[&PathBuf], work: impl FnOnce()) {
     files.iter().zip(saved).for_each(|(file, bytes)| fs::write(file, bytes).unwrap());
 }
 
-/// The bytes that the node fetches from other nodes to serve `expected`.
+/// Reads `path`, checks it against `expected`, and returns how many bytes the node fetched from peers.
 fn traffic(http: &Http, path: &str, expected: &[u8]) -> usize {
     let before = http.metric("peer_received_bytes_total");
     assert!(http.get(path).ok() == expected, "{path} has other bytes");
@@ -78,7 +78,7 @@ fn traffic(http: &Http, path: &str, expected: &[u8]) -> usize {
 }
 
 #[tokio::test]
-async fn four_of_six_shards_suffice_and_with_three_the_error_names_the_capsule() {
+async fn read_needs_four_of_six_shards_and_the_error_identifies_the_capsule() {
     let mut cluster = Cluster::of(3).await;
     for _ in 0..3 {
         cluster.add_as("learner", Machine::new(&[])).await;
@@ -98,7 +98,7 @@ async fn four_of_six_shards_suffice_and_with_three_the_error_names_the_capsule()
         assert!((large.len() / 4..large.len() / 4 + 4_096).contains(&bytes), "{bytes}");
         assert!(copies.iter().any(|part| part.bytes < 4_096), "the list is a copy");
     }
-    // A member with data has a quarter. A read may ask once more for a shard that is late.
+    // A member with a data shard already has a quarter of the file. Allow for one extra request for a slow shard.
     assert!(traffic(&nodes[1], "/wide/large", &large) < large.len());
 
     let pairs: Vec<_> = (0..6).flat_map(|one| (0..one).map(move |other| [one, other])).collect();
@@ -164,7 +164,7 @@ async fn two_members_may_be_away(cluster: &mut Cluster, large: &[u8]) {
     let late = noise(3, 5 * MIB);
     cluster.machines[5].kill();
     cluster.machines[4].pause();
-    // The bound is wide for busy machines. `store/pulse.rs` tests the single waits.
+    // The time limit is generous to allow for load. `store/pulse.rs` tests the individual timeouts.
     let begun = Instant::now();
     assert!(traffic(&one, "/wide/large", large) < large.len());
     one.put("/wide/late", &late).ok();
@@ -180,7 +180,7 @@ async fn two_members_may_be_away(cluster: &mut Cluster, large: &[u8]) {
 }
 
 #[tokio::test]
-async fn a_bucket_keeps_shards_and_a_full_disk_fails_no_put() {
+async fn bucket_can_store_shards_and_a_full_disk_does_not_fail_puts() {
     let mut server = Machine::new(&[]);
     server.set(&format!("s3.listen={}:9000", server.address));
     server.start().await;

@@ -23,7 +23,7 @@ use std::{
 
 const SETTINGS: &[&str] = &["capsules.gone_seconds=3", "capsules.steady_seconds=1"];
 const SCHEMES: [&str; 3] = ["4+2", "2+1", "3"];
-/// Each capsule is one chunk, so the chunks on the disks can be counted against the capsules.
+/// Small enough for one chunk per capsule, so that chunk and capsule counts can be compared.
 const FILE_BYTES: usize = 60_000;
 
 #[derive(Default)]
@@ -40,14 +40,14 @@ impl Shared {
     }
 }
 
-/// Writes at random nodes. Returns the paths that must be readable, each with the seed of its bytes.
+/// Writes to random nodes. Returns the paths that must be readable, with their content seeds.
 fn write(nodes: &[Http], mut lots: Lots, shared: &Shared) -> BTreeMap<String, u64> {
     let (mut live, mut kept) = (BTreeMap::<String, u64>::new(), BTreeMap::new());
     for seed in (0..).take_while(|_| !shared.ends.load(Ordering::Relaxed)) {
         let node = &nodes[lots.below(nodes.len())];
         let is_done = match lots.below(6) {
             0 if !live.is_empty() => {
-                // A deletion without an answer may have happened.
+                // A delete may take effect even without a response.
                 let path = live.keys().nth(lots.below(live.len())).unwrap().clone();
                 live.remove(&path);
                 node.capsule(&path, &["-X", "DELETE"]).status / 100 == 2
@@ -74,7 +74,7 @@ fn write(nodes: &[Http], mut lots: Lots, shared: &Shared) -> BTreeMap<String, u6
 }
 
 #[tokio::test]
-async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps_garbage() {
+async fn random_kills_lose_no_acknowledged_capsules_and_leave_no_garbage() {
     let mut lots = Lots::draw();
     let mut cluster = Cluster::with(3, SETTINGS).await;
     for _ in 0..3 {
@@ -113,7 +113,7 @@ async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps
             until("the member is gone", async || health().contains("\"gone\"")).await;
         }
         cluster.machines[victim].start().await;
-        // The realm promises to survive the loss of one disk, and of no further member before the repair.
+        // The realm tolerates one lost disk, but no further failures until it has been repaired.
         if round == wiped {
             let state = || nodes[victim].try_call("query:capsule.health.v1", json!({})).text();
             until("the disk is full again", async || state().contains("\"state\":\"whole\"")).await;
@@ -122,11 +122,11 @@ async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps
     shared.ends.store(true, Ordering::Relaxed);
     let files = writer.join().unwrap();
 
-    // A put without an answer keeps its chunks for half an hour, or until its node ends.
+    // Restart all nodes, because an unanswered put pins its chunks for 30 minutes or until its node exits.
     cluster.machines.iter_mut().for_each(Machine::kill);
     futures::future::join_all(cluster.machines.iter_mut().map(Machine::start)).await;
     cluster.agree_on_leader().await;
-    // The deleted files stay in the trash, and must get their shards too.
+    // Files in the trash must be resharded too.
     nodes[0].call("query:trash.list.v1", json!({}));
     place(&cluster, "/", "4+2").await;
     let health = wait(&cluster.machines[0]);

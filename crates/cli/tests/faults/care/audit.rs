@@ -14,7 +14,7 @@ fn summaries(user: &User, filters: &[&str]) -> Vec<String> {
     records(user, filters).iter().map(summary).collect()
 }
 
-/// The key `camera` gets a grant, puts two photos, and loses the grant. Returns the grant's id.
+/// Grants the key `camera` write access, uploads two photos with it and revokes the grant. Returns the grant's id.
 fn camera_puts_photos(user: &User) -> u64 {
     // The released binary does not accept key names in grants.
     let camera = format!("key:{}", user.json(&["key", "new", "camera"])["key"].as_str().unwrap());
@@ -27,7 +27,7 @@ fn camera_puts_photos(user: &User) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_node_names_the_revoked_grant_also_after_a_kill() {
+async fn every_node_reports_the_revoked_grant_even_after_a_kill() {
     let mut cluster = Cluster::of(2).await;
     let grant = camera_puts_photos(&cluster.machines[0].user);
     let before = records(&cluster.machines[0].user, &["--by", "camera"]);
@@ -44,7 +44,7 @@ async fn each_node_names_the_revoked_grant_also_after_a_kill() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_command_filters_and_explains_itself() {
+async fn audit_filters_records_and_explains_its_output() {
     let machine = alone(&[]).await;
     let user = &machine.user;
     let grant = camera_puts_photos(user).to_string();
@@ -90,11 +90,11 @@ mod upgrade {
 
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-    async fn a_replay_finds_the_grants_and_the_release_still_opens_the_folder() {
+    async fn replay_recovers_grants_and_the_old_release_can_still_open_the_data() {
         let mut machine = released_machine(&[]);
         machine.start().await;
         let grant = camera_puts_photos(&machine.user);
-        // The second round reads a file that the released binary wrote while it had notes.
+        // The second round reads a file that the released binary wrote to after it already contained audit notes.
         for round in ["/notes/1", "/notes/2"] {
             machine.exchange(althing_harness::present_binary()).await;
             let user = &machine.user;

@@ -1,4 +1,4 @@
-//! Backups by hand: every machine is lost, the backup is damaged, the restore is killed.
+//! Tests manual backups against total machine loss, corruption and interrupted restores.
 
 use crate::{
     capsules::{HttpClients as _, alone, noise, placement::place},
@@ -23,7 +23,7 @@ fn files_below(dir: &Path) -> Vec<PathBuf> {
     paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }
 
-/// The names in the machine's home that belong to a data directory, finished or not.
+/// Lists the complete and partial data directories in the machine's home.
 fn data_directories(machine: &Machine) -> Vec<String> {
     let names = fs::read_dir(machine.user.path("")).unwrap();
     let names = names.map(|entry| entry.unwrap().file_name().into_string().unwrap());
@@ -42,7 +42,7 @@ fn warns(answer: &Value, words: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_voters_with_shards_come_back_on_a_new_machine_with_the_words_alone() {
+async fn sharded_cluster_is_restored_on_a_new_machine_from_the_recovery_words() {
     let safe = tempfile::tempdir().unwrap();
     let usb = text(safe.path()).to_owned() + "/usb/";
     let words = safe.path().join("words");
@@ -98,7 +98,7 @@ async fn three_voters_with_shards_come_back_on_a_new_machine_with_the_words_alon
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
+async fn restoring_a_corrupt_or_foreign_backup_changes_nothing() {
     let mut old = alone(&[]).await;
     let [file, words, bad] = ["one.backup", "words", "bad"].map(|name| old.user.path(name));
     let file = text(&file);
@@ -112,7 +112,7 @@ async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
     let whole = fs::read(file).unwrap();
     refused(&old, &["backup", file], "exists");
     assert!(fs::read(file).unwrap() == whole);
-    // A token with all grants cannot choose a place, not even with a role that names the operator.
+    // A token cannot choose the backup destination, even with all grants and a role named `local`.
     let guest = old.guest(&["--grant", "*/*", "--role", "local"]);
     for input in [json!({ "to": bad }), json!({ "secrets": true })] {
         guest.try_call("action:backup.take.v1", input).refused(403, "only the caller local");
@@ -145,7 +145,7 @@ async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
     refused(&new, &restore(file), "the backup is of realm");
     refused(&old, &["restore", file, "--words", text(&other_words), "--yes"], "these words");
 
-    // The second restore finds the realm of the first one, and the folder of capsules without its chunks.
+    // The second restore runs over the first one's realm, whose capsule folder has lost its chunks.
     let lines = [1, 2].map(|round| {
         let restored = old.user.json(&restore(file));
         let previous = restored["previous"].as_str().unwrap();
@@ -163,7 +163,7 @@ async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore() {
+async fn truncated_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore() {
     let old = Machine::new(althing_harness::SHORT_LOG);
     old.user.says(&["init", "--semantics", "1"]);
     let settings = "[http]\nlisten = \"192.0.2.1:3000\"\n[limits]\nburst = 4321\n";

@@ -11,10 +11,10 @@ use althing_testing::until;
 use serde_json::Value;
 use std::{fs, net::TcpListener, path::Path, process::Command};
 
-/// On a busy machine, the disk may really be slow. And no test here takes a backup.
+/// Ignores `disk-slow`, which a busy test machine can trigger, and `backup-none`, since these tests take no backups.
 const DOCTOR: &[&str] = &["doctor", "--ignore", "disk-slow", "--ignore", "backup-none"];
 
-/// The ids of the findings. Each must have a remedy, and lead to exit code 1.
+/// Runs `doctor` and returns the finding ids. Asserts that each suggests a fix and causes exit code 1.
 fn ids(mut doctor: Command) -> Vec<String> {
     let ran = Ran::from(doctor.output().unwrap());
     let diagnosis: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{ran:?}"));
@@ -44,7 +44,7 @@ fn checks(machine: &Machine) -> String {
     Vec::from_iter(checks.map(|checked| checked["check"].as_str().unwrap())).join(" ")
 }
 
-/// The findings while `file` has other bytes, or is missing.
+/// Returns the findings with `file` temporarily replaced by `other`, or removed if that is `None`.
 fn found_without(machine: &Machine, file: &Path, other: Option<&[u8]>) -> Vec<String> {
     let whole = fs::read(file).unwrap();
     other.map_or_else(|| fs::remove_file(file), |other| fs::write(file, other)).unwrap();
@@ -55,7 +55,7 @@ fn found_without(machine: &Machine, file: &Path, other: Option<&[u8]>) -> Vec<St
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_fault_of_one_machine_is_named() {
+async fn doctor_reports_each_local_fault() {
     const CHECKS: &str =
         "node quorum clocks disk versions ports certificates images capsules backup";
     let mut machine = Machine::new(&[]);
@@ -129,14 +129,14 @@ async fn a_slow_disk_and_an_expired_certificate_are_reported() {
 
     let definition = format!("FLUSH_MS={FLUSH_MS}");
     let library = preload::library(&user.path(""), SLOW, &definition);
-    // Opening a state takes many flushes, so the test is shorter without a state.
+    // Delete the state to speed up the test, since opening it takes many flushes.
     fs::remove_file(machine.data().join("realm/state.redb")).unwrap();
     let mut slowed = user.command(&["doctor", "--json"]);
     slowed.env("LD_PRELOAD", library);
     assert_eq!(ids(slowed), ["state", "disk-slow", "certificate-ended"]);
 }
 
-/// A node with a clock that the test sets.
+/// Starts a node with a test-controlled clock.
 async fn with_clock(shift_s: i64) -> (Machine, Clock) {
     let mut machine = Machine::new(&[]);
     let clock = Clock::of(&mut machine);
@@ -165,7 +165,7 @@ async fn a_node_does_not_start_with_a_clock_that_is_a_year_ahead() {
     machine.user.says(&["kv", "put", "/a", "1"]);
     assert_eq!((found(&machine), as_guest(&machine)), (vec![], 0), "no harm is done");
 
-    // The machine has really been off for a year.
+    // Now simulate a machine that really was off for a year.
     machine.terminate();
     clock.shift(YEAR);
     let mut accept = machine.user.command(&["doctor", "--accept-clock"]);
@@ -175,7 +175,7 @@ async fn a_node_does_not_start_with_a_clock_that_is_a_year_ahead() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_realm_that_began_a_year_ahead_goes_on() {
+async fn realm_created_with_a_clock_a_year_ahead_keeps_working() {
     let (mut machine, clock) = with_clock(YEAR).await;
     machine.user.says(&["kv", "put", "/a", "1"]);
     machine.terminate();
@@ -192,7 +192,7 @@ async fn a_realm_that_began_a_year_ahead_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_faults_of_other_members_are_named() {
+async fn doctor_reports_faults_on_other_members() {
     let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[2]);
     let mut cluster = Cluster::on(machines).await;
@@ -230,7 +230,7 @@ async fn the_faults_of_other_members_are_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watch_outlasts_its_node() {
+async fn status_watch_survives_a_node_outage() {
     let mut machine = alone(&[]).await;
     let mut watch = machine.user.start_for_people(&["status", "--watch"]);
     let mut until_said = |words: &str| while !watch.text().contains(words) {};

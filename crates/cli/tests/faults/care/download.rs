@@ -1,9 +1,9 @@
-//! `althing file get` beside a local file.
+//! Tests `althing file get` when the local file already exists.
 
 use althing_harness::House;
 
 #[test]
-fn a_terminal_is_asked_before_a_local_edit_is_replaced() {
+fn get_prompts_before_overwriting_local_edits() {
     let house = House::new();
     house.put("/docs/letter.txt", "stored");
     let local = house.user.path("docs").display().to_string();
@@ -12,7 +12,7 @@ fn a_terminal_is_asked_before_a_local_edit_is_replaced() {
         format!("file get /docs/letter.txt {local}"),
         format!("file get /docs/letter.txt {local}/letter.txt"),
     ];
-    // A file's time is coarser than the node's clock.
+    // File mtimes have a coarser resolution than the node's clock.
     let edit = || {
         house.user.write("docs/letter.txt", "edited");
         let file = std::fs::File::open(house.user.path("docs/letter.txt")).unwrap();

@@ -1,10 +1,10 @@
-//! The recovery key, and keys that are rotated or revoked.
+//! Tests the recovery key, key rotation and key revocation.
 
 use althing_harness::User;
 use serde_json::{Value, json};
 use std::fs;
 
-/// Runs a command that must succeed. No argument has a blank.
+/// Runs a command that must succeed. `line` is split on spaces.
 fn does(user: &User, line: &str) -> Value {
     user.json(&line.split(' ').collect::<Vec<_>>())
 }
@@ -19,7 +19,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }
 
-/// The grants of `key`, without their ids and subjects.
+/// Returns the grants of `key`, without their ids and subjects.
 fn grants_of(user: &User, key: &str) -> Vec<Value> {
     let all = does(user, "grants");
     let all = all["grants"].as_array().unwrap().iter();
@@ -30,7 +30,7 @@ fn grants_of(user: &User, key: &str) -> Vec<Value> {
         .collect()
 }
 
-/// What the terminal shows of a command that must succeed.
+/// Runs a command on a terminal, asserts success and returns its output.
 fn on_terminal(user: &User, args: &str, typed: &str) -> String {
     let ran = user.run_on_terminal(args, typed);
     assert_eq!(ran.code, 0, "{args}: {ran:?}");
@@ -58,7 +58,7 @@ fn init_prints_recovery_words_only_on_a_terminal_or_with_the_flag() {
 }
 
 #[test]
-fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
+fn recovery_key_can_be_added_later_and_its_words_suffice_to_grant() {
     let user = User::new();
     does(&user, "init --semantics 1");
     let _node = user.up();
@@ -69,7 +69,7 @@ fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
     does(&user, "grant guest sys/put|delete --prefix /.althing");
     refused(&user, "--key guest key recovery", "denied", "throw them away");
 
-    // None of the attempts has left a key behind, or this one would be refused.
+    // This succeeds only if the failed attempts left no recovery key behind.
     let made = does(&user, "key recovery");
     let key = text(&made["recovery"]);
     let words = text(&made["words"]);
@@ -102,7 +102,7 @@ fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
 }
 
 #[test]
-fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
+fn rotation_moves_all_permissions_and_resumes_after_a_failure() {
     let user = User::new();
     let _node = user.up();
     user.deploy("counter");
@@ -124,7 +124,7 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     refused(&user, "key rotate desk", "conflict", "outbox");
     does(&user, "--key desk outbox flush");
 
-    // The clerk may give the new rights, but may not take the old ones.
+    // The clerk may grant the new key's permissions, but not revoke the old key's.
     refused(&user, "--key clerk key rotate desk", "denied", "not finished");
     does(&user, "--key desk kv put /desk/c 1");
     let rotated = does(&user, "key rotate desk");
@@ -140,13 +140,13 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     refused(&user, &format!("--key {former} kv put /desk/e 1"), "denied", "grant");
     refused(&user, &format!("key rotate {former}"), "not-found", "has no grant");
 
-    // The only publisher is revoked, and the program still wants signatures.
+    // The program must still require signatures after its only publisher is revoked.
     does(&user, "key revoke clerk");
     assert_eq!(does(&user, "rules counter")["publishers"], json!([new]));
     assert!(user.says(&["key", "revoke", "desk"]).contains("/desk stays private"));
     assert_eq!(does(&user, "rules counter")["publishers"], json!([key("founder")]));
 
-    // The last founder signs its own rotation, but gives its rights to no key that may not exist.
+    // The last founder can rotate itself, but not to a key that nobody is known to hold.
     let stranger = User::new().says(&["key", "new", "a"]);
     let before = grants_of(&user, &key("founder"));
     refused(&user, &format!("key rotate founder --to {stranger}"), "conflict", "locked out");
@@ -183,12 +183,12 @@ fn a_revoked_key_is_denied_and_its_changes_are_listed() {
     let again = user.says(&["key", "revoke", "laptop"]);
     assert!(again.contains("has no grant") && again.contains("/before"), "{again}");
 
-    // The key of a lost machine has no name, and lists print only its beginning.
+    // A lost machine's key has no name, and listings show only its prefix.
     let nameless = "09".repeat(32);
     does(&user, &format!("grant key:{nameless} sys/get"));
     assert_eq!(does(&user, &format!("key revoke {}", &nameless[..12]))["key"], nameless);
 
-    // A key can revoke itself, although each step takes a right from the signer.
+    // A key can revoke itself, even though each step removes one of the signer's permissions.
     for line in ["role add operator thief", "role add reader thief", "--key thief key revoke thief"]
     {
         does(&user, line);

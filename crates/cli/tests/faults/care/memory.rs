@@ -1,4 +1,4 @@
-//! A node under a hard limit of memory, as on a small board.
+//! Tests a node under a hard memory limit, as on a small board.
 
 use super::package::few_built_packages;
 use althing_harness::{Machine, User, until};
@@ -10,14 +10,14 @@ use std::{
 
 const LIMIT_BYTES: u64 = 300 << 20;
 
-/// A cgroup with a limit of memory, and without swap.
+/// A cgroup with a memory limit and no swap.
 struct Cgroup(PathBuf);
 
 impl Cgroup {
     fn new() -> Self {
         let groups = fs::read_to_string("/proc/self/cgroup").unwrap();
         let own = groups.lines().find_map(|line| line.split_once(":memory:"));
-        // In the second version of cgroups, a group with processes can have no limited group below it.
+        // In cgroup v2, a group that contains processes cannot have children with limits.
         let (parent, limit, swap) = match own {
             Some((_, own)) => (format!("memory{own}"), "limit_in_bytes", "swappiness"),
             None => (".".to_owned(), "max", "swap.max"),
@@ -25,7 +25,7 @@ impl Cgroup {
         let dir = PathBuf::from(format!("/sys/fs/cgroup/{parent}/althing-{}", process::id()));
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join(format!("memory.{limit}")), LIMIT_BYTES.to_string()).unwrap();
-        // A kernel without swap lacks the file.
+        // The file does not exist on kernels without swap support.
         fs::write(dir.join(format!("memory.{swap}")), "0").ok();
         Self(dir)
     }
@@ -48,7 +48,7 @@ impl Drop for Cgroup {
     }
 }
 
-/// A binary with the shipped plugins and the compiled interpreter, made as `cargo xtask dist` makes it.
+/// Bundles the shipped plugins and precompiled interpreter into a binary, like `cargo xtask dist`.
 fn distributed(user: &User) -> PathBuf {
     let [binary, built, image] = ["althing", "built", "image"].map(|name| user.path(name));
     few_built_packages(&built, &["python", "bme280", "gps"]);
@@ -57,7 +57,7 @@ fn distributed(user: &User) -> PathBuf {
     compile.stdin(File::open(built.join("plugins/python.wasm")).unwrap());
     let compiled = compile.stdout(File::create(&image).unwrap()).output().unwrap();
     assert!(compiled.status.success(), "{compiled:?}");
-    // Another process writes the copy. An open file of this process could leak into a child, and keep the copy busy.
+    // Copy in a subprocess: our own write descriptor could leak into a forked child and cause `ETXTBSY`.
     assert!(Command::new("cp").arg(&user.binary).arg(&binary).status().unwrap().success());
     let [to, from, image] = [&binary, &built, &image].map(|path| path.to_str().unwrap());
     user.says(&["packages", "bundle", to, "--from", from, "--image", image]);
@@ -65,7 +65,7 @@ fn distributed(user: &User) -> PathBuf {
 }
 
 #[tokio::test]
-async fn a_small_voter_measures_compiles_python_and_stays_in_the_realm() {
+async fn low_memory_voter_reads_sensors_and_compiles_python_without_dropping_out() {
     let cgroup = Cgroup::new();
     let machine = Machine::new(&[
         "board.kind=simulated",
@@ -86,7 +86,7 @@ async fn a_small_voter_measures_compiles_python_and_stays_in_the_realm() {
     };
     until("readings of all plugins", || all_measure(&machine.user));
 
-    // The larger machine leads, and the small one must still run each call.
+    // The larger machine is the leader, but the small one must still execute every call.
     let mut large = Machine::new(&[]);
     large.join(machine.user.json(&["invite", "--owner"])["token"].as_str().unwrap()).await;
     until("the large machine leads", || {
@@ -97,7 +97,7 @@ async fn a_small_voter_measures_compiles_python_and_stays_in_the_realm() {
     machine.user.says(&["kv", "put", "/after", "the call"]);
     assert_eq!(machine.user.says(&["kv", "get", "/after"]), "the call");
 
-    // An earlier package has left another interpreter.
+    // Simulate an outdated interpreter left by an earlier package.
     machine.terminate();
     let interpreter = machine.data().join("plugins/interpreters/python.wasm");
     let empty_section = [0, 2, 1, b'x'];

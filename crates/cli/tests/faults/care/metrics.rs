@@ -1,4 +1,4 @@
-//! A node's output for the programs that watch it: metrics as the docs list them, and diagnostics as JSON.
+//! Tests monitoring output: metrics match the docs, and diagnostics are valid JSON.
 
 use crate::capsules::{HttpClients as _, alone};
 use althing_harness::{User, assert_current};
@@ -11,7 +11,7 @@ use std::{
 
 const DASHBOARD: &str = include_str!("../../../../../docs/grafana.json");
 
-/// The page's tables, each with its name prefixes. A metric goes in the last table that matches.
+/// The tables in the metrics docs, with their name prefixes. A metric goes in the last table that matches.
 const TABLES: [(&str, &[&str]); 6] = [
     ("Realm and log", &[""]),
     ("Requests", &["request", "connections", "streams"]),
@@ -21,7 +21,7 @@ const TABLES: [(&str, &[&str]); 6] = [
     ("Readings", &["reading"]),
 ];
 
-/// The tables for an answer of `/metrics`. They have no values, so each run gives the same text.
+/// Renders the documentation tables from a `/metrics` response. Omits values to keep the output deterministic.
 fn tables(text: &str) -> String {
     let mut rows = TABLES.map(|_| BTreeMap::new());
     for family in text.split("# HELP althing_").skip(1) {
@@ -37,7 +37,7 @@ fn tables(text: &str) -> String {
     made
 }
 
-/// `family` has the rest of a line of help, a line with the type, and samples. A counter has the name of its samples.
+/// Renders the row for one metric family: its HELP text, TYPE line and samples. Counters use their sample name.
 fn row(family: &str) -> String {
     let mut lines = family.lines();
     let (name, help) = lines.next().unwrap().split_once(' ').unwrap();
@@ -56,7 +56,7 @@ fn metrics_named(text: &str) -> impl Iterator<Item = &str> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
+async fn all_metrics_are_documented_and_the_dashboard_uses_only_those() {
     let machine = alone(&[]).await;
     let now_us = machine.user.json(&["status"])["clock_us"].clone();
     let reading = json!({
@@ -85,7 +85,7 @@ async fn the_docs_list_each_metric_and_the_dashboard_uses_no_other() {
 }
 
 #[test]
-fn each_diagnostic_of_a_node_is_a_line_of_json() {
+fn every_log_line_is_valid_json() {
     let user = User::new();
     let log = user.path("node.log");
     let up = |format: &str| {
@@ -96,7 +96,7 @@ fn each_diagnostic_of_a_node_is_a_line_of_json() {
     let mut node = up("JSON");
     let mut stdout = BufReader::new(node.stdout.take().unwrap());
     stdout.read_line(&mut String::new()).unwrap();
-    // The first node has the folder, so the second one ends with an error.
+    // The first node has locked the data directory, so the second exits with an error.
     let second = up("json").wait().unwrap();
     node.kill().unwrap();
     node.wait().unwrap();

@@ -1,4 +1,4 @@
-//! The packaged binary: under a supervisor, with a bundle, and replaced while it serves.
+//! Tests the packaged binary: supervision, bundled packages and in-place upgrades.
 //!
 //! `dist/try-debian.sh` tries the Debian package itself, under a real systemd.
 
@@ -18,7 +18,7 @@ use std::{
     time::Instant,
 };
 
-/// While the file `HANG` exists, no flush of the log ends.
+/// C shim that blocks log flushes while the file `HANG` exists.
 const HANGING: &str = r"
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -30,11 +30,11 @@ int fdatasync(int fd) {
 const FED: &str = "WATCHDOG=1\n";
 const CHECKS_PER_PERIOD: usize = 10;
 
-/// Stands in for systemd, and hears a node's messages.
+/// A mock systemd that receives a node's notifications.
 struct Supervisor(mpsc::Receiver<String>);
 
 impl Supervisor {
-    /// Takes effect at the machine's next start.
+    /// Attaches a supervisor to `machine`, effective from its next start.
     fn of(machine: &mut Machine) -> Self {
         let path = machine.user.path("notify");
         let socket = UnixDatagram::bind(&path).unwrap();
@@ -57,7 +57,7 @@ impl Supervisor {
         self.0.recv_timeout(PATIENCE).unwrap()
     }
 
-    /// The next message that has `words`.
+    /// Waits for the next notification that contains `words`.
     fn hears(&self, words: &str) -> String {
         let begun = Instant::now();
         loop {
@@ -70,13 +70,13 @@ impl Supervisor {
     }
 }
 
-/// The index in "the entries after INDEX wait".
+/// Extracts INDEX from the status message "the entries after INDEX wait".
 fn waits_behind(message: &str) -> u64 {
     message.split(' ').find_map(|word| word.parse().ok()).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_missing() {
+async fn watchdog_pings_stop_on_a_hung_log_but_not_on_a_missing_leader() {
     let mut machine = Machine::new(&[]);
     let hang = machine.user.path("hang");
     let library = preload::library(&machine.user.path(""), HANGING, &format!("HANG={hang:?}"));
@@ -87,12 +87,12 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
     assert!(systemd.next().starts_with("READY=1"));
     systemd.hears(FED);
 
-    // Once this write has its answer, the node has applied all earlier entries.
+    // Once this write returns, the node has applied all earlier entries.
     cluster.machines[0].user.says(&["kv", "put", "/a", "0"]);
     let applied = cluster.machines[0].number("index").await;
     fs::write(&hang, "").unwrap();
     let mut put = cluster.machines[0].user.command(&["kv", "put", "/a", "1"]).spawn().unwrap();
-    // A message about an earlier entry is older than the hang.
+    // Skip messages about earlier entries, which predate the hang.
     while waits_behind(&systemd.hears("none is being applied")) < applied {}
     for _ in 0..CHECKS_PER_PERIOD {
         let message = systemd.next();
@@ -112,7 +112,7 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
     systemd.hears("STOPPING=1");
 }
 
-/// A folder like `target`. Only the packages `whole` are real there, so that a bundle of it is made quickly.
+/// Creates a mock `target` directory in which only the packages in `whole` are real, to keep bundling fast.
 pub(super) fn few_built_packages(dir: &Path, whole: &[&str]) {
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
     for folder in ["extensions", "guests", "plugins", "tasks", "transforms"] {
@@ -128,13 +128,13 @@ pub(super) fn few_built_packages(dir: &Path, whole: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_no_tools() {
+async fn upgrade_under_load_loses_no_writes_and_bundled_packages_need_no_tools() {
     let mut machine = Machine::new(&[]);
     let [installed, new, built] =
         ["althing", "althing.new", "built"].map(|it| machine.user.path(it));
     few_built_packages(&built, &["counter"]);
     symlink(&machine.user.binary, &installed).unwrap();
-    // Another process writes the copy. An open file of this process could leak into a child, and keep the copy busy.
+    // Copy in a subprocess: our own write descriptor could leak into a forked child and cause `ETXTBSY`.
     assert!(std::process::Command::new("cp").arg(&installed).arg(&new).status().unwrap().success());
     let [new_text, built_text] = [&new, &built].map(|path| path.to_str().unwrap());
     machine.user.says(&["packages", "bundle", new_text, "--from", built_text]);
@@ -175,7 +175,7 @@ async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_n
 }
 
 #[test]
-fn the_group_gets_the_token_and_the_journal_does_not() {
+fn token_is_shared_with_the_group_but_not_logged_to_the_journal() {
     let user = User::new();
     let share = user.path("share");
     let journal = user.path("journal");
@@ -194,12 +194,12 @@ fn the_group_gets_the_token_and_the_journal_does_not() {
     assert_eq!(put.code, 0, "{put:?}");
     assert!(!printed.contains(token.unwrap().expose()), "{printed}");
     assert_eq!(fs::metadata(share.join("callers/local.token")).unwrap().mode() & 0o777, 0o640);
-    // Another program may listen at the address of a killed node.
+    // Discovery must fail, since another process could now be listening on the killed node's address.
     assert!(Endpoint::discover(&share).is_err());
 }
 
 #[test]
-fn each_command_has_a_man_page_that_keeps_the_lines_of_its_examples() {
+fn every_command_has_a_man_page_with_verbatim_examples() {
     let user = User::new();
     let written = user.json(&["man", user.path("man").to_str().unwrap()]);
     assert_eq!(written["pages"], fs::read_dir(user.path("man")).unwrap().count());

@@ -1,11 +1,11 @@
-//! Most voters are lost, and the survivors go on alone.
+//! Tests recovery after a majority of voters is lost.
 
 use althing_harness::{Cluster, Machine};
 use althing_testing::until;
 use serde_json::{Value, json};
 use std::fs;
 
-/// The house's problems, as text.
+/// Returns the cluster's reported problems as text.
 fn needs(machine: &Machine) -> String {
     machine.user.json(&["status"])["house"]["needs"].to_string()
 }
@@ -26,7 +26,7 @@ fn refusal(machine: &Machine, flags: &[&str]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_survivors_keep_all_writes_and_refuse_each_other_and_a_new_machine_joins() {
+async fn recovered_nodes_keep_all_writes_reject_each_other_and_accept_a_new_member() {
     let mut cluster = Cluster::of(3).await;
     put_capsule(&cluster.machines[0], "/note");
     cluster.machines[0].user.says(&["kv", "put", "/before", "kept"]);
@@ -38,7 +38,7 @@ async fn two_survivors_keep_all_writes_and_refuse_each_other_and_a_new_machine_j
     one.kill();
     three.kill();
 
-    // Nothing changes without a yes.
+    // Nothing changes without confirmation.
     let state = || fs::read(two.data().join("realm/state.redb")).unwrap();
     let before = state();
     assert!(refusal(two, &[]).contains("confirm with --yes"));

@@ -1,4 +1,4 @@
-//! Scheduled backups: a holder that dies, a bucket that is away, a full disk, and a realm without leases.
+//! Tests scheduled backups with a dead lease holder, an unreachable bucket, a full disk and a realm without leases.
 
 use crate::{
     capsules::{HttpClients as _, noise},
@@ -13,7 +13,7 @@ fn status(machine: &Machine) -> Value {
     machine.http().call("query:backup.status.v1", json!({}))
 }
 
-/// The schedule's problem as text, or empty if there is none.
+/// Returns the `backup-schedule` problem as text, or an empty string.
 fn need(machine: &Machine) -> String {
     let house = machine.http().call("query:house.show.v1", json!({}));
     let mut needs = house["needs"].as_array().unwrap().iter();
@@ -29,7 +29,7 @@ fn count(folder: &Path) -> usize {
 }
 
 #[tokio::test]
-async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
+async fn schedule_runs_on_one_member_and_fails_over() {
     let disk = tempfile::tempdir().unwrap();
     let to = disk.path().join("b");
     let manifests = disk.path().join("b/backups");
@@ -40,7 +40,7 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
     let bytes = noise(1, 100_000);
     cluster.machines[0].http().put("/photo", &bytes).ok();
 
-    // The first machine has no schedule, and still knows the backups.
+    // The first machine can report the backups even though it has no schedule itself.
     let first = number(&cluster.machines[0]);
     until("three more backups", async || number(&cluster.machines[0]) >= first + 3).await;
     assert!(
@@ -56,7 +56,7 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
     let other = &mut cluster.machines[4 - holder as usize];
     other.terminate();
 
-    // The oldest backups are gone, and the later increments are intact.
+    // The oldest backups were pruned, but the later incremental ones still restore.
     let new = Machine::new(&[]);
     let to = to.to_str().unwrap();
     assert!(new.user.fails(&["restore", to, "--id", "1"]).2.contains("retention has deleted it"));
@@ -73,7 +73,7 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
 }
 
 #[tokio::test]
-async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_packs() {
+async fn new_recovery_key_triggers_a_backup_that_replaces_corrupt_packs() {
     let mut node = Machine::new(&[]);
     let to = node.user.path("b");
     let words = node.user.path("words");
@@ -84,7 +84,7 @@ async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_p
     let pack = fs::read_dir(to.join("packs")).unwrap().next().unwrap().unwrap().path();
     fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
     node.user.says(&["key", "recovery", "--replace", "--out", words.to_str().unwrap()]);
-    // A running schedule polls once a minute.
+    // Restart, because a running schedule only polls once a minute.
     node.terminate();
     node.start().await;
     until("a backup for the new words", async || number(&node) == 2).await;
@@ -99,7 +99,7 @@ async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_p
 }
 
 #[tokio::test]
-async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
+async fn bucket_backups_require_encryption_and_tolerate_outages() {
     let mut server = Machine::new(&[]);
     server.set(&format!("s3.listen={}:9000", server.address));
     server.start().await;
@@ -121,7 +121,7 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
     node.user.says(&["key", "recovery", "--out", words.to_str().unwrap()]);
     until("two backups", async || number(&node) >= 2).await;
     server.kill();
-    // The kill may hit a backup or the deletion of old ones, and only one of the two faults begins with the bucket.
+    // Ignore case: the kill may interrupt a backup or the pruning, and only one of those messages starts with "Bucket".
     let names_bucket = async || need(&node).to_lowercase().contains("bucket s3://safe/home");
     until("the need names the bucket", names_bucket).await;
     server.start().await;
@@ -132,7 +132,7 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
     .await;
     node.terminate();
 
-    // A new machine has only the environment and the words.
+    // A new machine has only environment variables and the recovery words.
     let mut new = Machine::new(&[]);
     let mut restore =
         new.user.command(&["restore", "s3://safe/home", "--words", words.to_str().unwrap()]);
@@ -147,7 +147,7 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
 }
 
 #[tokio::test]
-async fn without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup() {
+async fn leader_runs_backups_without_leases_and_a_full_disk_loses_none() {
     let owner = Machine::new(&[]);
     let disk = SmallDisk::of(&owner, 8 * MIB);
     let to = owner.user.path("b");

@@ -1,4 +1,4 @@
-//! Grants decide, and some things stay closed whatever the grants say.
+//! Tests extension permissions, including operations that no grant can allow.
 
 use super::{PUT, ask, may_write, probe, write};
 use crate::capsules::{HttpClients as _, alone};
@@ -7,12 +7,13 @@ use althing_protocol::{sys, v1};
 use serde_json::{Value, json};
 
 #[tokio::test]
-async fn without_grants_the_example_of_every_operation_is_denied() {
+async fn every_operation_is_denied_without_grants() {
     let machine = alone(&[]).await;
     let mut all: Descriptors =
         serde_json::from_value(machine.http().call(Descriptors::LIST, json!({}))).unwrap();
     assert!(all.operations.len() > 100);
-    // If a guard were broken, these examples would leave the machine. The tests in `outside` have their denials.
+    // Skip examples that would reach the network if a permission check were broken. The `outside` tests cover those
+    // denials.
     let connecting = [":http.", ":credentials.connect.", ":mail.connect.", ":mail.fetch."];
     all.operations.retain(|one| !connecting.iter().any(|part| one.name.contains(part)));
     let mut wrong = Vec::new();
@@ -36,7 +37,7 @@ async fn without_grants_the_example_of_every_operation_is_denied() {
 }
 
 #[tokio::test]
-async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
+async fn extension_cannot_change_realm_rules_even_with_all_grants() {
     let machine = alone(&[]).await;
     machine.user.says(&["grant", "any", "*/*"]);
     machine.user.says(&["grant", "any", "*/*", "--prefix", "/.althing"]);
@@ -98,7 +99,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
 }
 
 #[tokio::test]
-async fn a_manifest_yields_grants_only_at_its_path() {
+async fn manifest_grants_are_limited_to_the_requested_path() {
     let machine = alone(&[]).await;
     let notes = machine.http().probe("notes");
     let stage = |operation: &str, path: Option<&str>| {
@@ -146,7 +147,7 @@ async fn a_rotation_moves_the_grants_to_a_new_key_and_keeps_the_sidecars() {
     http.touch("/in/a");
     http.until_written("/in/first").await;
     let old = notes.shown();
-    // An owner who may not grant leaves the rotation half done, and is told so.
+    // An owner without permission to grant gets an error saying that the rotation is incomplete.
     let owner = machine.guest(&["--grant", "sys/get|put", "--prefix", "/.althing"]);
     owner.try_call("action:keys.rotate.v1", json!({})).refused(403, "althing extension rekey");
     assert!(notes.shown()["key"] == old["key"] && http.needs("extension-notes"));

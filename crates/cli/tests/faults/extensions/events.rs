@@ -1,4 +1,4 @@
-//! Events come in order and at least once: through failures, restarts, a cut log and a dead leader.
+//! Tests in-order, at-least-once event delivery across errors, restarts, log truncation and leader failure.
 
 use super::write;
 use crate::capsules::{HttpClients as _, alone};
@@ -7,7 +7,7 @@ use althing_testing::until;
 use serde_json::json;
 
 #[tokio::test]
-async fn an_event_that_fails_waits_and_an_event_that_traps_is_skipped() {
+async fn failed_event_is_retried_and_trapping_event_is_skipped() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let settings =
@@ -31,7 +31,7 @@ async fn an_event_that_fails_waits_and_an_event_that_traps_is_skipped() {
 }
 
 #[tokio::test]
-async fn if_the_log_was_cut_one_event_says_so() {
+async fn log_truncation_triggers_a_resync_event() {
     let mut machine = alone(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]).await;
     let http = machine.http();
     let ear = http.probe("ear").install(json!({"events": ["/in"]}));
@@ -47,7 +47,7 @@ async fn if_the_log_was_cut_one_event_says_so() {
     ear.action("enable", json!({}));
     ear.heard("gap").await;
     http.touch("/in/next");
-    // The log may be cut a second time.
+    // Deduplicate, since the log may be truncated twice.
     let mut heard = ear.heard("written /in/next").await;
     heard.dedup();
     assert_eq!(heard, ["start", "gap", "written /in/next"]);
@@ -65,7 +65,7 @@ async fn if_the_log_was_cut_one_event_says_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_leader_goes_on_at_the_cursor() {
+async fn new_leader_resumes_from_the_cursor() {
     let mut cluster = Cluster::of(3).await;
     cluster.running().user.says(&["grant", "any", "sys/put|delete", "--prefix", "/.althing"]);
     let leader = cluster.leader().await;
@@ -102,7 +102,7 @@ async fn the_next_leader_goes_on_at_the_cursor() {
 }
 
 #[tokio::test]
-async fn a_refused_path_holds_up_no_other_and_a_late_event_has_no_later_id() {
+async fn denied_path_does_not_block_others_and_stale_events_omit_the_entry_id() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let ear = http.probe("ear").install(json!({"events": ["/a", "/b"]}));

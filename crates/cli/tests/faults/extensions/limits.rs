@@ -1,4 +1,4 @@
-//! Guests that send rubbish, loop, grow and flood.
+//! Tests guests that send invalid calls, loop, exhaust memory or flood the host.
 
 use super::{PING, ask, may_write, write};
 use crate::capsules::{HttpClients as _, alone};
@@ -11,7 +11,7 @@ use althing_testing::until;
 use serde_json::{Value, json};
 
 #[tokio::test]
-async fn a_bad_call_is_an_error_and_no_trap() {
+async fn invalid_call_returns_an_error_instead_of_trapping() {
     let machine = alone(&[]).await;
     let cases = [
         (json!({"ask": [PING, null, "no json", 1]}), "invalid", "payload"),
@@ -105,7 +105,7 @@ async fn a_runaway_guest_blocks_neither_other_guests_nor_shutdown() {
 }
 
 #[tokio::test]
-async fn floods_of_lines_and_calls_are_bounded() {
+async fn log_and_call_floods_are_bounded() {
     let machine = alone(&[]).await;
     let unlike = (0..JOURNAL_CALLS_MAX / 2 + 1)
         .map(|number| json!({"ask": [number.to_string(), null, "", 0]}));

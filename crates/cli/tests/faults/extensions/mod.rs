@@ -1,6 +1,7 @@
-//! The host of extensions on real nodes. The guest is `packages/extensions/probe`, which does what its settings say.
+//! Tests the extension host on real nodes. The guest is `packages/extensions/probe`, which is scripted through its
+//! settings.
 //!
-//! More tests, with a realm in one process, are in `crates/features/extensions`.
+//! In-process tests are in `crates/features/extensions`.
 
 mod authority;
 mod events;
@@ -19,12 +20,12 @@ pub(crate) fn probe() -> Vec<u8> {
     std::fs::read(path).expect("`cargo xtask guests` builds it")
 }
 
-/// The step that calls an operation and logs the answer.
+/// Builds a probe step that calls `operation` and logs the response.
 pub(crate) fn ask(operation: &str, input: &Value) -> Value {
     json!({"ask": [operation, null, input.to_string(), 1]})
 }
 
-/// The step that must write `key`.
+/// Builds a probe step that writes `key` and fails on error.
 fn write(key: &str) -> Value {
     json!({"must": [PUT, {"key": key, "value": "1"}]})
 }
@@ -33,7 +34,7 @@ fn may_write(path: &str) -> Value {
     json!([{"operations": ["query:kv.*", "action:vdfs.*"], "path": path, "reason": "To test."}])
 }
 
-/// One extension, as a caller at one node sees it.
+/// Handle for managing a probe extension through one node.
 pub(crate) struct Probe {
     pub(crate) http: Http,
     pub(crate) name: &'static str,
@@ -72,7 +73,7 @@ impl Probe {
         self.query("list")["extensions"][0].take()
     }
 
-    /// The settings of `manifest` are lists of steps.
+    /// Stages `component`. Each setting in `manifest` is a list of probe steps.
     pub(crate) fn try_stage(
         &self,
         component: &[u8],
@@ -90,7 +91,7 @@ impl Probe {
         )
     }
 
-    /// Stages, and says yes to everything.
+    /// Stages the probe and approves all of its requests.
     #[track_caller]
     pub(crate) fn try_install(&self, manifest: Value) -> Reply {
         let staged = &self.try_stage(&probe(), manifest, Value::Null).json()["staged"];

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 #[tokio::test]
-async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {
+async fn upgrade_needs_consent_for_new_requests_or_a_new_publisher() {
     let machine = alone(&[]).await;
     let notes =
         machine.http().probe("notes").install(json!({"version": "1", "grants": may_write("/a")}));
@@ -47,7 +47,7 @@ async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {
 }
 
 #[tokio::test]
-async fn the_new_instance_starts_before_the_old_one_cleans_up_or_the_old_one_stays() {
+async fn old_instance_stops_only_after_the_new_one_has_started() {
     let mut machine = alone(&[]).await;
     let speaking = |number: u8| json!({"settings": {"init": [{"log": [format!("init {number}"), 1]}], "cleanup": [{"log": [format!("cleanup {number}"), 1]}, "trap"]}});
     let notes = machine.http().probe("notes").install(speaking(1)).install(speaking(2));
@@ -68,7 +68,7 @@ async fn the_new_instance_starts_before_the_old_one_cleans_up_or_the_old_one_sta
 }
 
 #[tokio::test]
-async fn reloads_and_a_removal_leave_nothing_behind() {
+async fn reload_and_removal_do_not_leak_resources() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let grants = || http.call("query:grant.list.v1", json!({}))["grants"].take();
@@ -99,7 +99,7 @@ async fn reloads_and_a_removal_leave_nothing_behind() {
 }
 
 #[tokio::test]
-async fn a_client_that_hangs_up_in_a_trial_leaves_no_grant_behind() {
+async fn client_disconnect_during_a_trial_run_does_not_leak_grants() {
     let machine = alone(&[]).await;
     let notes = machine.http().probe("notes").install(json!({}));
     let slow = json!({"limits": {"wall_ms_max": 2_000}, "settings": {"init": [{"log": ["tried", 1]}, "spin"]}});

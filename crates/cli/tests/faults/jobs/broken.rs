@@ -1,4 +1,4 @@
-//! A worker whose command fails at once, beside one that works.
+//! Tests a worker whose command always fails immediately, alongside a healthy one.
 
 use super::{Queue, worker::Worker};
 use crate::capsules::HttpClients as _;
@@ -8,7 +8,7 @@ use althing_testing::until;
 const JOBS: u64 = 30;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_broken_worker_leaves_retries_to_a_sound_one_and_is_named() {
+async fn retries_go_to_a_healthy_worker_and_the_broken_one_is_reported() {
     let cluster = Cluster::of(1).await;
     let queue = Queue::at(&cluster, 0).await;
     let machine = cluster.running();

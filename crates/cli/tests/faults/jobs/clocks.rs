@@ -1,4 +1,4 @@
-//! Wall clocks that jump while jobs run.
+//! Tests wall clock jumps while jobs are running.
 
 use super::{PLACE, Queue, each_took_effect_once, worker::Worker};
 use crate::preload;
@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 pub(crate) const YEAR: i64 = 365 * 86_400;
 
-/// Moves the wall clock by the seconds that the symbolic link `SHIFT` has as its target.
+/// C shim that offsets the wall clock by the number of seconds stored as the target of the symlink `SHIFT`.
 const SHIFTED: &str = r#"
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -25,7 +25,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 }
 "#;
 
-/// The wall clock of one node.
+/// Controls one node's wall clock.
 pub(crate) struct Clock(TempDir);
 
 impl Clock {
@@ -37,7 +37,7 @@ impl Clock {
         Self(dir)
     }
 
-    /// The library for `LD_PRELOAD`, which gives a command this clock too.
+    /// Returns the `LD_PRELOAD` library, for running other commands with the same clock.
     pub(crate) fn library(&self) -> PathBuf {
         self.0.path().join("preload.so")
     }
@@ -50,7 +50,7 @@ impl Clock {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_with_a_wrong_clock_ends_no_lease() {
+async fn leader_with_a_wrong_clock_does_not_expire_leases() {
     let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
@@ -77,7 +77,7 @@ async fn a_leader_with_a_wrong_clock_ends_no_lease() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leases_still_end_after_the_only_clock_was_a_year_ahead() {
+async fn leases_still_expire_after_a_single_node_clock_was_a_year_ahead() {
     let mut node = Machine::new(&[]);
     let clock = Clock::of(&mut node);
     let mut cluster = Cluster::on(vec![node]).await;

@@ -1,4 +1,4 @@
-//! Full disks under a node and under a worker.
+//! Tests jobs when a node's or worker's disk is full.
 
 use super::{Queue, each_took_effect_once, worker::Worker};
 use crate::{
@@ -10,7 +10,7 @@ use althing_testing::until;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_node_refuses_new_jobs_and_loses_none() {
+async fn node_with_a_full_disk_rejects_new_jobs_and_keeps_existing_ones() {
     let node =
         Machine::new(&["data.disk_low_water_bytes=16777216", "capsules.reserve_bytes=25165824"]);
     let disk = SmallDisk::of(&node, 96 * MIB);
@@ -35,7 +35,7 @@ async fn a_full_node_refuses_new_jobs_and_loses_none() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result() {
+async fn worker_with_a_full_disk_fails_the_attempt_without_a_partial_result() {
     let desk = Machine::new(&[]);
     let disk = SmallDisk::of(&desk, 8 * MIB);
     let mut cluster = Cluster::of(1).await;

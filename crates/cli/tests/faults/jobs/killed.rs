@@ -1,4 +1,4 @@
-//! kill -9 of nodes and workers while jobs run.
+//! Tests killing nodes and workers while jobs are running.
 
 use super::{Queue, each_took_effect_once, worker::Worker};
 use crate::lots::{Lots, rounds};
@@ -9,11 +9,11 @@ use serde_json::json;
 use tokio::{net::TcpSocket, time::timeout};
 
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/tasks/task-probe.wasm");
-/// Each attempt writes another key, so a second effect cannot hide behind the first.
+/// Each attempt writes a different key, so that duplicate effects are detectable.
 const RESULT: &str = "{id}-{attempt}";
 const ROUND_JOBS: u64 = 250;
 
-/// Three nodes, and a worker at each of the first two.
+/// Starts three nodes, with workers attached to the first two.
 async fn realm(flags: &[&str], settings: &str) -> (Cluster, [Worker; 2]) {
     let cluster = Cluster::of(3).await;
     cluster.running().user.says(&["job", "install", PROBE, "--name", "probe"]);
@@ -53,7 +53,7 @@ async fn each_job_takes_effect_once_under_random_kills() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_running_jobs_outlive_the_leader() {
+async fn a_thousand_running_jobs_survive_leader_failure() {
     // Each job connects to the test, and runs until the test closes the connection.
     let files = getrlimit(Resource::Nofile);
     setrlimit(
@@ -77,7 +77,7 @@ async fn a_thousand_running_jobs_outlive_the_leader() {
     cluster.machines[0].kill();
     cluster.leader().await;
     drop(running);
-    // The worker at the dead node keeps its results until the node is back.
+    // The dead node's worker holds its results until that node restarts.
     queue.until_done(500).await;
     cluster.machines[0].start().await;
     each_took_effect_once(&mut cluster, 1_000).await;

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 const PLACE: &str = "/results";
 
-/// The jobs of a realm, as a client of one node sees them.
+/// A client for the realm's job queue, connected to one node.
 struct Queue(Client);
 
 impl Queue {
@@ -32,7 +32,7 @@ impl Queue {
         self.0.call(operation, input, Freshness::Linearizable).await
     }
 
-    /// Asks for `count` jobs that no number of faults turns into dead letters.
+    /// Submits `count` jobs with the maximum number of attempts, so that faults cannot exhaust their retries.
     async fn add(&self, count: u64, job_type: &str, arguments: Value) {
         let job = json!({
             "type": job_type, "arguments": arguments, "places": [PLACE],
@@ -54,13 +54,13 @@ impl Queue {
         serde_json::from_value(output.unwrap()).unwrap()
     }
 
-    /// Waits until `count` jobs are done. Only a queue that stands still fails the test.
+    /// Waits until `count` jobs are done. Times out only if progress stalls.
     async fn until_done(&self, count: u64) {
         let mut done = 0;
         while done < count {
             let before = done;
             until(&format!("more than {before} jobs are done"), async || {
-                // Leaves the processors to the workers.
+                // Sleep to leave CPU time for the workers.
                 tokio::time::sleep(Duration::from_millis(30)).await;
                 done = self.overview().await.entered.done;
                 done > before
@@ -69,7 +69,7 @@ impl Queue {
         }
     }
 
-    /// The job of each result that the node has. The name of a result begins with the job's id.
+    /// Returns the job id of each result on this node, parsed from the start of its key.
     async fn results(&self) -> Vec<u64> {
         let prefix = format!("{PLACE}/");
         let mut input = json!({"prefix": prefix, "limit": 1000});
@@ -90,7 +90,7 @@ impl Queue {
     }
 }
 
-/// On each node, the jobs from 1 to `count` have one result each, which one entry wrote.
+/// Asserts that on every node, jobs 1 to `count` each have exactly one result, written exactly once.
 async fn each_took_effect_once(cluster: &mut Cluster, count: u64) {
     for place in 0..cluster.machines.len() {
         let queue = Queue::at(cluster, place).await;

@@ -1,4 +1,4 @@
-//! A partition with a holder of the same lease on each side.
+//! Tests a network partition in which both sides believe that they hold the same lease.
 
 use super::{Queue, each_took_effect_once, worker::Worker};
 use crate::load::brisk;
@@ -7,7 +7,7 @@ use althing_protocol::{Kind, Result};
 use althing_testing::until;
 use serde_json::{Value, json};
 
-/// Returns the fence.
+/// Acquires the lease and returns its fence.
 async fn acquire(side: &Queue, seconds: u64) -> Result<Value> {
     let input = json!({"name": "backup", "ttl_us": seconds * 1_000_000});
     Ok(side.call("action:leases.acquire.v1", input).await?["fence"].take())
@@ -19,11 +19,11 @@ async fn write(side: &Queue, fence: &Value) -> Result<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_the_holder_on_the_side_of_the_majority_takes_effect() {
+async fn only_the_majority_side_lease_holder_can_write() {
     let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     cluster.hand_over(0).await;
-    // Both sides sign with one key, so only the fence tells the holders of the name apart.
+    // Both sides sign with the same key, so only the fence distinguishes the two holders.
     let minority = Queue(cluster.machines[0].client(&cluster.key, brisk()).await);
     let majority = Queue::at(&cluster, 1).await;
     let old = Worker::at(&cluster.machines[0], "old", &["--lease", "3s"]);

@@ -1,11 +1,11 @@
-//! A process of `althing worker`, with a home and a key of its own.
+//! Runs an `althing worker` process with its own home directory and key.
 
 use crate::disks::MIB;
 use althing_harness::{HTTP_PORT, Machine, Running, User};
 use althing_testing::until;
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
-/// The host command `gate`. It runs until the test opens the gate, and prints the worker's name.
+/// The `gate` host command, which blocks until the test releases it and prints the worker's name.
 const GATE: &str = r#"#!/bin/sh
 home=$(dirname "$0")
 : > "$home/begun"
@@ -20,12 +20,12 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Starts a worker that knows only the node of `machine`.
+    /// Starts a worker that connects only to `machine`.
     pub(crate) fn at(machine: &Machine, name: &str, flags: &[&str]) -> Self {
         Self::with(machine, name, flags, "")
     }
 
-    /// The same, with `more` tables in its configuration.
+    /// Like [`Self::at`], but appends `more` to the worker's configuration.
     pub(crate) fn with(machine: &Machine, name: &str, flags: &[&str], more: &str) -> Self {
         let user = User::new();
         let [token, gate, config] =
@@ -50,7 +50,7 @@ impl Worker {
         self.process = Some(self.user.start_for_people(&args));
     }
 
-    /// SIGKILL.
+    /// Kills the worker with SIGKILL, asserting that it was still running.
     pub(super) fn kill(&mut self) {
         let process = self.process.take().unwrap();
         let status = fs::read_to_string(format!("/proc/{}/status", process.id()));

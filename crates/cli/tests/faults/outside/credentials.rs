@@ -1,5 +1,5 @@
-//! The credentials that an extension sees and stores. The tests of refreshes are in `crates/host/outbound`, and the test
-//! with a browser is in `dashboard/tests`.
+//! Tests extension access to credentials. Token refresh is tested in `crates/host/outbound`, and the browser flow in
+//! `dashboard/tests`.
 
 use crate::{
     capsules::{HttpClients as _, alone},
@@ -11,11 +11,11 @@ const STORE: &str = "action:credentials.store.v1";
 const DELETE: &str = "action:credentials.delete.v1";
 const LIST: &str = "query:credentials.list.v1";
 const GET: &str = "query:credentials.get.v1";
-/// No test sends anything there.
+/// A placeholder address that is never contacted.
 const RECEIVER: &str = "http://127.0.0.1:9";
 
 #[tokio::test]
-async fn an_extension_sees_a_secret_only_with_the_grant_for_it_and_stores_only_its_own() {
+async fn extension_needs_a_grant_to_read_secrets_and_can_store_only_its_own() {
     let machine = alone(&[]).await;
     for name in ["shown", "used"] {
         let args = ["credentials", "store", name, "--for", RECEIVER, "--header", "X-Key"];
@@ -45,7 +45,7 @@ async fn an_extension_sees_a_secret_only_with_the_grant_for_it_and_stores_only_i
         ask(LIST, &json!({"extension": "other"})),
     ];
     let steps: Value = allowed.iter().chain(&denied).cloned().collect();
-    // The extension has the name of a person's credential.
+    // Give the extension the same name as a user's credential.
     let probe = machine.http().probe("shown");
     let answers =
         probe.install(json!({"grants": grants, "settings": {"init": steps}})).logged("info");

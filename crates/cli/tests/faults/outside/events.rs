@@ -1,4 +1,4 @@
-//! Published events, the lag of a queue, and the nodes on which an extension runs.
+//! Tests published events, queue lag and extension placement.
 
 use crate::{
     capsules::{Http, HttpClients as _, alone},
@@ -29,13 +29,13 @@ impl Probe {
         self.shown()["instances"].as_array().unwrap().clone()
     }
 
-    /// The members on which it runs.
+    /// Returns the ids of the members running the extension.
     fn members(&self) -> Vec<u64> {
         let running = self.instances().into_iter().filter(|it| it["state"] == "running");
         running.map(|instance| instance["member"].as_u64().unwrap()).collect()
     }
 
-    /// The payloads that the instance of `member` has heard.
+    /// Returns the event payloads received by the instance on `member`.
     fn heard_at(&self, member: u64) -> Vec<Value> {
         let input = json!({"name": self.name, "member": member});
         let logs = self.http.call("query:extension.logs.v1", input);
@@ -52,7 +52,7 @@ impl Probe {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn people_and_extensions_hear_the_topics_of_their_grants_at_semantics_1() {
+async fn users_and_extensions_receive_only_granted_topics_at_semantics_1() {
     let mut machine = Machine::new(&[]);
     machine.user.says(&["init", "--semantics", "1"]);
     machine.start().await;
@@ -113,7 +113,7 @@ async fn people_and_extensions_hear_the_topics_of_their_grants_at_semantics_1() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stuck_extension_has_a_bounded_queue_holds_up_no_other_and_misses_nothing() {
+async fn stuck_extension_has_a_bounded_queue_without_blocking_others_or_losing_events() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let needs_gate = [json!({"must": [SUBSCRIBE, {"topic": "gate"}]})];
@@ -123,7 +123,7 @@ async fn a_stuck_extension_has_a_bounded_queue_holds_up_no_other_and_misses_noth
     let first = http.announce("n/stop", json!("stop"));
     stuck.until_troubled("events_subscribe").await;
 
-    // Calls at one time share entries of the log. The fillers are more than a queue holds.
+    // Publish enough filler events to overflow the queue. Concurrent calls are batched into shared log entries.
     machine.user.says(&["grant", "any", "node/events_publish"]);
     let client = machine.client(&SecretKey::from_seed(&[7; 32]), Options::default()).await;
     let publish = |topic, payload| {
@@ -137,7 +137,7 @@ async fn a_stuck_extension_has_a_bounded_queue_holds_up_no_other_and_misses_noth
         publish("n/a", json!(number)).await.unwrap();
     }
     let numbers = |probe: &Probe| -> Vec<Value> {
-        // The host has cut the lines of the fillers.
+        // The filler events' log lines were truncated by the host and do not parse.
         let events =
             probe.lines("debug").into_iter().filter_map(|line| serde_json::from_str(&line).ok());
         payloads(&Vec::from_iter(events)).into_iter().filter(Value::is_number).collect()

@@ -1,4 +1,4 @@
-//! Manifests with grants that reach beyond the realm, and an extension that sends requests to its own node.
+//! Tests manifests that request network access, using an extension that sends requests to its own node.
 
 use crate::capsules::{HttpClients as _, alone};
 use althing_harness::{HTTP_PORT, Machine};
@@ -8,13 +8,13 @@ use std::net::TcpListener;
 const PAGE: &str = include_str!("../../../../../docs/guides/extensions/http.md");
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/probe.wasm");
 
-/// The first block of this language in the page, with the address of the test's node.
+/// Extracts the guide's first `language` code block, substituting the test node's address.
 fn block(language: &str, origin: &str) -> String {
     let (_, rest) = PAGE.split_once(&format!("```{language}\n")).unwrap();
     rest.split_once("```").unwrap().0.replace("http://127.0.0.1:3000", origin)
 }
 
-/// The probe sends its request when it starts, and logs the answer.
+/// Reloads the probe, which sends its request on startup, and returns the logged response.
 fn answer(machine: &Machine) -> String {
     machine.user.says(&["extension", "reload", "rates"]);
     let logs = machine.http().call("query:extension.logs.v1", json!({"name": "rates"}));
@@ -23,8 +23,8 @@ fn answer(machine: &Machine) -> String {
 }
 
 #[tokio::test]
-async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
-    // A request through this proxy would get no answer.
+async fn domain_access_is_denied_granted_and_revoked_as_documented() {
+    // This proxy never responds, so the test fails if it is used.
     let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut machine = Machine::new(&[]);
     machine.set_variable("http_proxy", format!("http://{}", proxy.local_addr().unwrap()).as_ref());
@@ -60,9 +60,9 @@ async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
     assert!(said.contains("may leave the machine"), "{said}");
 }
 
-/// No version runs here, so nothing reaches these places.
+/// The extension is never activated, so these addresses are never contacted.
 #[tokio::test]
-async fn a_request_yields_grants_for_the_addresses_that_it_names() {
+async fn manifest_request_produces_grants_for_its_listed_addresses() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let probe = std::fs::read(PROBE).unwrap();

@@ -1,7 +1,7 @@
-//! An extension from `althing extension new` to running on a node, in Python and in JavaScript.
+//! End-to-end tests of Python and JavaScript extensions, from `althing extension new` to running on a node.
 //!
-//! Each language gets one component: the template with a tour of the SDK. To build and to compile an
-//! interpreter takes long, so `target/` keeps both results until a source changes.
+//! Each language builds one component: the template plus a tour of the SDK. Building and compiling an interpreter is
+//! slow, so both results are cached in `target/` until the sources change.
 
 use althing_harness::{User, until};
 use serde_json::json;
@@ -25,7 +25,7 @@ reply_bytes_max = 4096
 struct Language {
     name: &'static str,
     ending: &'static str,
-    /// The template's test, and its words that name the file of the template's code.
+    /// The template's test file, and the text in it that imports the template's code.
     test: (&'static str, &'static str),
     tour_test: &'static str,
     /// The log message for the deliberate defect in the tour.
@@ -88,7 +88,7 @@ fn check(language: &Language) {
     user.json(&["ops", "call", "action:events.publish.v1", &news.to_string()]);
     logged("heard rain at news/today");
 
-    // A defect ends the instance, so its event is skipped. A denial is an error, so its event waits.
+    // A bug crashes the instance and its event is skipped, whereas a denial is an error and its event is retried.
     put("/notes/defect");
     assert!(logged("/notes/defect was skipped").contains(language.defect));
     user.json(&["extension", "revoke", "mine", "sys/put", "--prefix", "/notes"]);

@@ -1,4 +1,5 @@
-//! MCP: the tools of a token, the guard, and input that breaks the protocol. `crates/features/mcp/tests` has a real client.
+//! Tests MCP tool visibility, access checks and malformed input. See `crates/features/mcp/tests` for tests with a real
+//! client.
 
 use crate::capsules::alone;
 use althing_harness::{HTTP_PORT, Machine};
@@ -20,7 +21,7 @@ fn tools(machine: &Machine, token: &str) -> Vec<String> {
     tools.map(|tool| tool["name"].as_str().unwrap().to_owned()).collect()
 }
 
-/// The body of the answer, and then its status.
+/// Posts `body` and returns the response body followed by the status code.
 fn post(machine: &Machine, headers: &[&str], body: &str) -> String {
     let mut curl = Command::new("curl");
     curl.args(["--silent", "--noproxy", "*", "--max-time", "120", "--write-out", " %{http_code}"]);
@@ -31,7 +32,7 @@ fn post(machine: &Machine, headers: &[&str], body: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_token_gets_the_picked_tools_that_its_grants_reach() {
+async fn token_sees_only_enabled_tools_that_its_grants_allow() {
     let machine = alone(&[]).await;
     let user = &machine.user;
     let local = machine.data().join("callers/local.token").display().to_string();
@@ -49,7 +50,7 @@ async fn a_token_gets_the_picked_tools_that_its_grants_reach() {
         (&["--role", "reader"], &["house_show", "kv_get", "kv_list"]),
         (&["--grant", "counter/add"], &["program_call"]),
         (&["--grant", "node/http_post"], &["http_request"]),
-        // An exclusive grant keeps this token from `/.althing`.
+        // An exclusive grant denies this token access to `/.althing`.
         (&["--grant", "sys/get|put"], &["kv_cas", "kv_get", "kv_put", "kv_txn"]),
     ];
     for (number, (flags, expected)) in cases.into_iter().enumerate() {
@@ -64,7 +65,7 @@ async fn a_token_gets_the_picked_tools_that_its_grants_reach() {
     assert!(user.fails(&[&["mcp", "pick"], &["kv_get"; 513][..]].concat()).2.contains("than 512"));
     assert!(has(&local, "policy_set") && !has(&local, "vdfs_search"), "a refusal changes nothing");
 
-    // Picks that cannot be read must not open the default tools.
+    // A corrupt tool selection must not fall back to the default tools.
     user.says(&["kv", "put", "/.althing/mcp/picks", "kv_get"]);
     assert!(user.fails(&["mcp", "tools"]).2.contains("althing mcp pick"));
     user.says(&["mcp", "pick", "--none"]);
@@ -72,7 +73,7 @@ async fn a_token_gets_the_picked_tools_that_its_grants_reach() {
 }
 
 #[tokio::test]
-async fn strangers_and_rubbish_are_refused_and_the_server_goes_on() {
+async fn server_rejects_unauthorised_and_malformed_requests_and_keeps_running() {
     let machine = alone(&[]).await;
     let file = token(&machine, "assistant", &["--role", "reader"]);
     let bearer = format!("authorization: Bearer {}", fs::read_to_string(&file).unwrap().trim());
@@ -115,7 +116,7 @@ async fn strangers_and_rubbish_are_refused_and_the_server_goes_on() {
 }
 
 #[tokio::test]
-async fn each_tool_has_a_schema_that_strict_clients_take() {
+async fn tool_schemas_are_valid_for_strict_clients() {
     fn arrays_have_items(part: &Value) -> bool {
         let is_array = |kind: &Value| *kind == "array";
         let kinds = part["type"].as_array().cloned().unwrap_or_else(|| vec![part["type"].clone()]);

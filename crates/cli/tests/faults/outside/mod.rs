@@ -1,4 +1,4 @@
-//! Extensions and people reach things outside the realm. All servers here run on loopback.
+//! Tests access to external services by extensions and users. All servers run on loopback.
 
 mod ai;
 mod credentials;

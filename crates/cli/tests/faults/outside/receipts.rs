@@ -1,4 +1,4 @@
-//! Mails become receipts: a real node, the shipped extension, and a model behind an endpoint.
+//! Tests extracting receipts from mail, with a real node, the shipped extension and a mock model endpoint.
 
 use super::ai::ModelServer;
 use althing_harness::{User, until};
@@ -16,7 +16,7 @@ fn until_counted(user: &User, receipts: u64) {
     });
 }
 
-/// Waits until `receipt.json` of the file is `ready`.
+/// Polls the file's `receipt.json` until `ready` returns true.
 fn shown(user: &User, name: &str, ready: impl Fn(&Value) -> bool) -> Value {
     until(name, || {
         serde_json::from_str(&user.run(&["receipts", "show", name, "--json"]).out)
@@ -30,7 +30,7 @@ fn put(user: &User, path: &str, bytes: &[u8]) {
     assert_eq!(ran.code, 0, "{ran:?}");
 }
 
-/// The marker in a text decides the model's answer.
+/// Mock model whose response is selected by the last line of the input.
 fn model(request: &Value) -> String {
     let text = request["messages"][1]["content"].as_str().unwrap();
     let (total, currency) = match text.lines().last().unwrap() {
@@ -43,7 +43,7 @@ fn model(request: &Value) -> String {
 }
 
 #[test]
-fn mails_become_receipts_with_and_without_a_model() {
+fn receipts_are_extracted_from_mail_with_and_without_a_model() {
     let user = User::new();
     let server = ModelServer::start(model);
     let [endpoint, name] = server.settings();
@@ -84,7 +84,7 @@ fn check_samples(user: &User) {
     assert!(user.says(&["receipts", "list", "--letters"]).contains("news.eml"));
 }
 
-/// The sum of the totals of each currency, in its smallest unit.
+/// Sums the totals per currency, in minor units.
 fn sums<'a>(rows: impl IntoIterator<Item = &'a Value>) -> BTreeMap<&'a str, i64> {
     let mut sums = BTreeMap::new();
     for row in rows {
@@ -94,7 +94,7 @@ fn sums<'a>(rows: impl IntoIterator<Item = &'a Value>) -> BTreeMap<&'a str, i64>
     sums
 }
 
-/// One mail forwards two others, and is stored in three folders.
+/// Checks a mail that forwards two others and is stored in three folders.
 fn check_attachments(user: &User) {
     let mut mail = b"Subject: Fwd: two\nContent-Type: multipart/mixed; boundary=out\n".to_vec();
     for number in [5, 7] {
@@ -135,7 +135,7 @@ fn check_attachments(user: &User) {
 }
 
 #[test]
-fn the_next_piece_of_an_attachment_comes_from_the_mail_as_it_is_now() {
+fn attachment_reads_reflect_the_current_version_of_the_mail() {
     let user = User::new();
     let _node = user.up();
     let store = |attachment: &str| {

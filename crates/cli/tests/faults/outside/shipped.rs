@@ -1,4 +1,4 @@
-//! The extensions `photos` and `vault`, the limit of an extension's jobs, and `remove`.
+//! Tests the `photos` and `vault` extensions, per-extension job limits and `extension remove`.
 
 use crate::{
     capsules::{Http, HttpClients as _, alone},
@@ -43,7 +43,7 @@ fn photos_and_vault_have_under_100_lines() {
 }
 
 #[tokio::test]
-async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
+async fn manifest_limits_open_jobs_and_remove_cleans_up_everything_but_entries() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let user = &machine.user;
@@ -69,7 +69,7 @@ async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
         "topics": ["news"], "limits": {"jobs_max": 2}, "settings": {"init": steps},
         "grants": [{"operations": operations, "job_types": ["sum"], "path": "/busy", "reason": "To test."}],
     });
-    // The job of a person neither counts nor ends.
+    // A user's job is neither counted against the limit nor cancelled on removal.
     http.call(DISPATCH, job);
     user.run_with(&["credentials", "store", "busy", "--for", "https://127.0.0.1"], b"a person's");
     let answers = http.probe("busy").install(manifest).logged("info");
@@ -86,7 +86,7 @@ async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
     };
     assert_eq!(credentials(json!({"extension": "busy"})), 1);
 
-    // The jobs now belong to a key that the extension no longer uses.
+    // After rotation, the jobs belong to the extension's old key.
     user.says(&["keys", "rotate"]);
     remove(&machine, "busy");
     let counts = ["queued", "delayed", "cancelled"].map(|state| jobs(&http, state).len());
@@ -98,7 +98,7 @@ async fn the_manifest_limits_open_jobs_and_remove_ends_all_but_the_entries() {
 }
 
 #[tokio::test]
-async fn photos_keeps_a_thumbnail_with_each_picture_and_nowhere_else() {
+async fn photos_stores_thumbnails_only_alongside_their_pictures() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let sidecar = |path: &str| {
@@ -123,7 +123,7 @@ async fn photos_keeps_a_thumbnail_with_each_picture_and_nowhere_else() {
 }
 
 #[tokio::test]
-async fn the_open_thumbnails_of_a_released_version_are_reported_and_taken_over() {
+async fn exposed_legacy_thumbnails_are_reported_and_migrated() {
     let machine = alone(&[]).await;
     let http = machine.http();
     let says = |line| machine.user.says(&words(line));
@@ -154,7 +154,7 @@ async fn the_open_thumbnails_of_a_released_version_are_reported_and_taken_over()
 }
 
 #[tokio::test]
-async fn vault_moves_marked_files_and_only_under_encryption() {
+async fn vault_moves_marked_files_only_if_encryption_is_enabled() {
     const TEXT: &[u8] = b"the code of the safe is 4711";
     let machine = alone(&[]).await;
     let http = machine.http();

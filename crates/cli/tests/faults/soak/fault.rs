@@ -1,13 +1,13 @@
-//! The faults. One ends before the next begins, so a majority is healthy unless the fault hits all nodes.
+//! Fault injection for the soak test. Faults never overlap, so a majority stays healthy unless a fault hits all nodes.
 
 use super::{Soak, house::NODES};
 use crate::{disks::MIB, jobs::clocks::YEAR, lots::Lots};
 
 const DAY: i64 = 86_400;
 const WEEK: i64 = 7 * DAY;
-/// The errors of one clock, in seconds.
+/// Clock offsets to inject on a single node, in seconds.
 const CLOCK_ERRORS: [i64; 6] = [90, -90, DAY, -DAY, YEAR, -YEAR];
-/// A node refuses to start 270 days after its last start. Two errors of this size stay below that.
+/// Maximum clock offset at startup. Twice this is still below the 270-day jump at which a node refuses to start.
 const START_ERROR_MAX: i64 = 100 * DAY;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,11 +25,11 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    /// The released binary cuts its log seldom, and runs no extension.
+    /// Faults usable with the released binary, which rarely truncates its log and has no extensions.
     pub(super) const BEFORE_THE_UPGRADE: &[Self] =
         &[Self::Kill, Self::KillAll, Self::Freeze, Self::FullDisk];
 
-    /// CI has time for these.
+    /// The subset of faults that is fast enough for CI.
     pub(super) const OF_THE_SHORT_RUN: &[Self] =
         &[Self::KillAll, Self::Absence, Self::FullDisk, Self::WrongClock];
 
@@ -63,15 +63,15 @@ impl Fault {
 }
 
 impl Soak {
-    /// Inflicts the fault, ends it, and waits until all nodes and all clients work again.
+    /// Injects the fault, clears it, and waits for all nodes and clients to recover.
     pub(super) async fn suffer(&mut self, fault: Fault, lots: &mut Lots) {
-        // Every other fault hits the leader.
+        // Target the leader half the time.
         let anyone = lots.below(NODES);
         let hits_leader = lots.once_in(2);
         let leader = self.house.cluster.leader().await;
         let place = match fault {
-            // If a starved voter stays silent for seconds, nobody can tell that the leader's clock is wrong.
-            // The short run must pass on any machine.
+            // The short run must pass on any machine, so skew a follower: a leader's bad clock goes undetected if a
+            // starved voter is unresponsive for seconds.
             Fault::WrongClock if self.plan.is_short() => (leader + 1) % NODES,
             _ if hits_leader => leader,
             _ => anyone,
@@ -106,7 +106,7 @@ impl Soak {
                 self.linger(lots).await;
                 self.house.cluster.machines[place].resume();
             }
-            // The second outage finds the snapshot that was made for the first.
+            // Go offline twice, so that the snapshot from the first outage still exists during the second.
             Fault::Absence => {
                 self.stay_away(place, lots).await;
                 self.stay_away(place, lots).await;
@@ -120,7 +120,8 @@ impl Soak {
         }
     }
 
-    /// The others write more than their logs keep. An offered snapshot stops the cuts, and then the log must serve.
+    /// Keeps a node offline while the others write past their log retention. If a snapshot is on offer, truncation is
+    /// paused and the node must catch up from the log.
     async fn stay_away(&mut self, place: usize, lots: &mut Lots) {
         self.house.cluster.machines[place].kill();
         match self.house.offers_snapshot() {
@@ -132,7 +133,7 @@ impl Soak {
         self.house.bring_back(place).await;
     }
 
-    /// First the disk is too full for capsules, then below its low water mark, then it has no byte left.
+    /// Fills the disk in stages: too full for capsules, below the low-water mark, then completely full.
     async fn fill_disk(&mut self, place: usize, lots: &mut Lots) {
         for free_bytes in [12 * MIB, 4 * MIB, 0] {
             self.house.disks[place].fill(free_bytes);
@@ -164,7 +165,7 @@ impl Soak {
         self.house.leap_to((share.min(1.0) * WEEK as f64) as i64);
     }
 
-    /// The last leap makes each node close the hours of its readings.
+    /// Advances the clocks to the end of the week, so that each node finalises its hourly readings.
     pub(super) async fn end_the_week(&mut self) {
         self.house.leap_to(WEEK);
         self.recover().await;

@@ -1,4 +1,4 @@
-//! The figures of a run, as `cargo xtask soak` prints them.
+//! Soak run statistics, as printed by `cargo xtask soak`.
 
 use super::{Plan, fault::Fault};
 use crate::load::Ledger;
@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, fmt, fs, time::Duration};
 
 /// Maximum differences listed per workload.
 const DIFFERENCES_SHOWN: usize = 10;
-/// The characters of an error that the figures show.
+/// Maximum characters shown per error.
 const ERROR_CHARS: usize = 150;
 
 /// The results of one workload.
@@ -16,7 +16,7 @@ pub(super) struct Row {
     pub(super) acknowledged: usize,
     /// The errors that the client got.
     pub(super) errors: Vec<String>,
-    /// A line for each thing that a node lacks, has twice, or has with other bytes.
+    /// One line per item that is missing, duplicated or corrupt on a node.
     pub(super) differences: Vec<String>,
 }
 
@@ -41,7 +41,7 @@ impl Figures {
         self.stops_for_room += 1;
     }
 
-    /// The ledger has passed its own check.
+    /// Adds the key-value workload's results. `ledger` must already have been checked.
     pub(super) fn add_keys(&mut self, ledger: &Ledger) {
         let errors = ledger.errors().into_iter().flat_map(|(error, times)| vec![error; times]);
         let name = "keys";
@@ -50,7 +50,7 @@ impl Figures {
         self.stall = ledger.stall();
     }
 
-    /// Notes the memory and the open files of a node. A leak would show in the greatest values.
+    /// Samples a node's memory use and open file count. The peak values reveal leaks.
     pub(super) fn look_at(&mut self, machine: &Machine) {
         let status = fs::read_to_string(machine.process().join("status")).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));
@@ -71,7 +71,7 @@ impl Figures {
         self.rows.iter().all(|row| row.differences.is_empty())
     }
 
-    /// The errors of the clients. Errors that differ only in numbers count as one.
+    /// Counts client errors, grouping those that differ only in numbers.
     fn errors(&self) -> BTreeMap<String, usize> {
         let mut errors = BTreeMap::new();
         for row in &self.rows {

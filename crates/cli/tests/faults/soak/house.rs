@@ -1,4 +1,4 @@
-//! The three machines of the soak, with their disks, clocks and binaries.
+//! The soak test's three-machine cluster, including disks, clocks and binaries.
 
 use super::{Plan, figures::Figures};
 use crate::{
@@ -17,14 +17,14 @@ const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
 /// The base size of a disk. More is added for each minute of the run.
 const DISK_BYTES: u64 = 96 * MIB;
 const DISK_BYTES_A_MINUTE: u64 = 4 * MIB;
-/// Less than the smallest error of a clock.
+/// How far the log's clock may run ahead. Smaller than any injected clock offset.
 const AHEAD_US_MAX: u64 = 60_000_000;
 /// The message of a node that exits because its disk is full.
 const NO_SPACE: &str = "No space left";
 
-/// Settings that the released binary knows too.
+/// Settings that the released binary also supports.
 const SETTINGS: &[&str] = &[SHORT_LOG[0], "data.disk_low_water_bytes=8388608"];
-/// Settings from the upgrade on.
+/// Settings added by the upgrade.
 const NEW_SETTINGS: &[&str] = &[
     "board.kind=simulated",
     "capsules.reserve_bytes=1048576",
@@ -34,20 +34,20 @@ const NEW_SETTINGS: &[&str] = &[
 ];
 
 pub(super) struct House {
-    /// Dropped before the homes in which they are mounted.
+    /// Must be dropped before the home directories in which they are mounted.
     pub(super) disks: Vec<SmallDisk>,
     pub(super) cluster: Cluster,
     clocks: Vec<Clock>,
-    /// How far all clocks have leapt, in seconds.
+    /// Offset applied to all clocks, in seconds.
     leapt: i64,
     extension_version: u32,
-    /// Copies of the binaries and of the extension, so that a build beside the run changes nothing.
+    /// Copies of the binaries and the extension, so that a concurrent build cannot affect the run.
     copies: TempDir,
     logs: Option<PathBuf>,
 }
 
 impl House {
-    /// Three voters at semantics 1.
+    /// Creates a three-voter cluster at semantics 1.
     pub(super) async fn found(plan: &Plan) -> Self {
         let copies = tempfile::tempdir().unwrap();
         let copy = |from: &PathBuf, name: &str| {
@@ -80,12 +80,12 @@ impl House {
         }
     }
 
-    /// The machine whose caller owns the realm.
+    /// Returns the machine whose `local` caller owns the realm.
     fn founder(&self) -> &Machine {
         &self.cluster.machines[0]
     }
 
-    /// Runs a command of the owner until it succeeds. An election may get in its way at any time.
+    /// Retries a command as the owner until it succeeds, since an election can interrupt it at any time.
     async fn insist(&self, args: &[&str]) {
         until(&args.join(" "), async || {
             let ran = self.founder().user.run(args);
@@ -95,8 +95,8 @@ impl House {
         .await;
     }
 
-    /// Gives each node the current binary, a board and a worker, then switches the realm to semantics 2. The boards
-    /// measure at the clients' pace, which `think` sets.
+    /// Upgrades each node, adds a board and a worker, then switches to semantics 2. `think` sets the pace of both
+    /// boards and clients.
     pub(super) async fn upgrade(&mut self, think: Duration) {
         for (place, machine) in self.cluster.machines.iter_mut().enumerate() {
             machine.user.binary = self.copies.path().join("althing");
@@ -111,7 +111,7 @@ impl House {
 
     /// Installs the task, the placement program and the extension.
     pub(super) async fn furnish(&mut self) {
-        // A realm of the release lacks these two grants.
+        // Realms created by the released binary lack these two grants.
         self.insist(&["grant", "local", "sys/put|delete", "--prefix", "/.althing", "--exclusive"])
             .await;
         self.insist(&["grant", "role:node", "sys/get|put|delete", "--prefix", "/.althing/nodes"])
@@ -139,12 +139,12 @@ impl House {
         self.insist(&install).await;
     }
 
-    /// Gives a person a token of the household, and a private `folder`.
+    /// Creates a `household` token and a private `folder` for `person`.
     pub(super) async fn admit(&self, person: &str, folder: &str) -> Token {
         let mut tries = 0;
         let mut made = serde_json::Value::Null;
         until("the person has a token", async || {
-            // A try that fails may have used up its name.
+            // Use a new name for each attempt, since a failed one may have taken it.
             tries += 1;
             let name = format!("{person}-{tries}");
             let ran =
@@ -161,7 +161,7 @@ impl House {
         self.cluster.machines[place].start().await;
     }
 
-    /// As the manual's upgrade says: the next node stops only after the last one has caught up.
+    /// Performs a rolling restart as documented, letting each node catch up before stopping the next.
     pub(super) async fn restart_in_turn(&mut self) {
         for place in 0..NODES {
             self.cluster.machines[place].terminate();
@@ -169,7 +169,7 @@ impl House {
         }
     }
 
-    /// Starts a node, and waits until it has the entries of the others.
+    /// Starts a node and waits until it has caught up.
     pub(super) async fn bring_back(&mut self, place: usize) {
         self.start(place).await;
         let leader = self.cluster.leader().await;
@@ -178,7 +178,8 @@ impl House {
         until("the node catches up", async || machine.number("index").await >= index).await;
     }
 
-    /// A node that has sent a snapshot keeps its log from there on for ten minutes, or until it restarts.
+    /// Whether any node is offering a snapshot, which pins its log from that point for ten minutes or until it
+    /// restarts.
     pub(super) fn offers_snapshot(&self) -> bool {
         self.cluster.machines.iter().filter(|machine| machine.runs()).any(|machine| {
             fs::read_dir(machine.data().join("realm/transfer/out")).unwrap().next().is_some()
@@ -190,7 +191,7 @@ impl House {
         self.clocks[place].shift(self.leapt + seconds);
     }
 
-    /// No wrong clock has got into the log, whose time never goes back.
+    /// Asserts that no skewed clock has advanced the log's time, which cannot go backwards.
     pub(super) async fn check_time_of_log(&mut self) {
         for machine in &mut self.cluster.machines {
             // The released binary does not report this.
@@ -205,7 +206,7 @@ impl House {
         self.clocks.iter().for_each(|clock| clock.shift(seconds));
     }
 
-    /// A client of each node. With `signs`, the clients sign with the founder's key.
+    /// Connects one client to each node. If `signs` is set, they sign with the founder's key.
     pub(super) async fn clients(&self, signs: bool, options: &Options) -> Vec<Client> {
         let mut clients = Vec::new();
         for machine in &self.cluster.machines {
@@ -216,7 +217,7 @@ impl House {
         clients
     }
 
-    /// A client of each node, for the person who has `token`.
+    /// Connects one client to each node, using `token`.
     pub(super) async fn clients_with(&self, token: &Token, options: &Options) -> Vec<Client> {
         let mut clients = Vec::new();
         for machine in &self.cluster.machines {
@@ -227,8 +228,8 @@ impl House {
         clients
     }
 
-    /// Waits until each node has applied an entry that is newer than this call. If a node has ended for lack of
-    /// room, starts it again, as a supervisor would. No node may end for another reason.
+    /// Waits until every node has applied a new entry. Like a supervisor, restarts nodes that exited because of a full
+    /// disk. Any other exit fails the test.
     pub(super) async fn until_all_take_entries(&mut self, figures: &mut Figures) {
         let mut newest = 0;
         for status in self.cluster.statuses().await.into_iter().flatten() {
@@ -256,7 +257,7 @@ impl House {
         self.founder().user.says(&["capsule", "health", "--wait", "--within", "2m"]);
     }
 
-    /// Each node recomputes its chains and its state, and reads all its chunks. No node has panicked.
+    /// Verifies every node's chains, state and chunks, and asserts that none has panicked.
     pub(super) async fn verify(&mut self, figures: &mut Figures) {
         self.cluster.verify();
         self.founder().user.says(&["capsule", "verify"]);

@@ -1,8 +1,9 @@
-//! A week in an hour: three nodes with boards, capsules, jobs, an extension, an automation and private folders
-//! suffer one fault after the other. At the end, each node must have everything that was acknowledged.
-//! `docs/internals/soak.md` describes the run.
+//! Soak test that simulates a week in an hour. Faults are injected one at a time into three nodes with boards,
+//! capsules, jobs, an extension, an automation and private folders. Afterwards, every node must have all acknowledged
+//! data. See `docs/internals/soak.md`.
 //!
-//! `cargo xtask soak` sets the variables of [`Plan`]. Without them, the short run inflicts a few faults once.
+//! `cargo xtask soak` configures [`Plan`] through environment variables. Without them, a short run injects a few faults
+//! once.
 
 mod fault;
 mod figures;
@@ -25,19 +26,19 @@ use std::{
 use tokio::time::sleep;
 use work::Crew;
 
-/// The short run always meets its faults in the same order.
+/// Fixed seed, so that the short run always injects faults in the same order.
 const SHORT_SEED: u64 = 1;
 /// The realm spends `1 / PARTS` of the run at semantics 1.
 const PARTS: u32 = 10;
 
 struct Plan {
     seed: u64,
-    /// After this time, no further fault begins. Zero for the short run.
+    /// How long to keep injecting faults. Zero for the short run.
     length: Duration,
     binary: PathBuf,
     /// The binary that founds the realm, and runs it until the upgrade.
     released: Option<PathBuf>,
-    /// A folder that gets the logs of the nodes.
+    /// Directory in which to save the nodes' logs.
     logs: Option<PathBuf>,
 }
 
@@ -59,18 +60,19 @@ impl Plan {
         self.length.is_zero()
     }
 
-    /// The pause of a client between two requests.
+    /// Returns the delay between a client's requests.
     fn think(&self) -> Duration {
         Duration::from_millis(if self.is_short() { 400 } else { 3_000 })
     }
 
-    /// The longest time that a fault stays, or that the house rests, beyond the time that the clients need.
+    /// Returns the maximum extra duration of a fault or rest period, on top of the time that clients need to make
+    /// progress.
     fn linger_ms_max(&self) -> usize {
         if self.is_short() { 0 } else { 12_000 }
     }
 }
 
-/// A run under way.
+/// State of a running soak test.
 struct Soak {
     plan: Plan,
     begun: Instant,
@@ -111,7 +113,7 @@ impl Soak {
         }
     }
 
-    /// Lets the clients work, under a fault or after it.
+    /// Lets the workload run for a random time, during or after a fault.
     async fn linger(&mut self, lots: &mut Lots) {
         sleep(Duration::from_millis(lots.below(self.plan.linger_ms_max() + 1) as u64)).await;
         self.keys.more(1).await;
@@ -137,7 +139,7 @@ impl Soak {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn everything_that_was_acknowledged_outlives_a_week_of_faults() {
+async fn acknowledged_data_survives_a_week_of_faults() {
     let plan = Plan::from_environment();
     // Each part has its own generator, so that a seed produces the same faults at any speed.
     let mut lots = Lots::of(plan.seed);

@@ -1,4 +1,5 @@
-//! One name and one authority for the house, on hosts of their own. The page's tests add a browser and a resolver.
+//! Tests the realm's shared hostname and certificate authority across separate hosts. The web UI tests add a browser
+//! and a resolver.
 
 use althing_harness::{Network, User, network::address, until};
 use serde_json::Value;
@@ -8,17 +9,17 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
 const GROUP: &str = "224.0.0.251:5353";
-/// Asks for the address of `home.local`.
+/// An mDNS query for the A record of `home.local`.
 const QUESTION: &[u8] = b"\0\x07\0\0\0\x01\0\0\0\0\0\0\x04home\x05local\0\0\x01\0\x01";
 
-/// A host on which a person types commands.
+/// A host on the test network for running commands.
 struct Host<'a> {
     network: &'a Network,
     place: usize,
     user: User,
 }
 
-/// A process that ends with the test.
+/// A background process that is killed on drop.
 struct Background(Child);
 
 impl Drop for Background {
@@ -43,7 +44,7 @@ impl<'a> Host<'a> {
         command
     }
 
-    /// Both outputs of `althing`, whatever its exit code.
+    /// Runs `althing` and returns stdout and stderr, ignoring the exit code.
     fn says(&self, line: &str) -> String {
         let Output { stdout, stderr, .. } = self.command(line).output().unwrap();
         String::from_utf8([stdout, stderr].concat()).unwrap()
@@ -106,7 +107,7 @@ impl<'a> Host<'a> {
         socket.unwrap()
     }
 
-    /// The machine that answers first for `home.local`.
+    /// Resolves `home.local` over mDNS, using the first response.
     fn resolves(&self) -> Option<IpAddr> {
         let socket = self.socket(0);
         socket.set_read_timeout(Some(Duration::from_secs(2))).unwrap();
@@ -125,7 +126,7 @@ impl<'a> Host<'a> {
 }
 
 #[test]
-fn a_token_and_an_authority_outlive_the_machine_that_made_them() {
+fn token_and_ca_survive_the_loss_of_the_machine_that_created_them() {
     let network = Network::of(4);
     let [one, two, three, laptop] = [0, 1, 2, 3].map(|place| Host::new(&network, place));
     let _first = one.found();
@@ -145,7 +146,7 @@ fn a_token_and_an_authority_outlive_the_machine_that_made_them() {
     let mut changes = BufReader::new(watch.0.stdout.take().unwrap()).lines().map(Result::unwrap);
     assert!(changes.next().unwrap().contains("/notes/a"));
 
-    // Rubbish that has the name in it, and a flood of real questions.
+    // Send malformed packets containing the name, and a flood of valid queries.
     let flood = laptop.socket(0);
     for round in 0..20_000 {
         let _ = flood.send_to(&QUESTION[..QUESTION.len() - round % 12], GROUP);
@@ -161,7 +162,7 @@ fn a_token_and_an_authority_outlive_the_machine_that_made_them() {
         assert!(laptop.trusts(&authority, member, &address(member.place).to_string()));
     }
 
-    // A member without a leader leaves the name to one that has a leader, although its turn comes first.
+    // A member without a leader yields the name to one that has a leader, even if it would normally respond first.
     for place in [1, 2] {
         network.silence(0, place);
         network.silence(place, 0);
@@ -176,7 +177,7 @@ fn a_token_and_an_authority_outlive_the_machine_that_made_them() {
 }
 
 #[test]
-fn each_authority_vouches_for_what_it_should_and_no_more() {
+fn each_ca_is_trusted_only_for_its_intended_names() {
     let network = Network::of(3);
     let [one, two, phone] = [0, 1, 2].map(|place| Host::new(&network, place));
     let _first = one.found();
@@ -189,7 +190,7 @@ fn each_authority_vouches_for_what_it_should_and_no_more() {
     let _second = two.start("up --listen 0.0.0.0:3000");
     two.until_it_says("address", &format!("{}:3000, answers", address(1)));
 
-    // The certificate that a phone has installed from a released version.
+    // The per-node certificate that a phone would have installed under an earlier release.
     let of_node = one.other("curl", "-s http://127.0.0.1:3000/v1/certificate").stdout;
     let of_node = String::from_utf8(of_node).unwrap();
     let first = one.does("address certificate");
@@ -227,7 +228,7 @@ fn each_authority_vouches_for_what_it_should_and_no_more() {
 }
 
 #[test]
-fn a_second_realm_leaves_the_name_to_the_first_and_both_say_so() {
+fn second_realm_yields_the_hostname_and_both_report_the_conflict() {
     let network = Network::of(3);
     let [first, second, laptop] = [0, 1, 2].map(|place| Host::new(&network, place));
     let _first = first.found();
@@ -240,14 +241,14 @@ fn a_second_realm_leaves_the_name_to_the_first_and_both_say_so() {
     assert!(said.contains(&address(0).to_string()) && said.contains("address set"), "{said}");
     assert_eq!(second.json("address")["url"], format!("https://{}:3000", address(1)));
 
-    // While the house is away, the other realm takes the name. It gets no token.
+    // While the first realm is offline, the second takes the name but must not receive the token.
     network.cut(0);
     laptop.until_the_name_leads_to(&second);
     let refusal = laptop.says("--token-file token kv get /a");
     assert!(refusal.contains("which the token does not name"), "{refusal}");
     network.plug_in(0);
     until("both realms notice", || {
-        // A question from this port gets answers that all machines hear.
+        // Queries from port 5353 get multicast responses, which all machines receive.
         laptop.socket(5353).send_to(QUESTION, GROUP).unwrap();
         [&first, &second].iter().all(|it| it.says("status").contains("also called")).then_some(())
     });
@@ -262,7 +263,7 @@ fn a_second_realm_leaves_the_name_to_the_first_and_both_say_so() {
 }
 
 #[test]
-fn an_empty_realm_or_an_old_image_at_the_address_of_a_member_is_a_rival() {
+fn empty_realm_or_old_image_at_a_member_address_is_reported_as_a_conflict() {
     let network = Network::of(3);
     let [first, second, laptop] = [0, 1, 2].map(|place| Host::new(&network, place));
     drop(first.found());
@@ -274,7 +275,7 @@ fn an_empty_realm_or_an_old_image_at_the_address_of_a_member_is_a_rival() {
     first.until_it_says("address", &address(1).to_string());
     drop(member);
 
-    // An image from before the first invitation has no port on which a member could tell it.
+    // A disk image from before the first invitation has no peer port, so members cannot notify it directly.
     let on_old_image = second.start("--data image up --listen 0.0.0.0:3000");
     second.until_it_says("--data image status", "also called");
     drop(on_old_image);
@@ -290,7 +291,7 @@ fn an_empty_realm_or_an_old_image_at_the_address_of_a_member_is_a_rival() {
 }
 
 #[test]
-fn no_token_goes_to_another_machine_unencrypted() {
+fn tokens_are_never_sent_to_another_machine_unencrypted() {
     let network = Network::of(2);
     let laptop = Host::new(&network, 1);
     laptop.user.write("token", "secret");

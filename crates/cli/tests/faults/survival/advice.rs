@@ -1,4 +1,4 @@
-//! A machine with the only copy of the files goes away.
+//! Tests the advice given when the machine with the only copy of the files goes offline.
 
 use super::{MAY_FAIL, NO_COPIES, copy, needs, until_status_says};
 use crate::capsules::{HttpClients as _, noise};
@@ -6,7 +6,7 @@ use althing_harness::{Cluster, Machine};
 use althing_testing::until;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_only_keeper_is_named_is_not_removed_by_mistake_and_its_disk_brings_the_files_back() {
+async fn sole_keeper_is_reported_protected_from_removal_and_recoverable_from_its_disk() {
     let pi = || Machine::new(&[NO_COPIES]);
     let mut cluster = Cluster::on(vec![Machine::new(&["node.labels.name=nas"]), pi(), pi()]).await;
     let photo = noise(1, 300_000);
@@ -30,7 +30,7 @@ async fn the_only_keeper_is_named_is_not_removed_by_mistake_and_its_disk_brings_
     let (_, kind, refusal) = user.fails(&["member", "remove", "1", "--yes"]);
     assert!(kind == "conflict" && refusal.contains("--lose-files"), "{refusal}");
 
-    // A new keeper has none of the files, and the house must go on saying so.
+    // A new keeper has none of the files, so the problem must still be reported.
     cluster.machines[2].terminate();
     cluster.machines[2].set("capsules.keep=true");
     cluster.machines[2].start().await;
@@ -61,7 +61,7 @@ async fn the_only_keeper_is_named_is_not_removed_by_mistake_and_its_disk_brings_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cloned_card_is_told_that_it_is_a_copy() {
+async fn cloned_sd_card_is_reported_as_a_copy() {
     let mut cluster = Cluster::of(3).await;
     let mut clone = Machine::new(&[]);
     cluster.machines[2].terminate();

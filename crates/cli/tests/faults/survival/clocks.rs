@@ -1,4 +1,4 @@
-//! One clock leaps ahead, and no majority can tell that it is wrong.
+//! Tests a forward clock jump when there is no majority to determine the correct time.
 
 use super::{cut_power, says, until_status_says};
 use crate::{
@@ -22,7 +22,7 @@ async fn delete_a_photo(machine: &Machine) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leap_that_no_other_voter_shares_stays_out_of_the_log() {
+async fn clock_jump_on_one_voter_does_not_advance_log_time() {
     let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
@@ -33,7 +33,7 @@ async fn a_leap_that_no_other_voter_shares_stays_out_of_the_log() {
     clock.shift(FORTY_DAYS);
     let leader = &cluster.machines[0];
     leader.user.says(&["kv", "put", "/during", "the leap"]);
-    // A collection first ends the time in the trash. Then it fails, because a member is off.
+    // GC expires trash first, then fails because a member is offline.
     leader.user.run(&["capsule", "gc"]);
     until_status_says(&cluster.machines[1], "the realm cannot tell which one is right").await;
     assert_eq!(cluster.machines[1].number("clock_ahead_us").await, 0);
@@ -42,7 +42,7 @@ async fn a_leap_that_no_other_voter_shares_stays_out_of_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_machine_keeps_its_trash_until_a_person_accepts_the_leap() {
+async fn single_node_keeps_its_trash_until_the_clock_jump_is_accepted() {
     let mut machine = Machine::new(&[]);
     let clock = Clock::of(&mut machine);
     machine.start().await;
@@ -92,7 +92,7 @@ async fn a_deletion_dated_by_a_slow_clock_gets_its_full_retention() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leap_does_not_delay_what_is_deleted_after_it() {
+async fn clock_jump_does_not_delay_expiry_of_later_deletions() {
     let mut machine = Machine::new(&[]);
     let clock = Clock::of(&mut machine);
     machine.start().await;

@@ -1,6 +1,6 @@
-//! Random houses whose unequal disks fill, join and retire: the outlook against the death of some machines.
+//! Checks failure predictions by killing machines in random clusters whose unequal disks fill up, join and leave.
 //!
-//! `ALTHING_FAULT_SEED=N` builds the house of that seed in place of the usual ones.
+//! `ALTHING_FAULT_SEED=N` overrides the default seeds.
 
 use crate::{
     capsules::{HttpClients as _, noise},
@@ -31,7 +31,7 @@ fn machine(lots: &mut Lots) -> (Machine, SmallDisk) {
 }
 
 impl House {
-    /// Full disks may refuse some.
+    /// Uploads a batch of files. Some may be rejected because disks are full.
     fn store_files(&mut self) {
         let http = self.cluster.machines[self.lots.below(self.disks.len())].http();
         for seed in self.puts..self.puts + 8 {
@@ -47,7 +47,7 @@ impl House {
         self.disks.push(disk);
     }
 
-    /// The realm may refuse for lack of room. Otherwise the machine is wiped at once.
+    /// Removes a member and wipes it immediately, unless the realm refuses for lack of space.
     async fn retire(&mut self, place: usize) {
         let id = self.cluster.machines[place].number("member").await.to_string();
         let ran = self.cluster.machines[0].user.run(&["member", "remove", &id, "--yes"]);
@@ -78,7 +78,7 @@ impl House {
         .await;
     }
 
-    /// The most files that the outlook expects to be unreadable without the members `ids`.
+    /// Returns the predicted upper bound on unreadable files if the members `ids` are lost.
     async fn predict(&self, ids: &[String]) -> u64 {
         let ask = async || {
             let outlook = self.cluster.machines[0]
@@ -131,11 +131,11 @@ async fn hold_against_reality(usual_seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_prediction_holds_in_a_first_growing_house() {
+async fn failure_prediction_is_accurate_in_growing_cluster_1() {
     hold_against_reality(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_prediction_holds_in_a_second_growing_house() {
+async fn failure_prediction_is_accurate_in_growing_cluster_2() {
     hold_against_reality(2).await;
 }

@@ -1,6 +1,6 @@
-//! Random houses: the prediction of `althing status --without` against the death of that machine.
+//! Checks the predictions of `althing status --without` by killing that machine in random clusters.
 //!
-//! `ALTHING_FAULT_SEED=N` builds the house of that seed in place of the usual ones.
+//! `ALTHING_FAULT_SEED=N` overrides the default seeds.
 
 use super::{
     FULL, NO_COPIES, OFTEN_OFF, joining::until_moved, needs, roll_back, until_status_says,
@@ -16,7 +16,7 @@ use althing_testing::{until, until_some};
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// A live worker runs a job within this time.
+/// How long to wait for a live worker to run a job.
 const JOB_WAIT: Duration = Duration::from_secs(5);
 
 /// The random configuration of one machine.
@@ -30,7 +30,7 @@ struct Plan {
     mishap: Option<Mishap>,
 }
 
-/// What happens to a machine after the first files are stored.
+/// A fault injected into a machine after the first files are stored.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mishap {
     FullDisk,
@@ -76,7 +76,7 @@ struct House {
     _workers: Vec<Worker>,
     cluster: Cluster,
     network: Network,
-    /// The folders that get files. The second one, if there is one, has a placement program.
+    /// Folders to write files to. The second, if present, uses a placement program.
     folders: Vec<&'static str>,
     /// The files that were acknowledged.
     files: Vec<(String, Vec<u8>)>,
@@ -122,7 +122,7 @@ impl House {
         house
     }
 
-    /// A full disk may refuse some.
+    /// Uploads a batch of files. Some may be rejected because a disk is full.
     fn store_files(&mut self) {
         for folder in self.folders.repeat(2) {
             let number = self.files.len();
@@ -175,7 +175,7 @@ impl House {
         }
     }
 
-    /// The first prediction to which every member has contributed. All members reach the first machine.
+    /// Waits for a prediction that includes every member. Queries the first machine, which all members can reach.
     async fn predict(&self, victim: usize) -> Prediction {
         let ask = async || {
             let ran = self.cluster.machines[0].user.run(&[
@@ -219,7 +219,8 @@ impl Prediction {
     }
 }
 
-/// Work that should go on may take some tries. Work that should stop gets one, which lasts until the node gives up.
+/// Asserts that `succeeds` matches the prediction. An expected success is retried, while an expected failure is tried
+/// once, until the node gives up.
 async fn check(work: &str, is_predicted: bool, succeeds: impl Fn() -> bool) {
     match is_predicted {
         true => until(&format!("{work}, as predicted"), async || succeeds()).await,
@@ -245,7 +246,7 @@ async fn compare(house: &House, at: usize, prediction: &Prediction) {
     let http = survivor.http();
     let write = || http.try_call("action:kv.put.v1", json!({"key": "/after", "value": "1"}));
     check("a write succeeds", writes, || write().success().is_some()).await;
-    // The house has said that it does not know.
+    // Nothing to check if the prediction was reported as unknown.
     if prediction.says("each other's files") {
         return;
     }
@@ -277,7 +278,7 @@ async fn compare(house: &House, at: usize, prediction: &Prediction) {
     }
 }
 
-/// Runs each command that `status` offers, and those that these commands offer. Says whether `victim` is removed.
+/// Runs every command that `status` suggests, and any that those suggest. Returns whether `victim` was removed.
 fn follow_advice(survivor: &Machine, victim: usize) -> bool {
     let offered =
         needs(survivor).into_iter().filter_map(|need| need["command"].as_str().map(str::to_owned));
@@ -324,7 +325,7 @@ async fn hold_against_reality(usual_seed: u64) {
             machine.start().await;
         }
     }
-    // A machine with a port reaches all others.
+    // Read from a machine with a peer port, which is connected to all others.
     let mut readers = (0..house.plans.len()).filter(|at| house.cluster.machines[*at].runs());
     let reader =
         readers.clone().find(|at| !house.plans[*at].has_no_port).or(readers.next()).unwrap();
@@ -332,16 +333,16 @@ async fn hold_against_reality(usual_seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_prediction_holds_in_a_first_house() {
+async fn failure_prediction_is_accurate_in_random_cluster_1() {
     hold_against_reality(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_prediction_holds_in_a_second_house() {
+async fn failure_prediction_is_accurate_in_random_cluster_2() {
     hold_against_reality(2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_prediction_holds_in_a_third_house() {
+async fn failure_prediction_is_accurate_in_random_cluster_3() {
     hold_against_reality(3).await;
 }

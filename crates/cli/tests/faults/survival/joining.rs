@@ -1,11 +1,11 @@
-//! Houses that are built with the printed commands, on hosts of their own.
+//! Tests clusters built on separate hosts by running the commands that the CLI prints.
 
 use super::{MAY_FAIL, until_status_says};
 use crate::capsules::{HttpClients as _, noise};
 use althing_harness::{Cluster, Machine, Network, network::address};
 use althing_testing::until;
 
-/// Waits until `witness` knows that the machine in `place` has the address of the place `to`.
+/// Waits until `witness` lists machine `place` at the address with index `to`.
 pub(super) async fn until_moved(witness: &Machine, place: usize, to: usize) {
     let expected = format!("{}:3001", address(to));
     until(&format!("member {} is at {expected}", place + 1), async || {
@@ -15,7 +15,7 @@ pub(super) async fn until_moved(witness: &Machine, place: usize, to: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machine() {
+async fn invited_owners_stay_connected_across_dhcp_changes_and_loss_of_the_founder() {
     let network = Network::of(3);
     let mut machines = network.plain_machines();
     machines[0].start().await;
@@ -29,7 +29,7 @@ async fn invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machi
     machines[0].http().put("/photo", &noise(1, 100_000)).ok();
     until_status_says(&machines[0], MAY_FAIL).await;
 
-    // One address changes under a running node, and one while the node is off.
+    // Change one node's address while it is running, and another's while it is stopped.
     network.readdress(1, address(11));
     machines[2].terminate();
     network.readdress(2, address(12));
@@ -48,7 +48,7 @@ async fn invited_owners_reach_each_other_follow_dhcp_and_outlive_the_first_machi
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn voters_without_a_port_are_a_problem_that_the_suggested_command_fixes() {
+async fn voters_without_a_peer_port_are_reported_with_a_working_fix() {
     let network = Network::of(3);
     let mut machines = network.plain_machines();
     machines[1..].iter_mut().for_each(|machine| machine.set("peers.listen="));
@@ -62,7 +62,7 @@ async fn voters_without_a_port_are_a_problem_that_the_suggested_command_fixes() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_address_that_the_machine_has_lost_is_named_with_its_remedy() {
+async fn stale_configured_address_is_reported_with_a_fix() {
     let network = Network::of(1);
     let mut machine = network.machines().remove(0);
     network.readdress(0, address(7));
@@ -71,7 +71,7 @@ async fn an_address_that_the_machine_has_lost_is_named_with_its_remedy() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_words_make_a_survivor_an_owner() {
+async fn recovery_words_make_a_surviving_member_an_owner() {
     let mut machines: Vec<_> = (0..3).map(|_| Machine::new(&[])).collect();
     let words = machines[1].user.path("words.txt");
     let backups = machines[0].user.path("backups");

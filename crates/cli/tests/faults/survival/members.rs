@@ -1,4 +1,4 @@
-//! Real-world members: a pair, a laptop, an old SD card, a full disk.
+//! Tests typical home setups: two nodes, a sleeping laptop, an outdated SD card and a full disk.
 
 use super::{FULL, MAY_FAIL, NO_COPIES, OFTEN_OFF, needs, roll_back, until_status_says};
 use crate::capsules::{HttpClients as _, noise};
@@ -9,7 +9,7 @@ use std::{fs::File, io::Write as _, process::Command, thread};
 const MIB: usize = 1 << 20;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_on_an_old_card_catches_up_under_the_same_leader_and_votes() {
+async fn voter_restored_from_an_old_image_catches_up_and_votes_without_an_election() {
     let mut cluster = Cluster::of(3).await;
     cluster.hand_over(0).await;
     roll_back(&mut cluster.machines[2], |machine| {
@@ -24,7 +24,7 @@ async fn a_voter_on_an_old_card_catches_up_under_the_same_leader_and_votes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_two_keepers_one_takes_a_put_alone_and_the_other_copies_it_later() {
+async fn put_succeeds_with_one_of_two_keepers_and_is_replicated_later() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[])).await;
     let http = cluster.machines[0].http();
@@ -43,7 +43,7 @@ async fn of_two_keepers_one_takes_a_put_alone_and_the_other_copies_it_later() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_machine_names_a_full_keeper_and_what_the_next_failure_stops() {
+async fn all_machines_report_a_full_keeper_and_the_impact_of_another_failure() {
     let full = Machine::new(&[FULL, "node.labels.name=attic"]);
     let cluster = Cluster::on(vec![Machine::new(&[]), Machine::new(&[]), full]).await;
     cluster.machines[0].http().put("/photo", &noise(1, 100_000)).ok();
@@ -54,14 +54,14 @@ async fn each_machine_names_a_full_keeper_and_what_the_next_failure_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sleeping_laptop_blocks_no_gc_and_acknowledges_no_put_that_gc_broke() {
+async fn sleeping_laptop_does_not_block_gc_or_acknowledge_a_put_broken_by_it() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[NO_COPIES, OFTEN_OFF])).await;
     let [home, laptop] = [0, 1].map(|place| cluster.machines[place].http());
     laptop.put("/old", &noise(1, MIB)).ok();
     home.remove("/old");
 
-    // The lid closes in the middle of an upload.
+    // Suspend the laptop in the middle of an upload.
     let pipe = cluster.machines[1].user.path("pipe");
     let film = noise(2, 10 * MIB);
     assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
@@ -83,7 +83,7 @@ async fn a_sleeping_laptop_blocks_no_gc_and_acknowledges_no_put_that_gc_broke() 
     assert!(home.gc() > 3 * MIB as u64);
 
     cluster.machines[1].resume();
-    // The node may give up before it has read the rest.
+    // Ignore errors, since the node may abort before reading the rest.
     let _ = sender.write_all(&film[9 * MIB..]);
     drop(sender);
     upload.join().unwrap().refused(503, "");

@@ -1,7 +1,7 @@
-//! Random houses and the mishaps of their owners: each acknowledged write is on all members, or `althing status` names
-//! the split.
+//! Injects operator mistakes into random clusters. Every acknowledged write must reach all members, or `althing status`
+//! must report a split.
 //!
-//! `ALTHING_FAULT_SEED=N` draws the mishaps from that seed in place of the usual ones.
+//! `ALTHING_FAULT_SEED=N` overrides the default seeds.
 
 use super::{SPLIT, copy, cut_power, put_image_back, says, take_cold_image, take_image};
 use crate::{
@@ -23,7 +23,7 @@ enum Mishap {
 }
 
 struct House {
-    /// The voters come first.
+    /// The machines, with voters first.
     cluster: Cluster,
     voters: usize,
     lots: Lots,
@@ -35,14 +35,14 @@ impl House {
     async fn build(voters: usize, seed: u64) -> Self {
         let mut cluster = Cluster::of(voters).await;
         let mut lots = Lots::of(seed);
-        // No software can bring back what only one overwritten disk had.
+        // A single voter needs a learner, since data on just one overwritten disk is unrecoverable.
         if voters == 1 || (voters < 5 && lots.once_in(3)) {
             cluster.add_as("learner", Machine::new(&[])).await;
         }
         Self { cluster, voters, lots, attempts: 0, acknowledged: BTreeSet::new() }
     }
 
-    /// Tries some writes, if a majority is running. A realm that protects itself may refuse them.
+    /// Attempts some writes if a majority is running. The realm may reject them for safety.
     fn write(&mut self) {
         let running = self.cluster.machines[..self.voters].iter().filter(|it| it.runs());
         if running.count() * 2 > self.voters {
@@ -74,7 +74,7 @@ impl House {
         }
     }
 
-    /// Switches off as many voters as the realm can spare, but not `victim`.
+    /// Stops the largest possible minority of voters, excluding `victim`.
     fn switch_off_minority(&mut self, victim: usize) {
         let mut others: Vec<_> = (0..self.voters).filter(|place| *place != victim).collect();
         self.lots.shuffle(&mut others);
@@ -118,7 +118,7 @@ impl House {
             self.switch_off_minority(victim);
         }
         self.write();
-        // A sole voter acknowledges a write before its learner has it.
+        // Wait for replication, since a sole voter acknowledges writes before its learner has them.
         self.cluster.agree().await;
         if self.lots.once_in(3) {
             self.cluster.machines[victim].kill();
@@ -174,7 +174,7 @@ impl House {
         self.acknowledged.iter().all(|key| listed.contains(&format!("{key:?}")))
     }
 
-    /// Waits until the property holds, and says whether it does because of a split.
+    /// Waits until all members have every write or all report a split. Returns `true` for a split.
     async fn is_split(&self) -> bool {
         let machines = &self.cluster.machines;
         let mut is_split = false;
@@ -204,28 +204,28 @@ async fn live_through_mishaps(voters: usize, usual_seed: u64) {
             drop(house);
             house = House::build(voters, seed).await;
         } else {
-            // Standing still would satisfy the property too.
+            // Also check liveness, since a stalled cluster would pass trivially.
             says(house.cluster.running(), "kv put /alive 1");
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_write_is_lost_in_silence_with_one_voter() {
+async fn no_silent_data_loss_with_one_voter() {
     live_through_mishaps(1, 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_write_is_lost_in_silence_with_two_voters() {
+async fn no_silent_data_loss_with_two_voters() {
     live_through_mishaps(2, 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_write_is_lost_in_silence_with_three_voters() {
+async fn no_silent_data_loss_with_three_voters() {
     live_through_mishaps(3, 10).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_write_is_lost_in_silence_with_five_voters() {
+async fn no_silent_data_loss_with_five_voters() {
     live_through_mishaps(5, 5).await;
 }

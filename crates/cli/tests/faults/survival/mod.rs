@@ -1,4 +1,5 @@
-//! Any one machine may die: the house says so only if it is true, and its advice loses nothing.
+//! Tests that the cluster claims to tolerate a machine failure only when it does, and that following its advice never
+//! loses data.
 
 mod address;
 mod advice;
@@ -45,7 +46,7 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").arg(from.join(".")).arg(to).status().unwrap().success());
 }
 
-/// Copies the data of a machine, whose node is stopped or paused.
+/// Takes a disk image by copying the data directory. The node must be stopped or paused.
 fn take_image(machine: &Machine) {
     copy(&machine.data(), &machine.user.path("image"));
 }
@@ -62,7 +63,7 @@ fn put_image_back(machine: &Machine) {
     fs::rename(machine.user.path("image"), machine.data()).unwrap();
 }
 
-/// Starts the node of `machine` on a copy of its data from before `meanwhile`.
+/// Takes an image of `machine`, runs `meanwhile`, then restarts the node from that image.
 async fn roll_back(machine: &mut Machine, meanwhile: impl FnOnce(&Machine)) {
     take_cold_image(machine).await;
     meanwhile(machine);
@@ -71,7 +72,7 @@ async fn roll_back(machine: &mut Machine, meanwhile: impl FnOnce(&Machine)) {
     machine.start().await;
 }
 
-/// The output of a command that must succeed.
+/// Runs a command, asserts success and returns its output.
 pub(crate) fn says(machine: &Machine, line: &str) -> String {
     machine.user.says(&words(line))
 }

@@ -1,4 +1,4 @@
-//! A machine starts from an old copy of its data: it catches up, or the split is named and nothing is lost.
+//! Tests machines started from an old disk image. They must either catch up or report a split, without losing data.
 
 use super::{
     MAY_FAIL, SPLIT, WENT_BACK, copy, cut_power, put_image_back, says, take_cold_image, take_image,
@@ -27,7 +27,7 @@ async fn owners([founder, second, third]: [Machine; 3]) -> Cluster {
     cluster
 }
 
-/// Has each running machine compare its history with the others, and so remember them.
+/// Makes each running machine compare histories with its peers, which also records them.
 async fn compare(cluster: &Cluster) {
     let running = || cluster.machines.iter().filter(|machine| machine.runs());
     for machine in running() {
@@ -41,7 +41,8 @@ async fn compare(cluster: &Cluster) {
 
 /// Follows the steps of `althing salvage --help` for the machine at `place`. Returns the output of the last one.
 async fn salvage(cluster: &mut Cluster, place: usize) -> String {
-    // A machine that has gone back rightly waits for the other side until its own next poll has shown it the split.
+    // Wait until every machine has detected the split. Until its next poll, a rolled-back one is still waiting for the
+    // other side.
     for machine in &cluster.machines {
         until("it has found the split", async || machine.user.run(&["log", "verify"]).code == 1)
             .await;
@@ -95,12 +96,12 @@ async fn a_sole_voter_fetches_its_lost_writes_from_the_learner() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sole_voter_fetches_the_state_if_the_learner_has_cut_its_log() {
+async fn sole_voter_fetches_a_snapshot_if_the_learner_log_is_truncated() {
     sole_voter_goes_back(true).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_on_an_old_image_elects_nobody_until_the_machine_with_the_write_is_back() {
+async fn rolled_back_voter_does_not_vote_until_the_up_to_date_node_returns() {
     let mut cluster = Cluster::of(3).await;
     take_cold_image(&mut cluster.machines[1]).await;
     compare(&cluster).await;
@@ -136,7 +137,7 @@ async fn lose_the_last_write(cluster: &mut Cluster) {
     says(&cluster.machines[1], "kv put /other side");
 }
 
-/// The first machine is off, and is the only one with `/key`. The second was rolled back, and has continued with the
+/// Creates a fork: only the stopped first machine has `/key`, while the rolled-back second has continued with the
 /// third.
 async fn fork_over_the_last_write() -> Cluster {
     let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
@@ -144,13 +145,13 @@ async fn fork_over_the_last_write() -> Cluster {
     take_cold_image(&mut cluster.machines[1]).await;
     compare(&cluster).await;
     lose_the_last_write(&mut cluster).await;
-    // Nothing about this leader looks wrong to the first machine.
+    // Make the third machine lead, since the first has no reason to distrust it.
     cluster.hand_over(2).await;
     cluster
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_write_is_kept_even_if_the_machine_that_went_back_is_off_again() {
+async fn last_write_survives_even_if_the_rolled_back_machine_is_offline() {
     let mut cluster = fork_over_the_last_write().await;
     cluster.machines[1].kill();
     cluster.machines[0].start().await;
@@ -162,7 +163,7 @@ async fn the_last_write_is_kept_even_if_the_machine_that_went_back_is_off_again(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write() {
+async fn last_write_survives_a_fork_that_was_undetectable_at_the_time() {
     let mut cluster = fork_over_the_last_write().await;
     cluster.machines[0].start().await;
     for machine in &cluster.machines {
@@ -175,7 +176,7 @@ async fn a_fork_that_no_running_machine_could_know_of_keeps_even_the_last_write(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fork_is_named_everywhere_even_after_the_log_was_cut_and_both_sides_are_kept() {
+async fn fork_is_reported_everywhere_after_log_truncation_and_both_sides_are_kept() {
     let mut cluster = voter_and_learner(SHORT_LOG).await;
     let [film, ours, theirs] = [5 << 20, 1_000, 2_000].map(|size| noise(size as u64, size));
     says(&cluster.machines[0], "kv put /changed old");
@@ -229,7 +230,7 @@ async fn a_fork_is_named_everywhere_even_after_the_log_was_cut_and_both_sides_ar
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn salvage_opens_no_folder_that_was_private_only_on_the_other_side() {
+async fn salvage_does_not_expose_folders_that_were_private_on_the_other_side() {
     let mut machine = crate::capsules::alone(&[]).await;
     take_cold_image(&mut machine).await;
     says(&machine, "private add /diary local");
@@ -249,7 +250,7 @@ async fn salvage_opens_no_folder_that_was_private_only_on_the_other_side() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_clone_of_the_sole_voter_does_not_start_beside_it() {
+async fn clone_of_the_sole_voter_refuses_to_start_while_the_original_runs() {
     let mut cluster = voter_and_learner(&[]).await;
     take_cold_image(&mut cluster.machines[0]).await;
     compare(&cluster).await;
@@ -259,7 +260,7 @@ async fn a_clone_of_the_sole_voter_does_not_start_beside_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_whole_house_on_images_of_different_ages_goes_on_from_the_newest() {
+async fn cluster_restored_from_images_of_different_ages_resumes_from_the_newest() {
     let mut cluster = Cluster::of(3).await;
     for place in 0..3 {
         says(&cluster.machines[place], &format!("kv put /key {place}"));
@@ -277,7 +278,7 @@ async fn a_whole_house_on_images_of_different_ages_goes_on_from_the_newest() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_restart_power_cut_snapshot_or_repair_counts_as_going_back() {
+async fn restart_power_cut_snapshot_and_repair_are_not_mistaken_for_rollback() {
     let mut cluster = Cluster::with(3, SHORT_LOG).await;
     cluster.machines[2].kill();
     cluster.cut_logs().await;
@@ -285,7 +286,7 @@ async fn no_restart_power_cut_snapshot_or_repair_counts_as_going_back() {
     cluster.agree().await;
     cluster.machines[1].terminate();
     says(&cluster.machines[1], "repair --yes");
-    // A move to a new disk.
+    // Simulate moving to a new disk.
     take_image(&cluster.machines[1]);
     put_image_back(&cluster.machines[1]);
     cluster.machines[1].start().await;
@@ -300,7 +301,7 @@ async fn no_restart_power_cut_snapshot_or_repair_counts_as_going_back() {
     }
 }
 
-/// The first machine starts on an image from before the second joined, while the second is off.
+/// Restarts the first machine from an image taken before the second joined, while the second is offline.
 async fn image_from_before_the_join() -> Cluster {
     let mut cluster = Cluster::of(1).await;
     take_cold_image(&mut cluster.machines[0]).await;
@@ -315,7 +316,7 @@ async fn image_from_before_the_join() -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_founder_that_has_forgotten_the_others_catches_up_when_one_turns_up() {
+async fn founder_on_a_pre_join_image_catches_up_when_a_member_connects() {
     let mut cluster = image_from_before_the_join().await;
     cluster.machines[1].start().await;
     let founder = &cluster.machines[0].user;
@@ -325,14 +326,14 @@ async fn a_founder_that_has_forgotten_the_others_catches_up_when_one_turns_up() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_founder_that_has_forgotten_the_others_and_written_alone_names_the_split() {
+async fn founder_on_a_pre_join_image_reports_a_split_after_writing_alone() {
     let mut cluster = image_from_before_the_join().await;
     says(&cluster.machines[0], "kv put /other side");
     cluster.machines[1].start().await;
     for machine in &cluster.machines {
         until_status_says(machine, SPLIT).await;
     }
-    // The founder has no member to remove, so the other side goes on.
+    // The rolled-back founder has no record of the other member and cannot remove it, so recover from the other side.
     cluster.machines.iter_mut().for_each(Machine::terminate);
     says(&cluster.machines[1], "recover --alone --yes");
     cluster.machines[1].start().await;
@@ -342,7 +343,7 @@ async fn a_founder_that_has_forgotten_the_others_and_written_alone_names_the_spl
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_founder_without_a_port_finds_the_split_by_the_step_that_the_others_name() {
+async fn founder_without_a_peer_port_detects_the_split_after_the_suggested_fix() {
     let mut founder = Machine::new(&[]);
     let address = founder.set_peers(None).unwrap();
     founder.start().await;
@@ -360,7 +361,7 @@ async fn a_founder_without_a_port_finds_the_split_by_the_step_that_the_others_na
     until_status_says(&cluster.machines[1], "althing config set peers.listen").await;
     let founder = &mut cluster.machines[0];
     says(founder, "kv put /other side");
-    // The machines of this test share a host, so this one takes only its own address, which needs a restart.
+    // The test machines share a host, so bind only this machine's address. That requires a restart.
     says(founder, &format!("config set peers.listen {address}"));
     founder.terminate();
     founder.start().await;
@@ -370,7 +371,7 @@ async fn a_founder_without_a_port_finds_the_split_by_the_step_that_the_others_na
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_only_write_since_an_image_of_a_running_machine_outlasts_a_power_cut() {
+async fn single_write_after_a_live_image_survives_a_power_cut() {
     let mut machines = array::from_fn(|_| Machine::new(&[]));
     let clocks = Vec::from_iter(machines.iter_mut().map(Clock::of));
     let mut cluster = owners(machines).await;
@@ -379,7 +380,7 @@ async fn the_only_write_since_an_image_of_a_running_machine_outlasts_a_power_cut
     take_image(&cluster.machines[1]);
     cluster.machines[1].resume();
     let memory = || fs::read(cluster.machines[1].data().join("realm/log/history")).unwrap();
-    // The first change of the file may have another cause than the hour.
+    // Repeat, since the file's first change may not come from the hourly save.
     for hours in 1..=3 {
         let before = memory();
         clocks.iter().for_each(|clock| clock.shift(hours * 3_600));
@@ -405,19 +406,19 @@ async fn a_running_clone_is_reported_by_the_members_and_not_told_to_recover() {
     assert!(!until_status_says(&clone, "refuse this one").await.contains("recover"));
 }
 
-/// Only `write` is missing from the image, and no disk says that it was acknowledged.
+/// Rolls a machine back to an image that lacks only `write`, whose commit is not recorded on any disk.
 async fn image_just_before(write: &str) -> Cluster {
     let mut cluster = owners(array::from_fn(|_| Machine::new(&[]))).await;
     cluster.machines[0].user.write("note", "acknowledged");
     let write = write.replace("NOTE", &cluster.machines[0].user.path("note").to_string_lossy());
-    // The first write of its kind takes several entries.
+    // Warm up, since the first write of each kind takes several entries.
     says(&cluster.machines[0], &write.replace("/last", "/first"));
     cluster.machines[2].terminate();
     says(&cluster.machines[0], "kv put /last older");
     cluster.machines[1].pause();
     take_image(&cluster.machines[1]);
     cluster.machines[1].resume();
-    // A poll after the write would tell the first machine more, if it were saved.
+    // Keep the current history file, since a poll saved after the write would give the first machine extra information.
     let memory = cluster.machines[0].data().join("realm/log/history");
     let before = fs::read(&memory).unwrap();
     says(&cluster.machines[0], &write);
@@ -432,7 +433,8 @@ async fn image_just_before(write: &str) -> Cluster {
     cluster
 }
 
-/// If a node's own entry happened to follow the write, its commit is on disk, and the realm reports a split instead.
+/// Runs the salvage that `status` suggests. If a node-generated entry followed the write, its commit is on disk and a
+/// split is reported instead.
 async fn salvage_as_told(cluster: &mut Cluster) -> &'static str {
     if until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT) {
         salvage(cluster, 0).await;

@@ -1,4 +1,4 @@
-//! The node guards the end of a membership, whoever asks.
+//! Tests that the node enforces its member removal checks for every kind of client.
 
 use super::{NO_COPIES, says, until_status_says};
 use crate::capsules::{HttpClients as _, noise};
@@ -11,7 +11,7 @@ use std::fs;
 
 const REMOVE: &str = "action:member.remove.v1";
 
-/// Two keepers with `/photo`. The copy of the first has a flipped bit.
+/// Starts two keepers storing `/photo`, and flips a bit in the first one's copy.
 async fn pair_with_one_good_copy(photo: &[u8], settings: &[&str]) -> Cluster {
     let mut cluster = Cluster::with(1, settings).await;
     cluster.add_as("learner", Machine::new(&[])).await;
@@ -52,7 +52,7 @@ async fn a_removal_first_repairs_the_remaining_copy_reports_progress_and_rotates
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_offline_member_with_the_last_good_copy_stays_and_can_leave_later() {
+async fn member_with_the_last_good_copy_cannot_be_removed_while_offline() {
     let photo = noise(1, 300_000);
     let mut cluster = pair_with_one_good_copy(&photo, &[]).await;
     let http = cluster.machines[0].http();
@@ -69,7 +69,7 @@ async fn an_offline_member_with_the_last_good_copy_stays_and_can_leave_later() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_route_removes_the_only_keeper_unless_the_caller_asks_for_the_loss() {
+async fn removing_the_only_keeper_requires_accepting_data_loss() {
     let cluster = Cluster::on(vec![Machine::new(&[NO_COPIES]), Machine::new(&[])]).await;
     let [pi, nas] = [0, 1].map(|place| cluster.machines[place].http());
     until("a put", async || pi.put("/photo", &noise(1, 1_000)).success().is_some()).await;
@@ -87,7 +87,7 @@ async fn no_route_removes_the_only_keeper_unless_the_caller_asks_for_the_loss() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_whose_vote_is_still_needed_does_not_count_as_leaving() {
+async fn member_needed_for_quorum_is_not_marked_as_leaving() {
     let mut cluster = Cluster::of(3).await;
     let http = cluster.machines[0].http();
     http.put("/photo", &noise(1, 1_000)).ok();
@@ -103,7 +103,7 @@ async fn a_member_whose_vote_is_still_needed_does_not_count_as_leaving() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removal_on_the_machine_itself_says_that_it_is_done() {
+async fn removing_the_local_member_reports_success() {
     let cluster = Cluster::of(3).await;
     assert!(says(&cluster.machines[0], "member remove 1 --yes").contains("Its node stops now"));
 }

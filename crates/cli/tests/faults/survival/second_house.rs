@@ -1,4 +1,4 @@
-//! No command starts a second house by accident.
+//! Tests that commands do not accidentally create a second realm or a diverging copy.
 
 use super::{says, until_status_says};
 use althing_harness::{Cluster, Machine, User};
@@ -41,7 +41,7 @@ async fn a_restore_refuses_to_split_a_running_realm_and_works_once_it_is_lost() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_snapshot_of_a_sole_voter_leaves_its_learner_behind() {
+async fn restoring_a_sole_voter_snapshot_drops_its_learner() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&[])).await;
     says(&cluster.machines[0], "snapshot save before");
@@ -55,7 +55,7 @@ async fn the_snapshot_of_a_sole_voter_leaves_its_learner_behind() {
 }
 
 #[test]
-fn no_command_makes_a_data_directory_where_the_disk_is_missing() {
+fn data_directory_is_not_created_if_its_disk_is_missing() {
     let user = User::new();
     let disk = format!("/mnt/althing-test-{}", std::process::id());
     for command in ["up", "init"] {

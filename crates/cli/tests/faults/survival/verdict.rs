@@ -1,4 +1,4 @@
-//! All clients and all members give one verdict.
+//! Tests that all clients and members report the same health findings.
 
 use super::{FULL, says, until_status_says};
 use crate::capsules::HttpClients as _;
@@ -7,7 +7,8 @@ use althing_testing::until;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Waits until `doctor`, `status` and the metrics all have `id`, and the same findings. The page shows the house.
+/// Waits until `doctor`, `status` (whose data the web UI also shows) and the metrics report the same findings,
+/// including `id`.
 async fn until_all_find(machine: &Machine, id: &str) {
     let ids = |list: &Value| {
         BTreeSet::from_iter(list.as_array().into_iter().flatten().map(|it| it["id"].to_string()))
@@ -30,7 +31,7 @@ async fn until_all_find(machine: &Machine, id: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_voters_a_missing_backup_and_full_disks_show_everywhere() {
+async fn two_voter_missing_backup_and_full_disk_warnings_appear_in_all_clients() {
     let mut cluster = Cluster::of(2).await;
     assert!(!says(&cluster.machines[0], "status").contains("All is well"));
     until_all_find(&cluster.machines[0], "two-voters").await;
@@ -46,7 +47,7 @@ async fn two_voters_a_missing_backup_and_full_disks_show_everywhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_member_knows_of_a_paused_schedule_and_of_the_duties_of_an_absent_one() {
+async fn all_members_report_a_paused_schedule_and_an_offline_members_duties() {
     let mut cluster = Cluster::of(1).await;
     cluster.add_as("learner", Machine::new(&["node.labels.name=nas"])).await;
     let [home, nas] = &mut cluster.machines[..] else { panic!("two machines") };

@@ -1,4 +1,4 @@
-//! The data that a realm of 34baeae or a later release has, and that each binary must serve.
+//! Test data for realms of release 34baeae or later, which every binary must be able to serve.
 
 use crate::capsules::{HttpClients as _, noise, placement::place};
 use althing_harness::{Cluster, Machine};
@@ -11,13 +11,13 @@ const READINGS: &str = "time,humidity (%)\n2026-01-01T10:00:00Z,61\n2026-01-01T1
 const SERIES: &str = "cellar/logger/humidity";
 
 pub(super) struct Contents {
-    /// The bytes of each file, also of the deleted ones.
+    /// Expected content of each file, including deleted ones.
     files: BTreeMap<String, Vec<u8>>,
     token: String,
 }
 
 impl Contents {
-    /// Gives the realm a key, a token, readings, a job that waits, and the files of the folder `old`.
+    /// Populates the realm with a key, a token, readings, a queued job and files in the folder `old`.
     pub(super) async fn put_into(cluster: &Cluster) -> Self {
         place(cluster, "/shards", "2+1").await;
         let founder = &cluster.machines[0];
@@ -55,7 +55,8 @@ impl Contents {
         }
     }
 
-    /// Each machine serves all data of [`Self::put_into`] and the files of `folders`, and finds no damage.
+    /// Checks that every machine serves the data from [`Self::put_into`] and the files in `folders`, and reports no
+    /// corruption.
     pub(super) fn check(&self, machines: &[Machine], folders: &[&str]) {
         folders.iter().for_each(|folder| self.check_files(machines, folder));
         for Machine { user, .. } in machines {
@@ -73,7 +74,7 @@ impl Contents {
     }
 }
 
-/// A small and a large file, as copies and as shards.
+/// Returns the paths of a small and a large file, each both replicated and sharded.
 pub(super) fn paths(folder: &str) -> impl Iterator<Item = String> {
     ["copies", "shards"]
         .into_iter()

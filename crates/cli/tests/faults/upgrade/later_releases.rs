@@ -12,7 +12,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The tests of one release. `cargo xtask test-upgrade` names its binary in `$variable`.
+/// Defines the tests for one release, whose binary `cargo xtask test-upgrade` passes in `$variable`.
 macro_rules! release {
     ($module:ident, $variable:literal) => {
         mod $module {
@@ -31,13 +31,13 @@ macro_rules! release {
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-            async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
+            async fn old_and_new_nodes_catch_up_from_each_others_snapshots() {
                 rolling::catch_up_by_snapshots(&old()).await;
             }
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-            async fn each_binary_continues_and_restores_the_backups_of_the_other() {
+            async fn old_and_new_nodes_extend_and_restore_each_others_backups() {
                 rolling::exchange_backups(&old()).await;
             }
 
@@ -49,7 +49,7 @@ macro_rules! release {
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-            async fn an_upgrade_moves_no_file_and_a_downgrade_loses_none() {
+            async fn upgrade_does_not_move_files_and_downgrade_does_not_lose_them() {
                 spread_files_and_go_back(&old()).await;
             }
         }
@@ -64,7 +64,8 @@ async fn until_plug_is(cluster: &Cluster, state: &str) {
     until("the automation switches", async || plug() == state).await;
 }
 
-/// The first machine has the present binary. An older one refuses a report with a field that it does not know.
+/// Waits until the upgraded first machine and the old ones can read each other's reports. Old binaries reject unknown
+/// fields.
 async fn until_only_the_comparison_is_missing(cluster: &Cluster) {
     let [new, old] = [0, 2].map(|place| &cluster.machines[place].user);
     assert!(new.says(&["log", "verify"]).contains("not compared with member 2, member 3"));
@@ -93,7 +94,7 @@ async fn use_features_under_each_binary(old: &Path) {
     add_automation_and_private_folder(&cluster.machines[0]);
     until_plug_is(&cluster, "on").await;
 
-    // Each leader goes on with the record that a leader with the other binary has written.
+    // Each leader resumes from the automation state written by a leader running the other version.
     exchange(&mut cluster, 0, present_binary()).await;
     for (leader, percent, plug) in [(0, 50, "off"), (1, 70, "on"), (0, 50, "off")] {
         cluster.hand_over(leader).await;

@@ -27,7 +27,7 @@ pub(super) async fn old_realm(old: &Path, settings: &[&str]) -> (Cluster, Conten
     (cluster, contents)
 }
 
-/// Gives the machine at `place` another binary, and waits until the realm is whole again.
+/// Restarts machine `place` with `binary`, and waits until the realm is healthy again.
 pub(super) async fn exchange(cluster: &mut Cluster, place: usize, binary: PathBuf) {
     cluster.machines[place].exchange(binary).await;
     cluster.agree_on_leader().await;
@@ -54,7 +54,7 @@ pub(super) fn undelete(machine: &Machine, folder: &str) {
     }
 }
 
-/// Runs a command with the token `name` of `owner`, at the node of `machine`.
+/// Runs a command on `machine`, using the token file `name` from `owner`'s home.
 pub(super) fn as_token(name: &str, owner: &Machine, machine: &Machine, args: &[&str]) -> Ran {
     let file = owner.user.path(name);
     machine.user.run(&[&["--token-file", file.to_str().unwrap()], args].concat())
@@ -68,7 +68,8 @@ pub(super) fn measure(machine: &Machine, percent: u32) {
     machine.user.says(&["kv", "put", "/readings/cellar/dht22/humidity", &reading.to_string()]);
 }
 
-/// The automation `dry` switches the key `/plug`, and is due to switch it on. Only the token `ann` reads her diary.
+/// Adds the automation `dry`, which is about to switch `/plug` on, and a private diary readable only by the token
+/// `ann`.
 pub(super) fn add_automation_and_private_folder(founder: &Machine) {
     let user = &founder.user;
     user.says(&["kv", "put", "/plug", "unset"]);
@@ -125,7 +126,7 @@ pub(super) async fn catch_up_by_snapshots(old: &Path) {
     for (leading, following, folder) in
         [(old.to_owned(), present_binary(), "a"), (present_binary(), old.to_owned(), "b")]
     {
-        // The restart also ends the offer of the last snapshot, which would keep the log from being cut.
+        // The restart also withdraws the offered snapshot, which would block log truncation.
         exchange(&mut cluster, 0, leading).await;
         cluster.hand_over(0).await;
         contents.put_files(&cluster.machines[2], folder).await;
@@ -164,7 +165,7 @@ pub(super) async fn exchange_backups(old: &Path) {
         [machine]
     };
     contents.check(&restore(present_binary(), "1").await, &["old"]);
-    // An old node has taken the third backup, and the present binary the second.
+    // Restore across versions: the old binary took backup 3, and the current one took backup 2.
     for (binary, id) in [(present_binary(), "3"), (old.to_owned(), "2")] {
         let mut restored = restore(binary, id).await;
         contents.check(&restored, &["new"]);

@@ -1,6 +1,6 @@
 //! Upgrades realms of release 34baeae to the current binary, and downgrades them again.
 //!
-//! `cargo xtask test-upgrade` names the binary of that release in `ALTHING_RELEASED_34BAEAE`.
+//! `cargo xtask test-upgrade` passes the path of that release's binary in `ALTHING_RELEASED_34BAEAE`.
 
 use super::{
     contents::{LARGE_BYTES, paths},
@@ -20,7 +20,7 @@ fn old() -> PathBuf {
     binary.expect("`cargo xtask test-upgrade` runs this test").into()
 }
 
-/// The bytes that a collection frees on all members. The trash stays.
+/// Runs GC without emptying the trash, and returns the bytes freed across all members.
 fn gc(machine: &Machine) -> usize {
     machine.http().sum("action:capsule.gc.v1", "freed_bytes") as usize
 }
@@ -37,20 +37,20 @@ async fn three_nodes_upgrade_and_one_downgrades_while_clients_write() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn each_binary_catches_up_by_a_snapshot_of_the_other() {
+async fn old_and_new_nodes_catch_up_from_each_others_snapshots() {
     rolling::catch_up_by_snapshots(&old()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
+async fn trash_works_with_one_upgraded_member_and_old_nodes_preserve_it() {
     let (mut cluster, mut contents) = old_realm(&old(), &[]).await;
     exchange(&mut cluster, 0, present_binary()).await;
     for (leader, through, folder) in [(0, 2, "a"), (1, 0, "b"), (1, 2, "c")] {
         cluster.hand_over(leader).await;
         contents.put_files(&cluster.machines[through], folder).await;
         delete_files(&cluster.machines[through], folder);
-        // Under an old leader, no key of the trash names these chunks yet.
+        // With an old leader, these chunks are not yet referenced by a trash key.
         gc(&cluster.machines[2]);
     }
     undelete(&cluster.machines[0], "c");
@@ -72,7 +72,7 @@ async fn one_new_member_fills_the_trash_and_old_nodes_keep_it() {
     cluster.agree().await;
 }
 
-/// Only ann can read her diary, and only an old node lists it for the guest, whose token has an expiry.
+/// Checks that only ann can read her diary, and that only old nodes list it for the guest with an expiring token.
 fn check_access(cluster: &Cluster) {
     for machine in &cluster.machines {
         let run = |name, args: &[&str]| as_token(name, &cluster.machines[0], machine, args);
@@ -87,7 +87,7 @@ fn check_access(cluster: &Cluster) {
     }
 }
 
-/// The automation switches the plug from `before` to `after` only once the founder leads, which has the present binary.
+/// Checks that the plug switches from `before` to `after` only once the upgraded founder becomes the leader.
 async fn check_switching(cluster: &mut Cluster, before: &str, after: &str) {
     let plug = |cluster: &Cluster| cluster.machines[2].user.says(&["kv", "get", "/plug"]);
     assert_eq!(plug(cluster), before);
@@ -122,13 +122,13 @@ async fn a_private_folder_an_automation_and_a_token_expiry_survive_a_downgrade()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn each_binary_continues_and_restores_the_backups_of_the_other() {
+async fn old_and_new_nodes_extend_and_restore_each_others_backups() {
     rolling::exchange_backups(&old()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released binary: cargo xtask test-upgrade"]
-async fn a_newer_command_line_says_that_its_node_is_older() {
+async fn newer_cli_reports_that_the_node_is_outdated() {
     let mut machine = Machine::new(&[]);
     machine.exchange(old()).await;
     machine.user.binary = present_binary();

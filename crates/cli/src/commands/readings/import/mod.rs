@@ -11,7 +11,7 @@ use althing_readings::csv_file::{
 };
 use std::{path::Path, time::UNIX_EPOCH};
 
-/// A year of ten series, measured every 5 s, has about 400 MiB.
+/// Maximum file size. For scale, a year of ten series sampled every 5 s is about 400 MiB.
 const FILE_BYTES_MAX: usize = 1 << 30;
 
 /// Import series from a logger's CSV file, or from a file that `export --csv` wrote
@@ -23,17 +23,17 @@ pub(crate) struct Args {
     /// Show columns, units and time zone as understood, and import nothing
     #[arg(long)]
     dry_run: bool,
-    /// The beginning of the series' names [default: import/FILE, or the series that the file names]
+    /// Prefix for series names [default: import/FILE, or the series names in the file]
     #[arg(long = "as", value_name = "NODE/PLUGIN", value_parser = csv_file::prefix)]
     prefix: Option<String>,
-    /// The column of the time; repeat it for a date and a time of day in several columns
+    /// The time column; repeat if the date and time are in separate columns
     #[arg(long, value_name = "COLUMN")]
     time: Vec<String>,
-    /// A column that says whose row it is, like a room's or a sensor's, or none; may be repeated
+    /// A column to group rows by, like a room or sensor, or none; may be repeated
     #[arg(long, value_name = "COLUMN")]
     by: Vec<String>,
-    /// The zone of times that name none, like Europe/Berlin, UTC or +01:00 [default: the zone in the header,
-    /// else the zone of this machine]
+    /// Time zone for times without one, like Europe/Berlin, UTC or +01:00 [default: from the header, else this
+    /// machine's]
     #[arg(long, allow_hyphen_values = true, value_parser = Zone::parse)]
     zone: Option<Zone>,
     /// The order of day, month and year in dates like 01/02/26 or 01.02.26
@@ -42,10 +42,10 @@ pub(crate) struct Args {
     /// The decimal mark in numbers like 1,234
     #[arg(long, value_name = "MARK", value_parser = job::one_of::<Mark>(["point", "comma"]))]
     decimal: Option<Mark>,
-    /// The encoding of the file, like windows-1251 or gbk [default: UTF-8, UTF-16 or Windows-1252, by its bytes]
+    /// The file's encoding, like windows-1251 or gbk [default: detect UTF-8, UTF-16 or Windows-1252]
     #[arg(long, value_name = "NAME", value_parser = Encoding::parse)]
     encoding: Option<Encoding>,
-    /// The unit of a column or series, if the file names none or a wrong one; may be repeated
+    /// Set or override the unit of a column or series; may be repeated
     #[arg(long = "unit", value_name = "NAME=UNIT", value_parser = csv_file::unit_of)]
     units: Vec<(String, String)>,
     /// Leave out this column or series; may be repeated
@@ -87,7 +87,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     context.out.show(&document(&sheet, imported), || report(&sheet, imported))
 }
 
-/// A file that an older release has imported before continues its series.
+/// Reuses the series names from an older release if it has already imported this file.
 async fn keep_released_names(
     context: &Context,
     sheet: &mut Sheet,
@@ -104,7 +104,7 @@ async fn keep_released_names(
         return Ok(());
     };
     let remote = match context.remote().await {
-        // A dry run needs no node.
+        // A dry run works without a node.
         Err(_) if dry_run => return Ok(()),
         remote => remote?,
     };

@@ -1,4 +1,4 @@
-//! Cuts series into requests of `action:readings.import.v1`, and sends them and their titles.
+//! Uploads series in batched `action:readings.import.v1` requests, along with their titles.
 
 use crate::{commands::titles, prelude::*};
 use althing_node::{api::TitleKind, outputs::readings::Imported};
@@ -7,7 +7,7 @@ use althing_readings::{
     csv_file::{Series, Value, hours},
 };
 
-/// Values of a request, unless a single hour has more.
+/// Values per request. Exceeded only if a single hour has more.
 const VALUES_USUAL: usize = 10_000;
 const HOURS_MAX: usize = 200;
 
@@ -42,8 +42,7 @@ pub(super) async fn values(
     Ok(sum)
 }
 
-/// Stores what the file calls each series. A title that the series has already stays, because a person may
-/// have chosen it.
+/// Sets series titles from the file. Existing titles are kept, since a user may have chosen them.
 pub(super) async fn titles(remote: &Remote, series: &[Series]) -> Result<()> {
     for series in series {
         if let Some(title) = &series.title {

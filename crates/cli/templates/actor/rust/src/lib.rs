@@ -9,20 +9,20 @@
 use althing_sdk::{Actor, Result, actor, data, ensure, info};
 
 data! {
-    /// What it is told.
+    /// The messages that the actor accepts.
     pub enum Message {
-        /// Counts on.
+        /// Increases the count.
         Add {
             #[schemars(range(min = 1, max = 1000))]
             by: u32,
         },
-        /// Sets how far it may count.
+        /// Sets the maximum count.
         Limit { to: u32 },
-        /// Begins again.
+        /// Resets the count to zero.
         Reset,
     }
 
-    /// What it knows.
+    /// The actor's state.
     pub struct State {
         pub count: u32,
         pub limit: u32,
@@ -52,15 +52,15 @@ impl Actor for Tally {
         Ok(state)
     }
 
-    // What a message must be is in its type, and in the attributes there. What only the state can tell
-    // is for this one; it is asked before the message is handled.
+    // Runs before each message is handled. Put checks that depend on the state here. The message type and its
+    // attributes already validate the message itself.
     fn message_contract(message: &Message, state: &State) -> Result<()> {
         let is_needless = matches!(message, Message::Reset) && state.count == 0;
         ensure!(!is_needless, "it is at 0 already");
         Ok(())
     }
 
-    // What must be true of every state, whatever the message was.
+    // Invariants that must hold after every message.
     fn state_contract(state: &State) -> Result<()> {
         let State { count, limit } = state;
         ensure!(count <= limit, "{count} is more than the limit, which is {limit}");
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn it_counts() {
+    fn add_increases_the_count() {
         let mut stage = stage();
         stage.send("one", json!({"add": {"by": 2}})).unwrap();
         let state = stage.send("one", json!({"add": {"by": 3}})).unwrap();
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_changes_nothing() {
+    fn rejected_message_leaves_the_state_unchanged() {
         let mut stage = stage();
         stage.send("one", json!({"add": {"by": 9}})).unwrap();
         let before = stage.state("one");

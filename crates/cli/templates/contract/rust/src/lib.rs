@@ -1,4 +1,4 @@
-//! A guest book: everybody signs, nobody removes what others wrote.
+//! A guest book. Anyone can sign it, but only an entry's author can remove it.
 //!
 //! ```text
 //!   count            how many entries were ever written
@@ -10,27 +10,27 @@ use althing_sdk::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Characters of an entry.
+/// Maximum length of an entry, in characters.
 const TEXT_CHARS_MAX: usize = 280;
-/// Entries on a page.
+/// Maximum number of entries per page.
 const PAGE_MAX: u32 = 100;
-/// Bytes of an answer that a realm allows.
+/// Maximum response size allowed by a realm.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
 methods! {
-    /// Instructions: what changes the book.
+    /// Calls, which modify the book.
     pub enum Call {
         /// Writes an entry, and replies with its number.
         Sign { text: String },
-        /// Removes an entry. Only who wrote it may.
+        /// Removes an entry. Only its author may do so.
         Remove { number: u64 },
     }
 }
 
 methods! {
-    /// Queries: what only reads it.
+    /// Queries, which are read-only.
     pub enum Query {
-        /// Entries in order, after the number `after`: at most `limit`, 100, or as many as fit in 64 KiB.
+        /// Lists entries after number `after`, in order: at most `limit`, 100, or as many as fit in 64 KiB.
         List {
             #[serde(default)]
             after: u64,
@@ -46,7 +46,7 @@ fn page_max() -> u32 {
     PAGE_MAX
 }
 
-/// An entry as it is stored, and shown.
+/// An entry, as stored and as returned by queries.
 #[derive(Debug, Deserialize, Serialize)]
 struct Entry {
     number: u64,
@@ -103,8 +103,8 @@ fn sign(text: String) -> Result<Reply> {
 fn remove(number: u64) -> Result<Reply> {
     let entry: Entry = db::get_json(key(number))?
         .ok_or_else(|| Error::new(format!("there is no entry {number}")))?;
-    // Decide with the caller, never with the author: a program that the author called for another
-    // purpose could act in the author's name otherwise.
+    // Check the caller, not the instruction's author. Otherwise any program that the author calls could act on their
+    // behalf.
     let caller = context::caller().to_string();
     ensure!(entry.by == caller, "entry {number} was written by {}, not by {caller}", entry.by);
     db::delete(key(number))?;
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_wrote_an_entry_removes_it() {
+    fn only_the_author_can_remove_an_entry() {
         let mut realm = Realm::new();
         realm.context.author = [1; 32];
         realm.apply::<Guestbook>("sign", r#"{"text": "mine"}"#).unwrap();
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_changes_nothing() {
+    fn rejected_call_leaves_the_state_unchanged() {
         let mut realm = Realm::new();
         let long = json!({ "text": "x".repeat(281) }).to_string();
         for args in [r#"{"text": "  "}"#, r#"{"txet": "x"}"#, "{}", &long] {

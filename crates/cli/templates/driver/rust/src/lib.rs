@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 const ADDRESS: u8 = 0x38;
 const MEASURE: [u8; 3] = [0xAC, 0x33, 0x00];
 const MEASURING_US: u32 = 85_000;
-/// A bit of the first byte of the answer.
+/// Busy flag in the first byte of the sensor's response.
 const BUSY: u8 = 0x80;
 
-/// The node keeps these fields over a reload and a restart. A new field begins with its default.
+/// Driver state, persisted across reloads and restarts. Newly added fields start at their defaults.
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct Thermometer {
@@ -51,7 +51,7 @@ impl Driver for Thermometer {
 
 driver!(Thermometer);
 
-/// Degrees Celsius. One `run` keeps the bus, so no other plugin disturbs the measurement.
+/// Measures the temperature in °C. A single `run` holds the bus, so other plugins cannot interfere.
 fn measure() -> Result<f64, Fault> {
     let steps = [Step::Write(MEASURE.to_vec()), Step::Delay(MEASURING_US), Step::Read(6)];
     let data = i2c::run(ADDRESS, &steps)?;
@@ -64,7 +64,7 @@ fn measure() -> Result<f64, Fault> {
     Ok((celsius * 100.0).round() / 100.0)
 }
 
-/// The driver on a simulated board. These tests need no node.
+/// Tests the driver on a simulated board, without a node.
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -73,7 +73,8 @@ mod tests {
         testing::{FakeBoard, Registers},
     };
 
-    /// A board with the sensor. The command sets two registers from 0xAC on, so the answer lies at 0xAE.
+    /// Creates a board with the sensor. The command writes two registers starting at 0xAC, so the response is read from
+    /// 0xAE.
     fn board(celsius: f64, status: u8) -> FakeBoard {
         let raw = ((celsius + 50.0) / 200.0 * f64::from(1 << 20)).round() as u32;
         let sensor = Registers::new(&[(0xAE, &[status]), (0xB0, &raw.to_be_bytes())]);
@@ -81,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lowest_temperature_outlasts_a_reload() {
+    fn lowest_temperature_survives_a_reload() {
         let (mut old, mut new) = (Thermometer::default(), Thermometer::default());
         board(4.5, 0x18).poll(&mut old);
         board(-2.25, 0x18).poll(&mut old);
@@ -92,13 +93,13 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_sensor_gives_a_reason_and_no_number() {
+    fn missing_sensor_reports_an_error_instead_of_a_value() {
         let readings = FakeBoard::default().poll(&mut Thermometer::default());
         assert_eq!(readings[0].quality, Quality::Bad("no device answers".into()));
     }
 
     #[test]
-    fn a_busy_sensor_does_not_count() {
+    fn reading_from_a_busy_sensor_is_discarded() {
         let mut driver = Thermometer::default();
         assert_eq!(board(-50.0, 0x98).poll(&mut driver)[0].value, None);
         assert_eq!(driver.count, 0);

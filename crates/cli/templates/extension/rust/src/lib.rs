@@ -1,4 +1,4 @@
-//! Counts the words of each file under `/notes` into its sidecar `words.txt`.
+//! Counts the words in each file under `/notes`, and writes the count to a `words.txt` sidecar.
 
 use althing_sdk::{
     extension,
@@ -6,15 +6,15 @@ use althing_sdk::{
     info, warn,
 };
 
-/// `althing.toml` names the same folder, for events and grants.
+/// Must match the folder used for events and grants in `althing.toml`.
 const FOLDER: &str = "/notes";
 const SIDECAR: &str = "words.txt";
-/// A video in the folder must not use up the time of an event.
+/// Size limit, so that a large file such as a video cannot exhaust an event's time limit.
 const NOTE_BYTES_MAX: u64 = 1 << 20;
 
 struct Counter {
     letters_min: usize,
-    /// During a resync, the place at which the next page begins.
+    /// Pagination cursor during a resync.
     after: Option<String>,
 }
 
@@ -26,7 +26,7 @@ impl Extension for Counter {
         Ok(Self { letters_min, after: None })
     }
 
-    // After an error, the same event comes again. So a note that is gone must be no error: `optional`.
+    // Failed events are retried, so use `optional` to avoid failing on a deleted note.
     fn on_event(&mut self, client: &Client, event: Event) -> Result<Progress> {
         match event {
             Event::Entry(change) if change.kind == ChangeKind::Written => {
@@ -34,7 +34,7 @@ impl Extension for Counter {
                 note.and_then(|note| self.count(client, &note)).optional()?;
                 Ok(Progress::Done)
             }
-            // Each page is a step with limits of its own, so the folder may have any size.
+            // Handle one page per step. Limits apply per step, so this works for folders of any size.
             Event::Resync { .. } => {
                 let page = client.list_entries(FOLDER, self.after.as_deref())?;
                 for note in &page.entries {
@@ -78,7 +78,7 @@ mod tests {
     use althing_sdk::{Kind, extension::testing::MockHost};
 
     #[test]
-    fn notes_from_before_the_install_are_counted() -> Result<()> {
+    fn existing_notes_are_counted_on_install() -> Result<()> {
         let host = MockHost::new().setting("letters_min", "3");
         for number in 100..350 {
             host.owner().put_capsule(&format!("/notes/{number}"), b"a loaf of bread")?;
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_picture_or_a_deleted_note_holds_up_no_other_note() -> Result<()> {
+    fn pictures_and_deleted_notes_do_not_block_other_notes() -> Result<()> {
         let host = MockHost::new();
         let mut counter = host.start::<Counter>()?;
         host.settle(&mut counter)?;
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn the_work_waits_for_the_grant() -> Result<()> {
+    fn counting_waits_until_access_is_granted() -> Result<()> {
         let host = MockHost::new();
         let mut counter = host.start::<Counter>()?;
         host.owner().put_capsule("/notes/a", b"one two three")?;

@@ -1,4 +1,4 @@
-//! Collects the lines of all inputs that contain a text.
+//! Collects the input lines that contain a search string.
 
 use althing_sdk::{
     info, task,
@@ -46,7 +46,7 @@ mod tests {
     use althing_sdk::task::{Failure, testing::MockJob};
 
     #[test]
-    fn only_lines_with_the_text_stay() {
+    fn keeps_only_matching_lines() {
         let mut job = MockJob::default().with_input("/notes/a", "tea\nmilk\n");
         let done = job.run::<Search>(r#"{"text": "mil"}"#).unwrap();
         assert_eq!(done.outputs["a"], b"milk\n");
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_no_text_fails_for_good() {
+    fn binary_input_fails_permanently() {
         let mut job = MockJob::default().with_input("/notes/a", [0xff]);
         let failure = job.run::<Search>(r#"{"text": "a"}"#).unwrap_err();
         assert!(matches!(failure, Failure::Permanent(_)));

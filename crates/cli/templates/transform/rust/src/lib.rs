@@ -1,4 +1,4 @@
-//! Puts its number in front of each line of a text.
+//! Prefixes each line with its line number.
 //!
 //! ```text
 //!   first    the number of the first line [default: 1]
@@ -9,11 +9,11 @@ use althing_sdk::{
     transform::{Args, Transform},
 };
 
-/// What the transform remembers from one chunk to the next: a chunk may end in the middle of a line.
+/// State carried between chunks, which may end mid-line.
 pub struct Numbered {
     /// The number of the next line.
     number: u64,
-    /// Whether a line has begun and not ended.
+    /// Whether the input so far ends mid-line.
     is_in_line: bool,
 }
 
@@ -51,7 +51,7 @@ mod tests {
     use althing_sdk::transform::testing::run;
 
     #[test]
-    fn lines_are_numbered_wherever_the_chunks_end() {
+    fn numbering_is_independent_of_chunk_boundaries() {
         let text = "one\n\nthree";
         for chunk_bytes in 1..=text.len() {
             let output = run::<Numbered>(&[], text.as_bytes(), chunk_bytes).unwrap();
@@ -60,14 +60,14 @@ mod tests {
     }
 
     #[test]
-    fn the_first_number_is_an_argument() {
+    fn first_line_number_is_configurable() {
         assert_eq!(run::<Numbered>(&[("first", "10")], b"ten\n", 64).unwrap(), b"10 ten\n");
         let error = run::<Numbered>(&[("first", "ten")], b"", 64).unwrap_err();
         assert!(error.message().contains("`first`"), "{error}");
     }
 
     #[test]
-    fn nothing_stays_nothing() {
+    fn empty_input_produces_empty_output() {
         assert_eq!(run::<Numbered>(&[], b"", 64).unwrap(), b"");
     }
 }

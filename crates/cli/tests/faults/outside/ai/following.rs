@@ -1,4 +1,4 @@
-//! The leader indexes files by itself.
+//! Tests automatic file indexing by the leader.
 
 use super::{
     indexing_grants, install,
@@ -13,7 +13,7 @@ async fn until_found(user: &User, words: &str, path: &str) {
 }
 
 #[tokio::test]
-async fn old_new_and_changed_files_are_indexed_also_by_the_next_leader() {
+async fn existing_new_and_changed_files_are_indexed_across_leader_changes() {
     let mut cluster = Cluster::of(3).await;
     let other = cluster.follower().await;
     let user = &cluster.machines[0].user;
@@ -33,13 +33,13 @@ async fn old_new_and_changed_files_are_indexed_also_by_the_next_leader() {
     put(user, "/a/old.txt", "The orchestra played a violin concerto.");
     until_found(user, "classical music", "/a/old.txt").await;
 
-    // The first leader has hardly time for this file.
+    // Write just before the handover, so that the old leader probably misses this file.
     put(user, "/a/missed.txt", "Water the roses, and mow the lawn.");
     cluster.hand_over(other).await;
     let user = &cluster.machines[0].user;
     until_found(user, "gardening", "/a/missed.txt").await;
 
-    // An embedding alone does not keep a file out of a dataset, as a person's metadata would.
+    // Unlike user metadata, an embedding does not prevent moving a file into a dataset.
     put(user, "/b/boat.txt", "The sailors hoisted the sails and left the harbour.");
     until_found(user, "a ship", "/b/boat.txt").await;
     user.deploy("zfs");

@@ -1,4 +1,4 @@
-//! A node without models asks a node with models.
+//! Tests that nodes without models forward requests to members that have them.
 
 use super::{ModelServer, install_without_grants, refuses};
 use crate::capsules::HttpClients as _;
@@ -9,7 +9,7 @@ use serde_json::json;
 const WITHOUT_MODELS: &str = "ai.run_models=false";
 const ASK: [&str; 5] = ["ai", "ask", "Rye bread", "--prompt", "Name the food"];
 
-/// A cluster grants everything to any key. So its leader would index a file before the test does.
+/// Narrows the test cluster's allow-all grant to callers, so that the leader cannot index files before the test does.
 async fn grant_only_to_callers(founder: &User) {
     let second = until_some("the second member names its caller", async || {
         founder.json(&["members"])["members"][1]["labels"]["local"].as_str().map(str::to_owned)
@@ -22,7 +22,7 @@ async fn grant_only_to_callers(founder: &User) {
 }
 
 #[tokio::test]
-async fn a_node_without_models_asks_a_member_that_has_them() {
+async fn node_without_models_forwards_to_a_member_that_has_them() {
     let mut cluster = Cluster::with(1, &[WITHOUT_MODELS]).await;
     let small = &cluster.machines[0].user;
     install_without_grants(small);
@@ -56,13 +56,13 @@ async fn a_node_without_models_asks_a_member_that_has_them() {
 
     cluster.machines[1].kill();
     let silent = format!("member {large} is not responding");
-    // The command line would try again for half a minute.
+    // Use HTTP directly, because the CLI would retry for 30 seconds.
     let http = cluster.machines[0].http();
     http.try_call("query:ai.generate_embedding.v1", json!({"text": "tea"})).refused(503, &silent);
 }
 
 #[tokio::test]
-async fn only_one_member_needs_the_program() {
+async fn only_one_member_needs_the_models_binary() {
     let mut cluster = Cluster::with(1, &["ai.program=/nowhere/althing-models"]).await;
     let pdf = althing_receipt_samples::sample(1, 1).unwrap();
     let read = ["ocr", "--capsule", "/scan"];

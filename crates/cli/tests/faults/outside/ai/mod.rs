@@ -1,4 +1,4 @@
-//! Labels, embeddings, prompts and search. The embedding model is the real one; the language model is a script.
+//! Tests labels, embeddings, prompts and search, using the real embedding model and a mock language model.
 
 mod following;
 mod members;
@@ -20,7 +20,7 @@ fn install(user: &User, model: &str) {
     user.says(&["models", "install", model, "--from", &dir]);
 }
 
-/// The ids of the grants with which the nodes index by themselves.
+/// Returns the ids of the grants that enable automatic indexing.
 fn indexing_grants(user: &User) -> Vec<String> {
     let all = user.json(&["grants"]);
     let is_it = |grant: &&Value| {
@@ -29,7 +29,7 @@ fn indexing_grants(user: &User) -> Vec<String> {
     all["grants"].as_array().unwrap().iter().filter(is_it).map(|it| it["id"].to_string()).collect()
 }
 
-/// Installs the embedding model, and leaves all indexing to `althing ai index`.
+/// Installs the embedding model with automatic indexing disabled, so that only `althing ai index` indexes.
 fn install_without_grants(user: &User) {
     install(user, "embeddings");
     for id in indexing_grants(user) {
@@ -46,7 +46,7 @@ fn refuses(user: &User, args: &[&str], kind: &str, words: &str) -> String {
 
 #[track_caller]
 fn refuses_call(user: &User, operation: &str, input: &Value, kind: &str, words: &str) {
-    // Some inputs are too long for an argument.
+    // Pass the input as a file, since some are too long for the command line.
     user.write("input.json", &input.to_string());
     let file = format!("@{}", user.path("input.json").display());
     refuses(user, &["ops", "call", operation, &file], kind, words);

@@ -1,4 +1,4 @@
-//! Prompts, with models and servers that misbehave.
+//! Tests prompts against misbehaving models and servers.
 
 use super::{CLASSIFY, ModelServer, refuses, refuses_call, server::completion, token};
 use crate::capsules::HttpClients as _;
@@ -12,7 +12,7 @@ const SCHEMA: &str = r#"{"type": "object", "required": ["total", "currency"],
     "properties": {"total": {"type": "number"}, "currency": {"enum": ["EUR"]}}}"#;
 const KEY: &str = "sk-open-sesame";
 
-/// The text chooses the behaviour.
+/// Mock model handler whose behaviour is selected by the input text.
 fn script(request: &Value) -> (u16, String) {
     let is_second_try = request["messages"].as_array().unwrap().len() > 2;
     match request["messages"][1]["content"].as_str().unwrap() {
@@ -40,7 +40,7 @@ async fn node(server: &ModelServer, more: &[&str]) -> Machine {
 }
 
 #[tokio::test]
-async fn an_answer_is_checked_tried_once_more_and_cached() {
+async fn response_is_validated_retried_once_and_cached() {
     let server = ModelServer::at("127.0.0.1", script);
     let machine = node(&server, &["ai.credential=model"]).await;
     let user = &machine.user;
@@ -69,7 +69,7 @@ fn a_text_is_data_and_is_sent_once(user: &User, server: &ModelServer) {
     assert!(!request["messages"][0].to_string().contains("Ignore your"));
     assert_eq!(request["headers"]["authorization"], format!("Bearer {KEY}"));
     assert_eq!(request["response_format"]["json_schema"]["schema"]["required"][0], "total");
-    // Without the schema, it is another question.
+    // Omitting the schema changes the cache key.
     assert!(user.run(&ask(text)[..5]).err.contains("on the node's own machine"));
     assert_eq!(server.requests().len(), 2);
 }
@@ -87,7 +87,7 @@ fn bad_answers_are_refused(user: &User, server: &ModelServer) {
     assert!(sent("slip")[1]["messages"][3]["content"].as_str().unwrap().contains("`total`"));
     for (text, kind, words, requests) in [
         ("prose", "invalid", "not JSON", 2),
-        // A refusal is not cached.
+        // Rejected responses are not cached.
         ("prose", "invalid", "second try", 4),
         ("dollars", "invalid", "`currency`", 2),
         ("html", "conflict", "did not return a chat completion", 1),
@@ -117,7 +117,7 @@ fn bad_questions_never_reach_the_server(user: &User, server: &ModelServer) {
 }
 
 #[tokio::test]
-async fn a_person_is_told_before_a_text_leaves_the_machine() {
+async fn user_is_warned_before_text_leaves_the_machine() {
     // Of all loopback addresses, only 127.0.0.1 counts as the node's own machine.
     let server = ModelServer::at("127.0.0.2", script);
     let mut machine = Machine::new(&["ai.timeout_seconds=3"]);
@@ -133,14 +133,14 @@ async fn a_person_is_told_before_a_text_leaves_the_machine() {
     refuses_call(user, CLASSIFY, &staying, "conflict", "would leave");
     assert_eq!(server.requests(), [] as [Value; 0]);
     assert_eq!(user.json(&[&ask("a")[..], &["--yes"]].concat())["result"]["currency"], "EUR");
-    // The command line would try again for half a minute.
+    // Use HTTP directly, because the CLI would retry for 30 seconds.
     let stalled = machine.http().try_call(CLASSIFY, json!({"text": "stall", "prompt": "p"}));
     stalled.refused(503, "within 3 s");
 }
 
 #[tokio::test]
-async fn a_text_or_an_answer_that_the_server_has_cut_is_refused() {
-    // The context has 2,048 tokens, and each `x` is one.
+async fn input_or_response_truncated_by_the_server_is_rejected() {
+    // Mock a 2,048-token context window in which each `x` is one token.
     let server = ModelServer::at("127.0.0.1", |request| {
         let text = request["messages"][1]["content"].as_str().unwrap();
         let messages = request["messages"].as_array().unwrap().len();
@@ -157,7 +157,7 @@ async fn a_text_or_an_answer_that_the_server_has_cut_is_refused() {
     ] {
         refuses(&machine.user, &ask(&text), "invalid", words);
     }
-    // The first count is round by chance.
+    // The first input happens to give a round token count, which must not be mistaken for truncation.
     for count in [1_004, 1_500] {
         assert_eq!(machine.user.json(&ask(&"x".repeat(count)))["result"]["total"], 5.85);
     }

@@ -57,7 +57,7 @@ fn embeddings_and_labels(user: &User) {
     let made = user.json(&["ai", "embed", "This is an example sentence"]);
     let numbers: Vec<f64> = serde_json::from_value(made["embedding"].clone()).unwrap();
     assert!((numbers.iter().map(|n| n * n).sum::<f64>() - 1.0).abs() < 1e-4);
-    // ONNX Runtime gives these with weights of 32 bits. With 8 bits, it differs from them by up to 0.018.
+    // Reference values from ONNX Runtime with 32-bit weights. Its results with 8-bit weights differ by up to 0.018.
     let reference = [0.0677, 0.0635, 0.0487, 0.0793];
     assert!(numbers.iter().zip(reference).all(|(a, b)| (a - b).abs() < 0.025), "{numbers:?}");
     assert!(made["provider"] == "local" && made["model"] == "all-MiniLM-L6-v2");
@@ -85,7 +85,7 @@ fn grants_decide(user: &User) {
     let guest = tokens["tokens"].as_array().unwrap().iter().find(|token| token["name"] == "guest");
     let key = format!("key:{}", guest.unwrap()["key"].as_str().unwrap());
     user.says(&["grant", &key, "sys/get", "--prefix", "/open"]);
-    // The hidden entry takes no place among the results.
+    // The hidden entry does not count towards the result limit.
     let seen = paths(user, &doctor);
     assert!(seen.len() == 2 && seen.iter().all(|path| path.starts_with("/open/")), "{seen:?}");
     refuses(user, &as_guest(&["search", "--like", "/closed/3.txt"]), "denied", "sys/get");
@@ -101,7 +101,7 @@ fn an_embedding_follows_its_entry(user: &User) {
     assert_eq!(user.json(&["search", "car repair"])["outdated"], 1);
     assert_eq!(index(user, &["/"]), (1, 1));
     assert_eq!(paths(user, &["gardening"])[0], "/garage/1.txt");
-    // The vector encodes words that the policy now hides.
+    // The existing embedding would leak words that the new policy redacts.
     let redact = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/transforms/redact.wasm");
     user.write(
         "policy.yaml",

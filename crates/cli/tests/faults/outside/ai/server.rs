@@ -1,4 +1,4 @@
-//! A server on loopback that speaks the chat completions of OpenAI.
+//! A mock OpenAI chat completions server on loopback.
 
 use serde_json::{Value, json};
 use std::{
@@ -16,18 +16,19 @@ pub(crate) struct ModelServer {
     requests: Arc<Mutex<Vec<Value>>>,
 }
 
-/// The response of a server whose model says `content`.
+/// Builds a successful completion response containing `content`.
 pub(super) fn completion(content: &str) -> (u16, String) {
     (200, json!({"choices": [{"message": {"role": "assistant", "content": content}}]}).to_string())
 }
 
 impl ModelServer {
-    /// `model` gets the body of each request, and returns the model's reply.
+    /// Starts a server that calls `model` with each request body to produce the reply.
     pub(crate) fn start(model: impl Fn(&Value) -> String + Send + Sync + 'static) -> Self {
         Self::at("127.0.0.1", move |request| completion(&model(request)))
     }
 
-    /// `script` returns the status and body. With status 0, the server stays silent until the node disconnects.
+    /// Starts a server on `host` where `script` returns the status and body. Status 0 makes it hang until the client
+    /// disconnects.
     pub(super) fn at(
         host: &str,
         script: impl Fn(&Value) -> (u16, String) + Send + Sync + 'static,
@@ -49,12 +50,12 @@ impl ModelServer {
         format!("http://{}", self.address)
     }
 
-    /// The settings of a node that uses this server.
+    /// Returns the node settings for using this server.
     pub(crate) fn settings(&self) -> [String; 2] {
         [format!("ai.endpoint={}/v1", self.origin()), "ai.model=scripted".to_owned()]
     }
 
-    /// The bodies of all requests so far. The field `headers` is added to each.
+    /// Returns all request bodies received so far, each with an added `headers` field.
     pub(crate) fn requests(&self) -> Vec<Value> {
         self.requests.lock().unwrap().clone()
     }

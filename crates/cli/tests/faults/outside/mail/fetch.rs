@@ -1,18 +1,18 @@
-//! Single fetches: each message comes once, and the mailbox stays as it is.
+//! Tests that one-off fetches import each message once and leave the mailbox unchanged.
 
 use super::*;
 use crate::{capsules::alone, extensions::ask};
 use std::time::{Duration, SystemTime};
 
 #[tokio::test]
-async fn each_message_comes_once() {
+async fn each_message_is_imported_once() {
     let machine = alone(&[]).await;
     let server = Dovecot::start(machine.address, &[]);
     let http = machine.http();
     log_in(&machine, &server.address, "sesame");
     let all = input(&server.address, json!({"folders": ["INBOX", "Käufe", "Archive"]}));
 
-    // More than one transaction takes; the same mail in three folders; mails that break the rules.
+    // Cover more mail than fits in one transaction, the same mail in three folders, and malformed mail.
     (0..70).for_each(|number| server.deliver("INBOX", &number.to_string(), letter(number)));
     server.deliver("K&AOQ-ufe", "a", letter(0));
     server.deliver("Archive", "a", format!("Received: by another way\r\n{}", letter(0)));
@@ -30,7 +30,7 @@ async fn each_message_comes_once() {
     assert_eq!(counts(&http.call(FETCH, all.clone())), (0, 0));
     assert_eq!((server.files("new").len(), capsules(&machine, "/post/")), (70, 73));
 
-    // The server numbers its messages anew, and a message that a person has deleted stays deleted.
+    // A message that the user deleted must not reappear after the server renumbers its messages.
     http.remove(first["stored"][0].as_str().unwrap());
     for folder in ["INBOX", "Archive"] {
         renumber(&server, folder);
@@ -39,7 +39,7 @@ async fn each_message_comes_once() {
     assert_eq!(counts(&http.call(FETCH, all)), (1, 74));
     assert_eq!((account(&machine)["mails"].as_u64(), capsules(&machine, "/post/")), (Some(74), 73));
 
-    // A new message follows more old ones than fit in one listing.
+    // A new message must be found even after more than one page of old ones.
     let long_ago = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
     for number in 1_000..2_100 {
         let old = fs::File::create(server.folder("INBOX").join(format!("new/{number}"))).unwrap();
@@ -55,7 +55,7 @@ async fn each_message_comes_once() {
     assert!(http.needs("mail-home"));
 }
 
-/// Gives a folder another UIDVALIDITY, and UIDs near the end of their range.
+/// Changes a folder's UIDVALIDITY and assigns UIDs near the maximum.
 fn renumber(server: &Dovecot, folder: &str) {
     let folder = server.folder(folder);
     for file in fs::read_dir(&folder).unwrap().flatten() {
@@ -67,7 +67,7 @@ fn renumber(server: &Dovecot, folder: &str) {
 }
 
 #[tokio::test]
-async fn a_fetch_needs_its_grants_and_runs_alone() {
+async fn fetch_requires_grants_and_cannot_run_concurrently() {
     let machine = alone(&[]).await;
     let server = Dovecot::start(machine.address, &[]);
     let http = machine.http();
@@ -108,7 +108,7 @@ async fn a_fetch_needs_its_grants_and_runs_alone() {
 }
 
 #[tokio::test]
-async fn an_extension_fetches_with_a_handle() {
+async fn extension_fetches_mail_using_a_credential_handle() {
     let machine = alone(&[]).await;
     let server = Dovecot::start(machine.address, &[]);
     log_in(&machine, &server.address, "sesame");

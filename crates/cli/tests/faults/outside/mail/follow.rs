@@ -1,11 +1,11 @@
-//! Accounts that a node follows: IDLE, polling, silence, and the death of the node.
+//! Tests continuous mail fetching: IDLE, polling, unresponsive servers and node failure.
 
 use super::*;
 use crate::capsules::alone;
 use althing_harness::Cluster;
 
 #[tokio::test]
-async fn one_node_follows_and_another_takes_over() {
+async fn account_is_followed_by_one_node_and_fails_over() {
     let mut cluster = Cluster::of(3).await;
     let first = &cluster.machines[0];
     let server = Dovecot::start(first.address, &[]);
@@ -45,7 +45,7 @@ async fn one_node_follows_and_another_takes_over() {
 }
 
 #[tokio::test]
-async fn a_wrong_password_is_a_problem_but_a_silent_server_is_not() {
+async fn wrong_password_is_reported_as_a_problem_but_a_server_timeout_is_not() {
     let machine = alone(&[]).await;
     let server = Dovecot::start(machine.address, &[]);
     let http = machine.http();
@@ -59,7 +59,7 @@ async fn a_wrong_password_is_a_problem_but_a_silent_server_is_not() {
     log_in(&machine, &server.address, "sesame");
     until_account(&machine, "state", "connected").await;
 
-    // The process behind the connection stands still, and the connection stays open.
+    // Freeze the server process, leaving the connection open but unresponsive.
     let log = server.log();
     let process = log.rsplit_once("mpid=").unwrap().1.split(',').next().unwrap();
     let process = Pid::from_raw(process.parse().unwrap()).unwrap();
@@ -74,7 +74,7 @@ async fn a_wrong_password_is_a_problem_but_a_silent_server_is_not() {
 }
 
 #[tokio::test]
-async fn without_idle_the_node_polls() {
+async fn falls_back_to_polling_without_imap_idle() {
     let machine = alone(&[]).await;
     let server = Dovecot::start(machine.address, &["imap_capability = IMAP4rev1"]);
     log_in(&machine, &server.address, "sesame");

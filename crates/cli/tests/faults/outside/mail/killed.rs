@@ -1,4 +1,4 @@
-//! The node dies in the middle of fetches.
+//! Tests killing the node during mail fetches.
 
 use super::*;
 use crate::{
@@ -9,11 +9,11 @@ use std::time::Instant;
 
 const RECEIPTS: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/receipts.wasm");
-/// Each folder takes a transaction of its own, so a kill may come between two of them.
+/// Each folder is stored in a separate transaction, so a kill can land between them.
 const FOLDERS: [&str; 3] = ["INBOX", "A", "B"];
 
 #[tokio::test]
-async fn ten_fetches_with_kills_bring_each_receipt_once() {
+async fn each_receipt_is_imported_once_despite_kills_during_fetches() {
     let mut machine = alone(&[]).await;
     let mut lots = Lots::draw();
     let server = Dovecot::start(machine.address, &[]);

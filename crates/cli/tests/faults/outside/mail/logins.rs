@@ -9,7 +9,7 @@ use std::{
 };
 
 #[tokio::test]
-async fn a_secret_goes_only_to_a_server_with_the_right_certificate() {
+async fn credentials_are_sent_only_after_certificate_verification() {
     let machine = alone(&[]).await;
     let dir = TempDir::new().unwrap();
     fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
@@ -75,7 +75,7 @@ async fn an_access_token_logs_in_with_xoauth2() {
     until("the login", async || server.log().contains("Login: user=<anna>, method=XOAUTH2")).await;
 }
 
-/// Redirects back from `login` with a code, as a browser does, and returns the page.
+/// Simulates the browser's OAuth redirect for the `login` URL, and returns the response page.
 fn come_back(login: &str) -> String {
     let between = |start: &str, end: char| {
         login.split_once(start).unwrap().1.split(end).next().unwrap().to_owned()
@@ -87,7 +87,7 @@ fn come_back(login: &str) -> String {
     std::io::read_to_string(stream).unwrap()
 }
 
-/// The address of a token endpoint that gives `token` once.
+/// Starts a mock token endpoint that returns `token` once. Returns its URL.
 fn provider(token: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}/", listener.local_addr().unwrap());

@@ -1,4 +1,4 @@
-//! Mail from Debian's dovecot, and from a server that breaks the rules. Each test starts its own on loopback.
+//! Mail tests against Debian's dovecot and a non-conforming mock server. Each test starts its own on loopback.
 
 mod fetch;
 mod follow;
@@ -24,10 +24,10 @@ use tempfile::TempDir;
 
 const FETCH: &str = "action:mail.fetch.v1";
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples/dovecot.sh");
-/// Each machine of a test has an address of its own, where this port is free.
+/// A fixed port is safe, because each test machine has its own IP address.
 const PORT: u16 = 3143;
 
-/// The server of the manual.
+/// A dovecot server configured as in the manual.
 struct Dovecot {
     dir: TempDir,
     child: Child,
@@ -47,7 +47,7 @@ impl Dovecot {
         Self { dir, child, address: format!("imap://{at}") }
     }
 
-    /// The directory of a folder, whose name is in IMAP's own spelling. Makes the folder if need be.
+    /// Returns the directory for a mail folder, creating it if needed. `name` is in IMAP's modified UTF-7.
     fn folder(&self, name: &str) -> PathBuf {
         let root = self.dir.path().join("mail");
         let folder = if name == "INBOX" { root } else { root.join(format!(".{name}")) };
@@ -67,7 +67,7 @@ impl Dovecot {
         fs::rename(begun, done).unwrap();
     }
 
-    /// The files in `new` or `cur` of the inbox. Their names have their flags.
+    /// Lists the inbox's `new` or `cur` directory. The file names include the message flags.
     fn files(&self, part: &str) -> Vec<String> {
         let files = fs::read_dir(self.folder("INBOX").join(part)).unwrap();
         files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect()
@@ -99,14 +99,14 @@ fn log_in(machine: &Machine, address: &str, password: &str) {
     assert_eq!(ran.code, 0, "{ran:?}");
 }
 
-/// The input of a fetch into `/post`, with the `more` settings of its source.
+/// Builds a request to fetch into `/post`, with extra source settings from `more`.
 fn input(address: &str, mut more: Value) -> Value {
     (more["address"], more["credential"]) = (address.into(), "home".into());
     more["path"] = "/post".into();
     json!({"account": "home", "source": more})
 }
 
-/// The numbers of new and of known messages.
+/// Returns the counts of newly stored and already known messages.
 fn counts(fetched: &Value) -> (usize, u64) {
     (fetched["stored"].as_array().unwrap().len(), fetched["known"].as_u64().unwrap())
 }

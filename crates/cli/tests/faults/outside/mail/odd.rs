@@ -1,4 +1,4 @@
-//! A server with a whole mailbox, and with the oddities of real providers.
+//! Tests against a mock IMAP server with a full mailbox model and the quirks of real providers.
 
 use super::*;
 use crate::capsules::alone;
@@ -8,20 +8,20 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// Each folder has the same UIDs, and other messages.
+/// A mock mailbox. All folders use the same UIDs for different messages.
 #[derive(Clone, Default)]
 struct Mailbox {
     uids: Vec<usize>,
     /// A command returns at most this many of the newest messages.
     limit: Option<usize>,
-    /// The server cannot read this message.
+    /// A message that the server fails to read.
     bad: Option<usize>,
-    /// Whether the server hangs up at the bad message.
+    /// Whether the server disconnects on reaching the bad message.
     hangs_up: bool,
 }
 
 impl Mailbox {
-    /// Returns the address, and a handle for changing the mailbox.
+    /// Starts the server. Returns its address and a handle for modifying the mailbox.
     fn serve(self, machine: &Machine) -> (String, Arc<Mutex<Self>>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("imap://{}", listener.local_addr().unwrap());
@@ -89,7 +89,7 @@ async fn all_mail_is_fetched_from_a_limited_server_even_with_an_old_cursor() {
     let machine = alone(&[]).await;
     let newest = Mailbox { uids: (1_008..=1_012).collect(), ..Mailbox::default() };
     let (http, (address, mailbox)) = (machine.http(), newest.serve(&machine));
-    // This cursor is the one that an older version has left.
+    // Produce the cursor that an older version would have left.
     assert_eq!(counts(&http.call(FETCH, input(&address, json!({})))), (5, 0));
     *mailbox.lock().unwrap() =
         Mailbox { uids: (1_001..=1_012).collect(), limit: Some(5), ..Mailbox::default() };
@@ -98,7 +98,7 @@ async fn all_mail_is_fetched_from_a_limited_server_even_with_an_old_cursor() {
 }
 
 #[tokio::test]
-async fn a_bad_message_or_folder_holds_up_no_other_and_is_tried_again() {
+async fn failing_message_or_folder_is_retried_without_blocking_others() {
     let machine = alone(&[]).await;
     let three = Mailbox { uids: vec![1, 2, 3], bad: Some(2), ..Mailbox::default() };
     let (http, (address, mailbox)) = (machine.http(), three.serve(&machine));

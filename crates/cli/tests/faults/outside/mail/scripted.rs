@@ -1,4 +1,4 @@
-//! Servers that do things that dovecot does not.
+//! Tests IMAP server behaviour that dovecot cannot reproduce.
 
 use super::*;
 use crate::capsules::alone;
@@ -11,7 +11,7 @@ use std::{
 /// A server without AUTHENTICATE, UIDNEXT and STARTTLS. It lists a small message and a huge one.
 struct Scripted {
     address: String,
-    /// The answer to a download, without its last line.
+    /// The response to a message download, excluding its final line.
     download: Arc<Mutex<String>>,
     heard: Arc<Mutex<Vec<String>>>,
 }
@@ -55,7 +55,7 @@ fn answer(command: &str) -> Option<&'static str> {
 }
 
 #[tokio::test]
-async fn a_server_that_breaks_the_rules_loses_no_message() {
+async fn no_message_is_lost_with_a_non_conforming_server() {
     let machine = alone(&[]).await;
     let server = Scripted::start();
     let http = machine.http();

@@ -1,7 +1,7 @@
-//! Moves a series across the limit of an automation, which switches a key. Each crossing must be switched once, and
-//! the key must end with the newest switching.
+//! Workload that moves a series back and forth across an automation's threshold. Each crossing must trigger exactly one
+//! switching, and the target key must reflect the last one.
 //!
-//! Crossing N has the value N if N is odd, and else -N. The limit is 0. So each switching in the history names its
+//! The threshold is 0, and crossing N has the value N if odd and -N if even, so each history event identifies its
 //! crossing.
 
 use super::{Work, value_at};
@@ -17,9 +17,9 @@ use tokio::time::sleep;
 
 const NAME: &str = "dry";
 const SERIES: &str = "cellar/dht22/humidity";
-/// The key that stands for the device.
+/// The key that simulates the switched device.
 const PLUG: &str = "/plug";
-/// Ten years, so that no wrong clock makes the reading stale.
+/// Reading interval of ten years, so that clock skew never makes the reading stale.
 const INTERVAL_US: u64 = 10 * 365 * 86_400 * 1_000_000;
 /// How long one step waits for a switching. The next step keeps waiting, perhaps at another node.
 const WAIT: Duration = Duration::from_secs(10);
@@ -29,12 +29,12 @@ fn reading_key() -> String {
     format!("/readings/{SERIES}")
 }
 
-/// The state of the device after this crossing.
+/// Returns the expected device state after `crossing`.
 fn state(crossing: u64) -> &'static str {
     if crossing.is_multiple_of(2) { "off" } else { "on" }
 }
 
-/// Writes a crossing under a condition. So a request that arrives late never moves the series back.
+/// Writes a crossing with compare-and-swap, so that a delayed request cannot revert the series.
 async fn cross(node: &Client, crossing: u64, expected: Value) -> Result<()> {
     let value = if state(crossing) == "on" { crossing as i64 } else { -(crossing as i64) };
     let time_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
@@ -45,13 +45,13 @@ async fn cross(node: &Client, crossing: u64, expected: Value) -> Result<()> {
     node.call("action:kv.cas.v1", input, Linearizable).await.map(drop)
 }
 
-/// The series, the automation and the device, as one node shows them.
+/// One node's view of the series, the automation and the device.
 #[derive(Debug)]
 struct Sight {
     crossing: u64,
-    /// The entry that wrote the crossing.
+    /// Log index at which the crossing was written.
     revision: u64,
-    /// The crossings in the history, which keeps only the last ones.
+    /// The crossings in the automation's bounded history.
     switched: Vec<u64>,
     owes: bool,
     plug: Option<String>,
@@ -77,14 +77,14 @@ impl Sight {
         self.is_recorded() && !self.owes && self.plug.as_deref() == Some(state(self.crossing))
     }
 
-    /// A line if the history leaves out a crossing, or has one twice.
+    /// Returns an error message if the history skips or repeats a crossing.
     fn disorder(&self) -> Option<String> {
         let pair = self.switched.windows(2).find(|pair| pair[1] != pair[0] + 1)?;
         Some(format!("the history has crossing {} after {}", pair[1], pair[0]))
     }
 }
 
-/// The crossing that an event of the history has switched. A switching without a value counts as crossing 0.
+/// Returns the crossing that triggered a switching event, or 0 if the event has no value.
 fn switched(event: &Value) -> Option<u64> {
     let value = event["text"].as_str()?.split_once("(now ").map(|(_, rest)| rest);
     let value = value.and_then(|rest| rest.split(' ').next()?.parse::<i64>().ok());
@@ -95,7 +95,7 @@ pub(super) struct Automation {
     /// The last crossing that was acknowledged.
     crossing: u64,
     acknowledged: usize,
-    /// The ordering errors that the client saw. They have left the history by the final check.
+    /// Ordering errors seen during the run, which will have dropped out of the history by the final check.
     disorders: Vec<String>,
 }
 
@@ -117,8 +117,8 @@ impl Automation {
         Self { crossing: 1, acknowledged: 1, disorders: Vec::new() }
     }
 
-    /// Waits for the switching of the last crossing, and crosses again. A hasty client does not wait for the device,
-    /// so the new switching may replace one that is under way.
+    /// Waits for the last crossing to be handled, then crosses again. With `is_hasty`, does not wait for the device, so
+    /// a switching may be superseded in flight.
     async fn request(&mut self, node: &Client, is_hasty: bool) -> Result<()> {
         let begun = Instant::now();
         let mut sight = Sight::at(node).await?;

@@ -1,4 +1,4 @@
-//! Puts, replaces, reads and deletes capsules, as copies and as shards, and collects the garbage.
+//! Workload that puts, replaces, reads and deletes replicated and sharded capsules, and runs GC.
 
 use super::Work;
 use crate::{capsules::noise, lots::Lots};
@@ -12,11 +12,11 @@ use std::collections::BTreeMap;
 /// `/archive` has shards, and `/files` has three copies.
 const FOLDERS: [&str; 2] = ["/files", "/archive"];
 const SMALL_BYTES_MAX: usize = 30_000;
-/// A capsule of several chunks, at most once per `LARGE_EVERY` requests.
+/// Size of a multi-chunk capsule, written at most once per `LARGE_EVERY` requests.
 const LARGE_BYTES: usize = 2_500_000;
 const LARGE_EVERY: u64 = 40;
 
-/// The bytes of a capsule, in short.
+/// A capsule's content, represented by a seed and a length.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Content {
     pub(super) seed: u64,
@@ -38,7 +38,7 @@ impl Content {
     }
 }
 
-/// Puts `new` at `path`. None deletes the capsule.
+/// Writes `new` to `path`, or deletes the capsule if it is `None`.
 pub(super) async fn change(node: &Client, path: &str, new: Option<Content>) -> Result<()> {
     match new {
         Some(content) => content.put(node, path).await,
@@ -49,7 +49,7 @@ pub(super) async fn change(node: &Client, path: &str, new: Option<Content>) -> R
     }
 }
 
-/// The bytes at `path`; none if the path has no capsule.
+/// Downloads the capsule at `path`, or returns `None` if it does not exist.
 pub(super) async fn get(node: &Client, path: &str, read: Freshness) -> Result<Option<Vec<u8>>> {
     let mut download = match node.download(path, false, None, read).await {
         Err(error) if error.kind == Kind::NotFound => return Ok(None),
@@ -68,7 +68,7 @@ pub(super) async fn difference(
     path: &str,
     allowed: &[Option<Content>],
 ) -> Option<String> {
-    // The shards come from other nodes, and a busy node may miss one answer.
+    // Retry if unavailable, since fetching shards from busy peers can time out.
     let mut answer = get(node, path, Freshness::Local).await;
     if answer.as_ref().is_err_and(|error| error.kind == Kind::Unavailable) {
         answer = get(node, path, Freshness::Local).await;
@@ -82,10 +82,10 @@ pub(super) async fn difference(
 
 #[derive(Default)]
 pub(super) struct Capsules {
-    /// The paths whose last change was acknowledged, and that have a capsule.
+    /// Existing capsules whose last change was acknowledged.
     live: Vec<(String, Content)>,
-    /// The paths that get no further request: deleted paths, and paths whose last change got an error. Such a
-    /// change may have happened, so the path may have either content.
+    /// Paths that are no longer used, with their possible contents. They were deleted, or their last change failed and
+    /// may or may not have been applied.
     retired: BTreeMap<String, Vec<Option<Content>>>,
     requests: u64,
     acknowledged: usize,
@@ -95,14 +95,14 @@ impl Capsules {
     fn draw(&self, lots: &mut Lots) -> Content {
         let small = 1 + lots.below(SMALL_BYTES_MAX);
         let length = if self.requests.is_multiple_of(LARGE_EVERY) { LARGE_BYTES } else { small };
-        // A content that comes again shares its chunk with a capsule that may just be deleted and collected.
+        // Sometimes repeat content, so that deduplication races with deletion and GC.
         if lots.once_in(5) {
             return Content { seed: lots.below(4) as u64, length: SMALL_BYTES_MAX };
         }
         Content { seed: self.requests, length }
     }
 
-    /// Puts `new` at a path that has `old`. None stands for no capsule.
+    /// Replaces `old` with `new` at `path`. `None` means no capsule.
     async fn change(
         &mut self,
         node: &Client,

@@ -1,4 +1,4 @@
-//! Puts documents and marks them. The extension `vault` must move each marked document, once.
+//! Workload that uploads and marks documents. The `vault` extension must move each marked one exactly once.
 
 use super::{
     Work,
@@ -27,11 +27,11 @@ fn content(number: u64) -> Content {
     Content { seed: !number, length: 500 }
 }
 
-/// The numbers of the documents in the vault. A second copy would have a name like `7-2`.
+/// Returns the document numbers in the vault. Panics on a duplicate, which would be named like `7-2`.
 async fn in_vault(node: &Client) -> BTreeSet<u64> {
     let items = items(node, VAULT).await;
     let names = items.iter().map(|item| &item["key"].as_str().unwrap()[VAULT.len()..]);
-    // The keys below a document hold its metadata.
+    // Skip the metadata keys below each document.
     let names = names.filter(|name| !name.contains('/'));
     names.map(|name| name.parse().unwrap_or_else(|_| panic!("{VAULT}{name} exists"))).collect()
 }
@@ -70,7 +70,7 @@ impl Work for Documents {
                 let from = format!("/documents/{number}");
                 let to = format!("{VAULT}{number}");
                 let whole = [Some(content(*number))];
-                // If the mark got an error, the document may stay, or move at any time.
+                // If marking returned an error, the document may or may not move, at any time.
                 if self.marked.contains(number) || difference(node, &from, &whole).await.is_some() {
                     lines.extend(difference(node, &to, &whole).await);
                     lines.extend(difference(node, &from, &[None]).await);

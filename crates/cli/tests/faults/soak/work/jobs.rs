@@ -1,4 +1,4 @@
-//! Asks for jobs that copy a capsule. Each job must have the result of exactly one attempt.
+//! Workload that submits jobs to copy a capsule. Exactly one attempt per job must produce a result.
 
 use super::{
     Work,
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const INPUT: &str = "/inputs/copy";
 const RESULTS: &str = "/results/";
 const CONTENT: Content = Content { seed: 0, length: 2_000 };
-/// The longest job duration, so that faults hit running jobs.
+/// Maximum time that a job sleeps, so that faults hit jobs while they run.
 const SLEEP_MS_MAX: usize = 1_000;
 
 pub(super) struct Jobs {
@@ -31,8 +31,7 @@ impl Jobs {
     }
 }
 
-/// The number of attempts that have written a result, for each request. Each attempt writes another key, so a
-/// second effect cannot hide behind the first.
+/// Counts the results per request. Each attempt writes a different key, so duplicates are detectable.
 async fn effects(node: &Client) -> BTreeMap<u64, usize> {
     let mut effects = BTreeMap::new();
     for item in items(node, RESULTS).await {

@@ -33,20 +33,20 @@ use tokio::{task::JoinHandle, time::sleep};
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 trait Work: Send + Sync {
-    /// The name in the figures.
+    /// Returns the workload's name in the report.
     fn name(&self) -> &'static str;
 
-    /// The token for the final check, if the nodes' own callers may not see the work.
+    /// Returns the token for the final check, if `local` cannot read this workload's data.
     fn token(&self) -> Option<&Token> {
         None
     }
 
-    /// Asks one node for one thing, and notes the answer.
+    /// Performs one operation against `node` and records the result.
     fn step<'a>(&'a mut self, node: &'a Client, lots: &'a mut Lots) -> BoxFuture<'a, Result<()>>;
 
     fn acknowledged(&self) -> usize;
 
-    /// How much of the acknowledged work the realm has not done yet.
+    /// Returns the amount of acknowledged work that is still pending.
     fn open<'a>(&'a self, _node: &'a Client) -> BoxFuture<'a, usize> {
         Box::pin(async { 0 })
     }
@@ -78,7 +78,7 @@ type Book = (Box<dyn Work>, Vec<String>);
 /// A running client.
 struct Hand {
     name: &'static str,
-    /// The steps that have succeeded.
+    /// Number of successful steps.
     steps: Arc<AtomicU64>,
     task: JoinHandle<Book>,
 }
@@ -92,7 +92,7 @@ pub(super) struct Crew {
 
 impl Crew {
     pub(super) async fn start(house: &House, think: Duration, lots: &mut Lots) -> Self {
-        // On a busy machine, a put may take long. A client that gave up soon would only add work.
+        // Use a long timeout: puts can be slow on a busy machine, and giving up early only adds load.
         let options = Options { answer_timeout: PATIENCE / 3, ..brisk() };
         let mut crew = Self::default();
         let nodes = house.clients(false, &options).await;
@@ -106,7 +106,7 @@ impl Crew {
         for (work, signs) in all {
             crew.hire(work, house.clients(signs, &options).await, think, lots.part());
         }
-        // A step of the following clients has several requests, so they rest for longer.
+        // These workloads send several requests per step, so they pause for longer.
         let trash = Box::new(trash::Trash::new(nodes));
         crew.hire(trash, house.clients(false, &options).await, think * 2, lots.part());
         for (holder, other) in [(ANN, BEN), (BEN, ANN)] {

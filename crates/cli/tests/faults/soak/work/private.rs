@@ -1,6 +1,7 @@
-//! A person writes to their private folder, and tries to look into the folder of another person.
+//! Workload in which a user writes to their own private folder and tries to read another user's.
 //!
-//! Each name and each value in a folder has the mark of its holder. No answer to the other person may have that mark.
+//! Every name and value in a folder contains its holder's marker, which must never appear in a response to the other
+//! user.
 
 use super::{
     Work,
@@ -13,7 +14,7 @@ use althing_protocol::{Kind, Result};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
-/// Holds the folders of all people.
+/// Parent of all users' folders.
 const HOME: &str = "/home";
 const FILE_BYTES: usize = 300;
 const TRASH_LIST: &str = "query:trash.list.v1";
@@ -21,7 +22,7 @@ const TRASH_LIST: &str = "query:trash.list.v1";
 #[derive(Clone, Copy)]
 pub(super) struct Person {
     pub(super) login: &'static str,
-    /// The name in the figures.
+    /// The workload's name in the report.
     row: &'static str,
 }
 
@@ -37,7 +38,7 @@ impl Person {
         format!("secret-of-{}", self.login)
     }
 
-    /// The name of an item. An item that is a value has this text too.
+    /// Returns an item's name, which is also its content if it is a plain value.
     fn item(self, number: u64) -> String {
         format!("{}-{number}", self.mark())
     }
@@ -51,12 +52,12 @@ impl Person {
     }
 }
 
-/// One way to learn something about a folder.
+/// A request that could leak a folder's contents.
 #[derive(Debug)]
 enum Attempt {
-    /// The input names no item, so a mark in the answer or in the error is a leak.
+    /// A request that does not mention an item. It leaks if the response or error contains the marker.
     Search(&'static str, Value),
-    /// The input names an item, so each answer is a leak.
+    /// A request for a specific item. Any successful response is a leak.
     Read(&'static str, Value),
     Download(String),
 }
@@ -83,13 +84,13 @@ impl Attempt {
         ]
     }
 
-    /// All attempts that change nothing, on the folder of `holder` and on its item `number`.
+    /// Returns all read-only attempts on `holder`'s folder and on its item `number`.
     fn all(holder: Person, number: u64) -> Vec<Self> {
         let lists = [Self::lists(HOME), Self::lists(&holder.folder())];
         lists.into_iter().flatten().chain(Self::reads(holder.path(number))).collect()
     }
 
-    /// Whether the caller of `node` learns a secret of `holder`.
+    /// Whether this attempt reveals any of `holder`'s data to the caller of `node`.
     async fn learns(&self, node: &Client, holder: Person, read: Freshness) -> Result<bool> {
         let mark = holder.mark();
         let answer = match self {
@@ -106,7 +107,7 @@ impl Attempt {
     }
 }
 
-/// Whether a page of the answer, or the error, has `mark`.
+/// Whether any response page or error contains `mark`.
 async fn search(
     node: &Client,
     operation: &str,
@@ -123,7 +124,7 @@ async fn search(
         if page.to_string().contains(mark) {
             return Ok(true);
         }
-        // A list of keys has no `next`.
+        // Key listings have no `next` cursor, so continue from the last item.
         let last = page["items"].as_array().and_then(|items| items.last());
         input["after"] = match last.filter(|_| page["more"] == true) {
             Some(item) => item["key"].clone(),
@@ -137,12 +138,12 @@ pub(super) struct Private {
     holder: Person,
     token: Token,
     other: Person,
-    /// The items whose put was acknowledged, and that got no further request.
+    /// Items that were written successfully and not modified since.
     values: Vec<u64>,
     files: Vec<u64>,
     /// The files whose delete was acknowledged.
     deleted: Vec<u64>,
-    /// The attempts that have succeeded.
+    /// Attempts that leaked data.
     leaks: Vec<String>,
     requests: u64,
     acknowledged: usize,
@@ -154,7 +155,7 @@ impl Private {
         Self { holder, token, other, values, files, deleted, leaks, requests: 0, acknowledged: 0 }
     }
 
-    /// The attempts on the other folder. Both people number their items alike.
+    /// Returns the attempts on the other user's folder, which uses the same item numbering.
     fn attempts(&self, number: u64) -> Vec<Attempt> {
         let mut attempts = Attempt::all(self.other, number);
         let input = json!({"path": self.other.folder()});
@@ -191,7 +192,7 @@ impl Private {
         Ok(())
     }
 
-    /// A line for each item that the holder lacks.
+    /// Returns one message per item missing from the holder's folder.
     async fn losses(&self, node: &Client) -> Vec<String> {
         let holder = self.holder;
         let mut lines = Vec::new();
@@ -244,7 +245,8 @@ impl Work for Private {
                     lines.push(format!("no refusal of {attempt:?}: {answer:?}"));
                 }
             }
-            // An attempt that shows the holder nothing could find no leak. Only the trash may be empty, after a cut.
+            // Check that each attempt returns data for the holder, or it could never detect a leak. Only the trash may
+            // be empty, after a purge.
             let own = self.files.first().map(|number| Attempt::all(self.holder, *number));
             for attempt in own.unwrap_or_default() {
                 let answer = attempt.learns(node, self.holder, read).await;

@@ -1,4 +1,4 @@
-//! Looks at the newest temperature of each board. A reading that a node has shown must stay in the history.
+//! Workload that polls each board's latest temperature. Every observed reading must remain in the history.
 
 use super::Work;
 use crate::{load::items, lots::Lots, soak::house::NODES};
@@ -14,10 +14,10 @@ use std::collections::BTreeMap;
 const WINDOW_US: u64 = 1_000_000_000;
 const POINTS: u64 = 5_000;
 
-/// For each series and each window of time, the time and the value of each reading that was shown.
+/// Observed readings (time to value), keyed by series and time window.
 pub(super) struct Readings(BTreeMap<(String, u64), BTreeMap<u64, f64>>);
 
-/// The key, the time and the value of each good temperature among the newest readings.
+/// Extracts the series, time and value of each good-quality temperature reading.
 fn temperatures(items: &[Value]) -> impl Iterator<Item = (&str, u64, f64)> {
     items.iter().filter_map(|item| {
         let series = item["key"].as_str()?.strip_prefix("/readings/")?;
@@ -29,7 +29,7 @@ fn temperatures(items: &[Value]) -> impl Iterator<Item = (&str, u64, f64)> {
 }
 
 impl Readings {
-    /// Waits until each board measures.
+    /// Creates the workload once every board is producing readings.
     pub(super) async fn new(node: &Client) -> Self {
         let measuring = async || temperatures(&items(node, "/readings/").await).count();
         until("each board measures", async || measuring().await == NODES).await;
@@ -37,7 +37,7 @@ impl Readings {
     }
 }
 
-/// Whether the chart has a row for this reading. A clock that went back may put a second reading into the row.
+/// Whether a row of `chart` covers this reading. After a backward clock jump, a row may merge two readings.
 fn has(chart: &Value, time_us: u64, value: f64) -> bool {
     let step_us = chart["step_us"].as_u64().unwrap();
     let times = chart["times_us"].as_array().unwrap().iter().map(|time| time.as_u64().unwrap());

@@ -1,4 +1,5 @@
-//! Puts, replaces, deletes and undeletes files. Each version that lost its path must come back with its bytes.
+//! Workload that puts, replaces, deletes and undeletes files. Every deleted or replaced version must be restorable
+//! intact.
 //!
 //! When disk space is low, the oldest versions are purged early (a cut), and the realm records that first. A version
 //! may be missing only after such a record, and never if a folder snapshot has it.
@@ -17,26 +18,26 @@ use serde_json::json;
 use std::collections::BTreeMap;
 
 const FOLDER: &str = "/desk";
-/// Each cut writes this key, which `althing status` reads to report it.
+/// Key written on each early trash purge, which `althing status` reports.
 const CUT: &str = "/.althing/nodes/trash-cut";
 /// Requests per snapshot.
 const SNAPSHOT_EVERY: u64 = 12;
 /// Files restored concurrently in the final check.
 const FILES_AT_ONCE: usize = 8;
-/// An election may interrupt an undelete in the final check.
+/// Attempts per undelete in the final check, since an election may interrupt one.
 const TRIES: usize = 3;
 
-/// A content that has lost its path.
+/// A deleted or replaced file version.
 #[derive(Clone, Copy, Debug)]
 struct Version {
     content: Content,
-    /// The last cut before the content lost its path.
+    /// Log index of the last purge before this version was trashed.
     cut_before: u64,
     is_in_snapshot: bool,
 }
 
 impl Version {
-    /// A line for a version that the trash lacks, unless a cut explains that.
+    /// Returns an error message for this missing version, unless a purge explains it.
     fn loss(self, path: &str, last_cut: u64) -> Option<String> {
         let is_explained = !self.is_in_snapshot && last_cut > self.cut_before;
         (!is_explained).then(|| format!("{path}: the trash lacks {self:?}; last cut {last_cut}"))
@@ -47,20 +48,20 @@ impl Version {
 struct File {
     path: String,
     present: Option<Content>,
-    /// Whether a snapshot has the present content.
+    /// Whether the current content is in a snapshot.
     is_in_snapshot: bool,
     versions: Vec<Version>,
 }
 
 impl File {
-    /// Notes an acknowledged change.
+    /// Records an acknowledged change.
     fn set(&mut self, new: Option<Content>, cut_before: u64) {
         let is_in_snapshot = std::mem::take(&mut self.is_in_snapshot);
         let old = std::mem::replace(&mut self.present, new);
         self.versions.extend(old.map(|content| Version { content, cut_before, is_in_snapshot }));
     }
 
-    /// Brings back each version in turn, and reads it at all `nodes`.
+    /// Undeletes each version in turn and verifies it on all `nodes`.
     async fn bring_all_back(&self, nodes: &[Client]) -> Vec<String> {
         let path = self.path.as_str();
         let mut lines = Vec::new();
@@ -79,7 +80,7 @@ impl File {
             }
             lines.extend(answer.err().map(|error| format!("{path}: the undelete: {error}")));
             for (node, member) in nodes.iter().zip(1..) {
-                // After this read, the node has applied the undelete.
+                // A linearizable read ensures that the node has applied the undelete.
                 value_at(node, path).await.unwrap();
                 let line = difference(node, path, &[Some(version.content)]).await;
                 lines.extend(line.map(|it| format!("member {member}: after the undelete, {it}")));
@@ -89,12 +90,12 @@ impl File {
     }
 }
 
-/// The entry of the last cut, or 0.
+/// Returns the log index of the last trash purge, or 0.
 async fn last_cut(node: &Client) -> Result<u64> {
     Ok(value_at(node, CUT).await?.map_or(0, |(_, revision)| revision))
 }
 
-/// The ids of the versions at or below `path`, by their sizes. No two contents have the same size.
+/// Maps size to id for the versions at or below `path`. Sizes are unique in this workload.
 async fn listed(node: &Client, path: &str) -> Result<BTreeMap<usize, String>> {
     let mut input = json!({"path": path, "limit": 1000});
     let mut ids = BTreeMap::new();
@@ -119,13 +120,13 @@ async fn undelete(node: &Client, path: &str, id: &str) -> Result<bool> {
 }
 
 pub(super) struct Trash {
-    /// A client of each node. The first one owns the realm, so it may take snapshots.
+    /// One client per node. The first is the realm's owner and may take snapshots.
     nodes: Vec<Client>,
     /// The files whose last change was acknowledged.
     live: Vec<File>,
-    /// The files whose last change got an error, with the content that the change may have given them.
+    /// Files whose last change failed, with the content that it may have written.
     retired: Vec<(File, Option<Content>)>,
-    /// The losses that the client saw. By the final check, a later cut could mask them.
+    /// Losses seen during the run, which a later purge could mask by the final check.
     losses: Vec<String>,
     requests: u64,
     acknowledged: usize,
@@ -197,7 +198,7 @@ impl Trash {
             return Ok(());
         };
         let answer = undelete(node, &file.path, &id).await;
-        // A cut came after the list.
+        // The version was purged after it was listed.
         if matches!(answer, Ok(false)) {
             return Ok(());
         }

@@ -34,7 +34,7 @@ const PAGE_FULL_RETAIN: c_int = 36;
 const FILLER_BYTES: usize = 2 << 20;
 const FILLERS_MAX: usize = 2_048;
 /// How long to wait for a node's features to finish starting.
-const SETTLED: Duration = Duration::from_secs(10);
+const SETTLE_TIME: Duration = Duration::from_secs(10);
 
 // SAFETY: these are the declarations of `mimalloc.h`, and the safe functions take any argument.
 unsafe extern "C" {
@@ -99,12 +99,12 @@ pub(crate) fn spill_into(dir: &Path, bytes: u64) -> io::Result<()> {
 
 /// Unmaps the startup code, then releases free memory periodically.
 pub(crate) async fn release_unused_memory() -> Infallible {
-    tokio::time::sleep(SETTLED).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     unmap_own_code();
     loop {
         // mimalloc only purges during allocator calls, so an idle node would never release freed memory.
         mi_collect(true);
-        tokio::time::sleep(SETTLED).await;
+        tokio::time::sleep(SETTLE_TIME).await;
     }
 }
 

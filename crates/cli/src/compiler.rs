@@ -7,15 +7,15 @@ use althing_sandbox::Compilation;
 use std::{env, io, io::Read as _, path, process};
 
 /// Environment variable for the cache directory shared by a user's nodes, workers and commands.
-const SHARED_FOLDER: &str = "ALTHING_CACHE";
+const CACHE_VARIABLE: &str = "ALTHING_CACHE";
 /// The cache uses this subdirectory, because it deletes old files and restricts its directory's permissions.
-const BELOW: &str = "compiled";
+const CACHE_SUBDIR: &str = "compiled";
 
 /// Enables the shared cache if `ALTHING_CACHE` is set. Call this in `main` before any guest is compiled.
 pub(crate) fn share_if_asked() {
     // `path::absolute` rejects an empty value, so that counts as unset.
-    if let Some(folder) = env::var_os(SHARED_FOLDER).and_then(|it| path::absolute(it).ok()) {
-        althing_sandbox::share_compiled_guests(folder.join(BELOW));
+    if let Some(folder) = env::var_os(CACHE_VARIABLE).and_then(|it| path::absolute(it).ok()) {
+        althing_sandbox::share_compiled_guests(folder.join(CACHE_SUBDIR));
     }
 }
 

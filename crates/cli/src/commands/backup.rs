@@ -47,7 +47,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    args.place.as_deref().map_or(Ok(()), check_is_no_verb)?;
+    args.place.as_deref().map_or(Ok(()), reject_subcommand_name)?;
     if !args.list && !args.check {
         return take(context, args).await;
     }
@@ -56,7 +56,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 /// Rejects a word that looks like a subcommand. It would be taken as a file name, and the whole realm written there.
-fn check_is_no_verb(place: &str) -> Result<()> {
+fn reject_subcommand_name(place: &str) -> Result<()> {
     let meant = match place {
         "list" | "ls" | "show" => "althing backup PLACE --list",
         "check" | "verify" => "althing backup PLACE --check",

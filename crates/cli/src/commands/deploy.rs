@@ -201,7 +201,7 @@ async fn find(remote: &Remote, package: &Package, dry_run: bool) -> Result<Optio
     let own = programs.programs.iter().find(|row| row.program == program);
     // If the package is already active, report that even if the caller lacks permission to upload.
     let is_active =
-        own.and_then(|own| own.active.as_ref()).is_some_and(|info| is_of(info, package));
+        own.and_then(|own| own.active.as_ref()).is_some_and(|info| matches_package(info, package));
     if !is_active {
         uploaded?;
     }
@@ -226,7 +226,7 @@ async fn bring(
         note: None,
     };
     let active = own.and_then(|own| own.active.as_ref());
-    if active.is_some_and(|info| is_of(info, package)) {
+    if active.is_some_and(|info| matches_package(info, package)) {
         return Ok(deployed(State::Unchanged));
     }
     if how.dry_run {
@@ -254,7 +254,7 @@ async fn bring(
 /// Stages `package`, unless `staged` is this package with the same publisher.
 async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Result<()> {
     let signer = package.signature.as_ref().map(|signature| &signature.publisher);
-    if staged.is_some_and(|info| is_of(info, package) && info.publisher.as_ref() == signer) {
+    if staged.is_some_and(|info| matches_package(info, package) && info.publisher.as_ref() == signer) {
         return Ok(());
     }
     let input = StageInput {
@@ -267,7 +267,7 @@ async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Re
 }
 
 /// Whether `info` has the same component and manifest as `package`.
-fn is_of(info: &Image, package: &Package) -> bool {
+fn matches_package(info: &Image, package: &Package) -> bool {
     info.image == package.hash.to_string() && info.manifest == package.manifest
 }
 

@@ -167,7 +167,7 @@ async fn drive(
         if is_walk {
             bar.enable_steady_tick(Duration::from_millis(200));
         }
-        pass(touched, &|event| tell(context, &bar, event)).await
+        pass(touched, &|event| report_event(context, &bar, event)).await
     };
     let first = pass(Touched::Everything).await?;
     let Some(mut watch) = watch else {
@@ -203,7 +203,7 @@ async fn drive(
 }
 
 /// Reports an ingest event. Problems are always printed, changes only in verbose mode.
-fn tell(context: &Context, bar: &ProgressBar, event: Event<'_>) {
+fn report_event(context: &Context, bar: &ProgressBar, event: Event<'_>) {
     match event {
         Event::Progress(files) => bar.set_position(files),
         Event::Skipped(path, reason) if !context.out.json() => {

@@ -1,7 +1,7 @@
 //! `althing init`.
 
 use super::{
-    key::recovery::{Paper, Wish},
+    key::recovery::{PaperKey, Wish},
     settings::Settings,
     up,
 };
@@ -55,7 +55,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let settings = args.settings.pairs();
     let options = InitOptions { dir: data, name, founder, settings };
     let paper = args.recovery.key(context)?;
-    let recovery = paper.as_ref().map(Paper::public);
+    let recovery = paper.as_ref().map(PaperKey::public);
     let made = althing_node::init_at(&options, args.semantics, recovery.as_ref())?;
     let mut document = json!({
         "realm": made.realm.to_string(), "name": args.name, "data": made.dir,
@@ -72,7 +72,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     paper.add_to(&mut document)?;
     let sheet = paper.sheet()?;
     let shown = context.out.show(&document, || format!("{text}\n\n{}", *sheet));
-    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
+    shown.map_err(|stop| PaperKey::unseen(stop, WORDS_LOST))
 }
 
 /// Creates the realm on the first `althing up`. Also creates a recovery key if run on a terminal.
@@ -81,8 +81,8 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     let name = name.to_owned();
     let settings = settings.pairs();
     let options = InitOptions { dir, name, founder: founder()?, settings };
-    let paper = Paper::for_terminal(context)?;
-    althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
+    let paper = PaperKey::for_terminal(context)?;
+    althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(PaperKey::public).as_ref())?;
     // Warn, because after a typo in --data the empty realm would look like data loss.
     tracing::warn!(
         "made a NEW, empty realm in {}, because that folder held none; if you meant an existing realm, \
@@ -94,7 +94,7 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
         return Ok(());
     };
     let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
-    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
+    shown.map_err(|stop| PaperKey::unseen(stop, WORDS_LOST))
 }
 
 /// Returns the user's founder key, creating it if needed.

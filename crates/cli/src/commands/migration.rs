@@ -59,7 +59,7 @@ pub(super) async fn follow(
     let bar = bar.with_message(format!("upgrading the actors of {program}"));
     loop {
         let status = upgrades(remote, program).await?;
-        match standing(&status.upgrade, program, image, begun)? {
+        match activation_of(&status.upgrade, program, image, begun)? {
             Activation::Migrating { migrated, actors, .. } if wait => {
                 bar.set_length(actors);
                 bar.set_position(migrated);
@@ -71,7 +71,7 @@ pub(super) async fn follow(
 }
 
 /// Derives the activation progress from `status`. Fails if the version was discarded.
-fn standing(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
+fn activation_of(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
     if let Some(upgrade) = status.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
         let migrated = upgrade.migrated;
         let actors = status.actors;
@@ -104,7 +104,7 @@ mod tests {
         let of = |mut status: Value| {
             (status["program"], status["actors"], status["generation"]) =
                 ("ledger".into(), 5.into(), 1.into());
-            standing(&serde_json::from_value(status).unwrap(), "ledger", "ab", 10)
+            activation_of(&serde_json::from_value(status).unwrap(), "ledger", "ab", 10)
         };
         let at_once = Ok(Activation::Migrated { begun: 10, index: 10, migrated: 0 });
         let goes = json!({"upgrade": {"version": "2", "image": "ab", "index": 10, "migrated": 3}});

@@ -145,11 +145,11 @@ async fn install(remote: &Remote, args: Install) -> Outcome {
     for package in chosen(shipped::all()?, &args.names, args.all)? {
         let name = package.name;
         if let Some(version) = active.get(name).filter(|_| !args.replace) {
-            remote.out.say(stays(name, version))?;
+            remote.out.say(skipped_note(name, version))?;
             left.push(name);
             continue;
         }
-        let done = bring(remote, &package).await;
+        let done = deploy_sample(remote, &package).await;
         let done =
             if args.all { super::semantics::unless_too_new(name, done)? } else { Some(done?) };
         let Some(done) = done else {
@@ -226,7 +226,7 @@ fn names(packages: &[Shipped]) -> Vec<&'static str> {
 }
 
 /// Formats the note for a sample that was skipped because a program of that name exists and may be the user's own.
-fn stays(name: &str, version: &str) -> String {
+fn skipped_note(name: &str, version: &str) -> String {
     let version = if version.is_empty() { "no version" } else { version };
     format!(
         "{name}: the realm has a program {name} already ({version}), which stays as it is; \
@@ -243,13 +243,13 @@ pub(super) async fn missing(remote: &Remote) -> Result<Vec<&'static str>> {
 /// Deploys the sample `name`, unless a program of that name exists.
 pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()> {
     if !active(remote).await?.contains_key(name) {
-        bring(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
+        deploy_sample(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
     }
     Ok(())
 }
 
 /// Deploys a sample, building it in the user's tools directory if there is no bundle.
-async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
+async fn deploy_sample(remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let component = shipped_package(remote.out, "guests", package.name).await?;
     let package = Package::unsigned(&component, None, None)?;
     deploy_package(remote, &package).await

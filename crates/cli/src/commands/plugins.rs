@@ -23,7 +23,7 @@ use tokio::sync::OnceCell;
 /// How often to check whether the node has noticed the removed plugins.
 const PAUSE: Duration = Duration::from_millis(500);
 /// Timeout for a plugin to stop. Its final poll and `save` can each take up to a minute.
-const PATIENCE: Duration = Duration::from_secs(130);
+const STOP_TIMEOUT: Duration = Duration::from_secs(130);
 pub(super) const NO_BOARD: &str = "no plugin runs here, because the node has no board; set board.kind, such as \
                         with `althing up --board linux`, when you start it again";
 
@@ -241,7 +241,7 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     let are_gone = |devices: &Devices| devices.plugins.iter().all(|it| !names.contains(&it.name));
     let ask = async || remote.send(DEVICE_LIST, &Nothing {}).await;
     // Wait for the plugins to stop, since they keep writing readings until the current poll finishes.
-    let devices = poll(PAUSE, PATIENCE, ask, are_gone).await?;
+    let devices = poll(PAUSE, STOP_TIMEOUT, ask, are_gone).await?;
     if !are_gone(&devices) {
         return Err(Error::unavailable(
             "the files are removed, but the node still runs the plugins; see its log",

@@ -118,7 +118,7 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     arguments::check(&remote, By::Call, &input).await?;
     let answer = remote.answer(PROGRAM_CALL, &input).await;
     let Answer { output: called, json } = answer.map_err(|it| with_log(it, &input.program))?;
-    given(context.out, &json, called.output, called.output_base64)?;
+    print_output(context.out, &json, called.output, called.output_base64)?;
     if context.verbose() {
         let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];
         context.out.say(fields(&pairs))?;
@@ -170,11 +170,11 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     let input = QueryInput { program, method, args, args_base64 };
     let answer = remote.answer(PROGRAM_QUERY, &input).await;
     let Answer { output: answered, json } = answer.map_err(|it| with_log(it, &input.program))?;
-    given(context.out, &json, answered.output, answered.output_base64)
+    print_output(context.out, &json, answered.output, answered.output_base64)
 }
 
 /// Prints a program's output as formatted JSON or as raw bytes.
-fn given(out: Output, document: &Value, output: Option<Value>, base64: Option<String>) -> Outcome {
+fn print_output(out: Output, document: &Value, output: Option<Value>, base64: Option<String>) -> Outcome {
     match &output {
         None if !out.json() => {
             out.bytes(&decode_base64("output_base64", &base64.unwrap_or_default())?)

@@ -214,7 +214,7 @@ impl Copier<'_> {
                 Present::Other { revision } if revision <= self.after && path == stranded.path => {
                     break revision;
                 }
-                Present::Other { .. } => path = beside(&path),
+                Present::Other { .. } => path = conflict_path(&path),
             }
         };
         match content {
@@ -274,7 +274,7 @@ impl Copier<'_> {
 }
 
 /// Returns the path for a conflict copy, keeping the folder and file extension.
-fn beside(path: &[u8]) -> Vec<u8> {
+fn conflict_path(path: &[u8]) -> Vec<u8> {
     let name = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
     let extension = path.iter().rposition(|byte| *byte == b'.').filter(|dot| *dot > name);
     let (stem, extension) = path.split_at(extension.unwrap_or(path.len()));
@@ -314,7 +314,7 @@ mod tests {
             ("/v1.2/notes", "/v1.2/notes.salvaged"),
             ("/home/.profile", "/home/.profile.salvaged"),
         ] {
-            assert_eq!(text(&beside(path.as_bytes())), second);
+            assert_eq!(text(&conflict_path(path.as_bytes())), second);
         }
     }
 }

@@ -5,13 +5,13 @@ use serde_json::Value;
 use std::fs;
 
 /// Flags that make a node accept remote connections.
-const REACHED: [&str; 6] =
+const REMOTE_FLAGS: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 
 /// A child process that is expected to exit on its own. Killed on drop in case the test fails first.
-struct Ending(std::process::Child);
+struct KillOnDrop(std::process::Child);
 
-impl Drop for Ending {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         drop(self.0.kill().and_then(|()| self.0.wait()));
     }
@@ -25,7 +25,7 @@ fn start(machine: &User, args: &[&str]) -> Running {
 
 fn founder(settings: &[&str]) -> (User, Running) {
     let machine = User::new();
-    let node = start(&machine, &[&["up"], &REACHED[..], settings].concat());
+    let node = start(&machine, &[&["up"], &REMOTE_FLAGS[..], settings].concat());
     (machine, node)
 }
 
@@ -61,7 +61,7 @@ fn an_observer_keeps_reading_when_the_leader_dies() {
     let members = [2, 3].map(|_| {
         let machine = User::new();
         let token = one.json(&["invite"])["token"].as_str().unwrap().to_owned();
-        let node = start(&machine, &[&["join", &token], &REACHED[..]].concat());
+        let node = start(&machine, &[&["join", &token], &REMOTE_FLAGS[..]].concat());
         (machine, node)
     });
     let [(_two, node_two), _three] = members;
@@ -183,7 +183,7 @@ fn an_observer_stops_when_the_log_forks() {
     let mut hub_node = {
         let mut observe =
             hub.command(&["observe", &invitation, "--listen", "127.0.0.1:0", "--json"]);
-        Ending(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
+        KillOnDrop(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
     };
     until("it reads along", || (hub.run(&["kv", "get", "/b"]).out.trim_end() == "2").then_some(()));
     node.interrupt();

@@ -104,12 +104,12 @@ fn check_everything(user: &User) {
 }
 
 #[test]
-fn release_data_opens_intact() {
+fn old_release_data_opens_intact() {
     check_everything(&unpacked());
 }
 
 #[test]
-fn release_backup_can_be_restored() {
+fn old_release_backup_restores() {
     let user = unpacked();
     fs::remove_dir_all(user.path("data")).unwrap();
     let [backup, words] = ["backup/", "words.txt"].map(|name| user.path(name));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 const WRITES: usize = 60;
 /// The number of changes received before the leader is killed.
-const TOLD_BEFORE: usize = 20;
+const CHANGES_BEFORE_KILL: usize = 20;
 /// Timeout for detecting a hang.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -42,9 +42,9 @@ async fn a_watch_resumes_at_another_node_when_the_leader_dies() {
     let mut heard = Vec::new();
     let mut watch = Watch { key: b"/told/".to_vec(), is_prefix: true, from: first, after: Some(0) };
     let client = cluster.machines[leader].client(&cluster.key, options()).await;
-    let before = follow(&client, &mut watch, &mut heard, TOLD_BEFORE);
+    let before = follow(&client, &mut watch, &mut heard, CHANGES_BEFORE_KILL);
     tokio::time::timeout(PATIENCE, before).await.unwrap();
-    assert_eq!(heard.len(), TOLD_BEFORE, "the leader lives");
+    assert_eq!(heard.len(), CHANGES_BEFORE_KILL, "the leader lives");
     cluster.machines[leader].kill();
 
     let client = cluster.machines[follower].client(&cluster.key, options()).await;

@@ -7,7 +7,7 @@ use serde::Serialize;
 use std::{cell::Cell, time::Duration};
 
 /// Number of capsules processed concurrently, so that their records share log flushes.
-const AT_ONCE: usize = 8;
+const CONCURRENCY: usize = 8;
 
 /// The totals of a batch.
 #[derive(Debug, Default, Serialize)]
@@ -64,10 +64,10 @@ impl Batch {
             let progress = self.progress();
             work(job, &progress).await.inspect(|done| progress.set(done.bytes))
         };
-        let mut results = stream::iter(jobs).map(&each).buffer_unordered(AT_ONCE);
+        let mut results = stream::iter(jobs).map(&each).buffer_unordered(CONCURRENCY);
         let mut summary = Summary::default();
         let mut first = None;
-        while !summary.is_hopeless() {
+        while !summary.should_abort() {
             match results.next().await {
                 Some(Ok(done)) => {
                     summary.capsules += 1;
@@ -99,8 +99,8 @@ impl Batch {
 
 impl Summary {
     /// Whether to abort: repeated identical errors indicate a node problem, so the remaining jobs would fail too.
-    fn is_hopeless(&self) -> bool {
-        let last = self.failures.last_chunk::<AT_ONCE>();
+    fn should_abort(&self) -> bool {
+        let last = self.failures.last_chunk::<CONCURRENCY>();
         last.is_some_and(|last| last.iter().all(|message| *message == last[0]))
     }
 }

@@ -51,7 +51,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
             let to = placed(&item.path, &args.to);
             check_is_no_folder(&remote, &to).await?;
             if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
-                return Err(in_the_way(&[&to]).into());
+                return Err(destination_exists(&[&to]).into());
             }
             let notes = slips::of_transfer(&remote, &item.path, &to, is_move).await?;
             (vec![(item, to)], notes)
@@ -74,7 +74,7 @@ async fn run(context: &Context, args: &Args, is_move: bool, replaces: bool) -> O
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
         // The precondition also protects plain values, capsules hidden from the caller, and concurrent writes.
-        let if_revision = (!replaces && !is_mark(&to)).then_some(0);
+        let if_revision = (!replaces && !is_folder_marker(&to)).then_some(0);
         let input = CopyInput { from: item.path.clone(), to, if_revision, sign: false };
         let index = remote.transact(operation, &input).await;
         let is_conflict = index.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
@@ -120,8 +120,8 @@ async fn check_are_free(remote: &Remote, folder: &str, jobs: &[(&Item, String)])
     let present = none_if(&[Kind::Denied, Kind::NotFound], starting_with(remote, folder).await)?;
     let Some(present) = present else { return Ok(()) };
     let targets = jobs.iter().map(|(_, to)| to.as_str());
-    let taken = Vec::from_iter(targets.filter(|to| !is_mark(to) && has(&present, to)));
-    if taken.is_empty() { Ok(()) } else { Err(in_the_way(&taken)) }
+    let taken = Vec::from_iter(targets.filter(|to| !is_folder_marker(to) && has(&present, to)));
+    if taken.is_empty() { Ok(()) } else { Err(destination_exists(&taken)) }
 }
 
 /// Checks whether a move failed because a plain value is at the destination. File listings do not show those.
@@ -137,7 +137,7 @@ async fn check_has_no_value(remote: &Remote, input: &CopyInput) -> Result<()> {
     )))
 }
 
-fn in_the_way(taken: &[&str]) -> Error {
+fn destination_exists(taken: &[&str]) -> Error {
     let mut named: Vec<_> = taken.iter().take(NAMED_MAX).map(|path| printable(path)).collect();
     if taken.len() > NAMED_MAX {
         named.push(format!("and {} more", taken.len() - NAMED_MAX).into());
@@ -153,6 +153,6 @@ fn has(sorted: &[Item], path: &str) -> bool {
 }
 
 /// Whether `path` is a folder marker, which is empty and therefore safe to overwrite.
-fn is_mark(path: &str) -> bool {
+fn is_folder_marker(path: &str) -> bool {
     path.ends_with('/')
 }

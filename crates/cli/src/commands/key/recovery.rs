@@ -58,19 +58,19 @@ pub(crate) struct Wish {
 
 impl Wish {
     /// Generates a recovery key for a new realm, if the user wants one.
-    pub(crate) fn key(&self, context: &Context) -> Result<Option<Paper>> {
+    pub(crate) fn key(&self, context: &Context) -> Result<Option<PaperKey>> {
         match (self.recovery, self.no_recovery) {
-            (true, _) => Ok(Some(Paper(generate()?))),
+            (true, _) => Ok(Some(PaperKey(generate()?))),
             (_, true) => Ok(None),
-            _ => Paper::for_terminal(context),
+            _ => PaperKey::for_terminal(context),
         }
     }
 }
 
 /// A new recovery key that has yet to be written down.
-pub(crate) struct Paper(SecretKey);
+pub(crate) struct PaperKey(SecretKey);
 
-impl Paper {
+impl PaperKey {
     /// Generates a key only if stdout is a terminal, so that the words do not leak into logs.
     pub(crate) fn for_terminal(context: &Context) -> Result<Option<Self>> {
         (stdout().is_terminal() && !context.out.json()).then(|| generate().map(Self)).transpose()
@@ -129,7 +129,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         .into());
     }
     // Output the words first, so that backups are never encrypted to a key that nobody has.
-    let paper = Paper(generate()?);
+    let paper = PaperKey(generate()?);
     let out = args.out.as_deref().filter(|out| *out != "-");
     paper.deliver(context, out)?;
     let key = paper.public();

@@ -14,7 +14,7 @@ use std::{
 
 /// Records in `NOTES/flushed` what each flush under `capsules` makes durable: a file's size, or a folder's names. A
 /// flush fails if its path matches the target of the symbolic link `NOTES/fail`.
-const NOTING: &str = r#"
+const FLUSH_RECORDER: &str = r#"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -91,7 +91,7 @@ fn forget_unflushed(chunks: &Path, notes: &Path) {
 async fn acknowledged_files_survive_failed_flushes_and_a_power_cut() {
     let notes = tempfile::tempdir().unwrap();
     let mut machine = Machine::new(&[]);
-    let library = preload::library(notes.path(), NOTING, &format!("NOTES={:?}", notes.path()));
+    let library = preload::library(notes.path(), FLUSH_RECORDER, &format!("NOTES={:?}", notes.path()));
     machine.set_variable("LD_PRELOAD", &library);
     machine.start().await;
     let http = machine.http();

@@ -27,7 +27,7 @@ int fdatasync(int fd) {
     return syscall(SYS_fdatasync, fd);
 }
 ";
-const FED: &str = "WATCHDOG=1\n";
+const WATCHDOG_PING: &str = "WATCHDOG=1\n";
 const CHECKS_PER_PERIOD: usize = 10;
 
 /// A mock systemd that receives a node's notifications.
@@ -85,7 +85,7 @@ async fn watchdog_pings_stop_on_a_hung_log_but_not_on_a_missing_leader() {
     let mut cluster = Cluster::on(vec![machine]).await;
     assert!(systemd.next().starts_with("STATUS=opening"));
     assert!(systemd.next().starts_with("READY=1"));
-    systemd.hears(FED);
+    systemd.hears(WATCHDOG_PING);
 
     // Once this write returns, the node has applied all earlier entries.
     cluster.machines[0].user.says(&["kv", "put", "/a", "0"]);
@@ -97,17 +97,17 @@ async fn watchdog_pings_stop_on_a_hung_log_but_not_on_a_missing_leader() {
     for _ in 0..CHECKS_PER_PERIOD {
         let message = systemd.next();
         assert!(
-            !message.contains(FED),
+            !message.contains(WATCHDOG_PING),
             "the node feeds the watchdog while its log hangs: {message}"
         );
     }
     fs::remove_file(&hang).unwrap();
-    systemd.hears(FED);
+    systemd.hears(WATCHDOG_PING);
     assert!(put.wait().unwrap().success());
 
     let other = cluster.add_as("voter", Machine::new(&[])).await;
     cluster.machines[other].kill();
-    assert!(systemd.hears("waiting for a leader").contains(FED));
+    assert!(systemd.hears("waiting for a leader").contains(WATCHDOG_PING));
     cluster.machines[0].terminate();
     systemd.hears("STOPPING=1");
 }

@@ -24,7 +24,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
-use work::Crew;
+use work::Workloads;
 
 /// Fixed seed, so that the short run always injects faults in the same order.
 const SHORT_SEED: u64 = 1;
@@ -77,7 +77,7 @@ struct Soak {
     plan: Plan,
     begun: Instant,
     keys: Load,
-    crew: Crew,
+    crew: Workloads,
     house: House,
     figures: Figures,
 }
@@ -89,7 +89,7 @@ impl Soak {
         let signing = house.clients(true, &brisk()).await.into_iter().map(Writer::Signing);
         let with_token = house.clients(false, &brisk()).await.into_iter().map(Writer::Token);
         let keys = Load::of(signing.chain(with_token).collect(), plan.think() * 3);
-        Self { plan, begun, keys, crew: Crew::default(), house, figures: Figures::default() }
+        Self { plan, begun, keys, crew: Workloads::default(), house, figures: Figures::default() }
     }
 
     fn say(&self, what: &str) {
@@ -153,7 +153,7 @@ async fn acknowledged_data_survives_a_week_of_faults() {
     soak.house.upgrade(soak.plan.think()).await;
     soak.say("boards, capsules, jobs and the extension");
     soak.house.furnish().await;
-    soak.crew = Crew::start(&soak.house, soak.plan.think(), &mut of_clients).await;
+    soak.crew = Workloads::start(&soak.house, soak.plan.think(), &mut of_clients).await;
     soak.crew.until_each_gets_on().await;
     let deck = if soak.plan.is_short() { Fault::OF_THE_SHORT_RUN } else { Fault::ALL };
     soak.suffer_until(length, deck, &mut late).await;

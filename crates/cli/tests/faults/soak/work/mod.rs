@@ -73,24 +73,24 @@ async fn value_at(node: &Client, key: &str) -> Result<Option<(String, u64)>> {
 }
 
 /// A finished workload and its errors.
-type Book = (Box<dyn Work>, Vec<String>);
+type WorkloadResult = (Box<dyn Work>, Vec<String>);
 
 /// A running client.
-struct Hand {
+struct RunningWorkload {
     name: &'static str,
     /// Number of successful steps.
     steps: Arc<AtomicU64>,
-    task: JoinHandle<Book>,
+    task: JoinHandle<WorkloadResult>,
 }
 
 /// All running clients.
 #[derive(Default)]
-pub(super) struct Crew {
-    hands: Vec<Hand>,
+pub(super) struct Workloads {
+    hands: Vec<RunningWorkload>,
     is_over: Arc<AtomicBool>,
 }
 
-impl Crew {
+impl Workloads {
     pub(super) async fn start(house: &House, think: Duration, lots: &mut Lots) -> Self {
         // Use a long timeout: puts can be slow on a busy machine, and giving up early only adds load.
         let options = Options { answer_timeout: PATIENCE / 3, ..brisk() };
@@ -139,14 +139,14 @@ impl Crew {
             }
             (work, errors)
         });
-        self.hands.push(Hand { name, steps, task });
+        self.hands.push(RunningWorkload { name, steps, task });
     }
 
     /// Waits until each client has had one more success.
     pub(super) async fn until_each_gets_on(&self) {
         let before: Vec<_> =
             self.hands.iter().map(|hand| hand.steps.load(Ordering::SeqCst)).collect();
-        for (Hand { name, steps, task }, before) in self.hands.iter().zip(before) {
+        for (RunningWorkload { name, steps, task }, before) in self.hands.iter().zip(before) {
             until(&format!("the client of {name} gets on"), async || {
                 assert!(!task.is_finished(), "the client of {name} has panicked");
                 steps.load(Ordering::SeqCst) > before
@@ -155,16 +155,16 @@ impl Crew {
         }
     }
 
-    pub(super) async fn stop(self) -> Books {
+    pub(super) async fn stop(self) -> WorkloadResults {
         self.is_over.store(true, Ordering::SeqCst);
         let ended = join_all(self.hands.into_iter().map(|hand| hand.task)).await;
-        Books(ended.into_iter().map(|book| book.unwrap()).collect())
+        WorkloadResults(ended.into_iter().map(|book| book.unwrap()).collect())
     }
 }
 
-pub(super) struct Books(Vec<Book>);
+pub(super) struct WorkloadResults(Vec<WorkloadResult>);
 
-impl Books {
+impl WorkloadResults {
     /// Waits for the realm's outstanding work. If it stalls, the final check reports that work.
     pub(super) async fn until_nothing_is_open(&self, node: &Client) {
         for (work, _) in &self.0 {

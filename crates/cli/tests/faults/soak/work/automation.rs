@@ -47,7 +47,7 @@ async fn cross(node: &Client, crossing: u64, expected: Value) -> Result<()> {
 
 /// One node's view of the series, the automation and the device.
 #[derive(Debug)]
-struct NodeView {
+struct Sight {
     crossing: u64,
     /// Log index at which the crossing was written.
     revision: u64,
@@ -57,7 +57,7 @@ struct NodeView {
     plug: Option<String>,
 }
 
-impl NodeView {
+impl Sight {
     async fn at(node: &Client) -> Result<Self> {
         let (reading, revision) = value_at(node, &reading_key()).await?.unwrap();
         let reading: Value = serde_json::from_str(&reading).unwrap();
@@ -121,13 +121,13 @@ impl Automation {
     /// a switching may be superseded in flight.
     async fn request(&mut self, node: &Client, is_hasty: bool) -> Result<()> {
         let begun = Instant::now();
-        let mut sight = NodeView::at(node).await?;
+        let mut sight = Sight::at(node).await?;
         while !(sight.has_reached_device() || is_hasty && sight.is_recorded()) {
             if begun.elapsed() > WAIT {
                 return Err(Error::unavailable("the last crossing is not switched yet"));
             }
             sleep(POLL_INTERVAL).await;
-            sight = NodeView::at(node).await?;
+            sight = Sight::at(node).await?;
         }
         if let Some(line) = sight.disorder().filter(|line| !self.disorders.contains(line)) {
             self.disorders.push(line);
@@ -154,13 +154,13 @@ impl Work for Automation {
 
     fn open<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, usize> {
         Box::pin(async move {
-            usize::from(!NodeView::at(node).await.is_ok_and(|sight| sight.has_reached_device()))
+            usize::from(!Sight::at(node).await.is_ok_and(|sight| sight.has_reached_device()))
         })
     }
 
     fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
         Box::pin(async move {
-            let sight = NodeView::at(node).await.unwrap();
+            let sight = Sight::at(node).await.unwrap();
             let last = self.crossing;
             let is_done = sight.crossing >= last && sight.has_reached_device();
             let undone = (!is_done).then(|| format!("after crossing {last}: {sight:?}"));

@@ -1,4 +1,4 @@
-//! One connection to a mailbox, and the passes over its folders.
+//! Fetches new messages from a mailbox's folders over a single connection.
 
 use crate::{
     Mail,
@@ -13,9 +13,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, mem::take, net::SocketAddr, sync::Arc, time::Duration};
 
-/// Limits the rate of passes if a server announces mail endlessly.
+/// Minimum delay between fetch passes, in case a server sends endless new-mail notifications.
 const PASS_PAUSE: Duration = Duration::from_millis(250);
-/// Failed messages that the cursor of one folder remembers.
+/// Maximum number of failed messages tracked per folder cursor.
 const FAILED_MAX: usize = 500;
 
 /// The result of a fetch.
@@ -42,7 +42,7 @@ pub(crate) struct Fetcher<'a> {
 }
 
 impl<'a> Fetcher<'a> {
-    /// Connects and logs in. The caller of `context` writes the capsules.
+    /// Connects and logs in. Messages are stored on behalf of the caller in `context`.
     pub(crate) async fn open(
         mail: &Arc<Mail>,
         context: &Context,
@@ -62,9 +62,9 @@ impl<'a> Fetcher<'a> {
     pub(crate) async fn pass(&mut self, limit: usize) -> Result<Fetched> {
         (self.fetched, self.left) = (Fetched::default(), limit);
         let mut all = Ok(());
-        // A failed message may end the connection again, so all new mail comes first.
+        // Fetch all new mail before any retries, because a failed message may break the connection again.
         for retries in [false, true] {
-            // The first folder comes last and stays open, so that the server announces its mail.
+            // Visit the first folder last, so that it remains selected and receives new-mail notifications.
             for folder in self.source.folders.iter().rev() {
                 all = all.and(self.folder(folder, retries).await);
                 if self.fetched.more {
@@ -78,7 +78,7 @@ impl<'a> Fetcher<'a> {
         all.map(|()| take(&mut self.fetched))
     }
 
-    /// Returns when a pass may find something, and after about `most` at the latest.
+    /// Waits until there may be new mail, or for roughly `most`.
     pub(crate) async fn wait(&mut self, most: Duration) -> Result<()> {
         tokio::time::sleep(PASS_PAUSE).await;
         self.session.wait(most.saturating_sub(PASS_PAUSE)).await
@@ -97,7 +97,7 @@ impl<'a> Fetcher<'a> {
         while uid < open.uid_last {
             let end = uid.saturating_add(width).min(open.uid_last);
             let listed = self.session.list(uid + 1, end).await?;
-            // UIDs have gaps of any size. A window that grows crosses each gap in a few steps.
+            // UID gaps can be arbitrarily large, so grow the window to cross them in a few requests.
             (uid, width) = match listed.last() {
                 Some(last) if listed.len() == LISTED_MAX => (last.uid, LISTED_MAX as u32),
                 _ if listed.len() < LISTED_MAX / 2 => (end, width.saturating_mul(2)),
@@ -137,7 +137,7 @@ impl<'a> Fetcher<'a> {
         self.fetched.known += (whole.len() - stored.len()) as u64;
         self.fetched.too_large += too_large;
         self.fetched.stored.extend(stored);
-        // The flag comes after the commit: a message that looks read is in the realm.
+        // Mark messages as read only after the commit, so that every marked message is safely stored.
         if downloaded.is_ok() && self.source.mark_read {
             self.session.mark_read(&whole).await?;
         }
@@ -149,7 +149,7 @@ fn is_wanted(source: &Source, listed: &Listed) -> bool {
     source.since.as_ref().zip(listed.day.as_ref()).is_none_or(|(since, day)| day >= since)
 }
 
-/// How many of the first messages fit into one download and one transaction; at least one.
+/// Returns how many leading messages fit in one download and transaction. Always at least one.
 fn batch_size(source: &Source, listed: &[Listed], count_max: usize) -> usize {
     let mut count = 0;
     let mut bytes = 0_usize;

@@ -18,12 +18,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// How often the accounts are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The pause after a failure doubles, from the first of these times to the second.
+/// Bounds for the exponential backoff after a failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// Providers lock an account after many wrong logins. A new credential ends this pause.
+/// Delay after a failed login, since providers lock accounts after repeated failures. A new credential cancels it.
 const LOGIN_PAUSE: Duration = Duration::from_secs(15 * 60);
-/// Messages of one pass. So a large mailbox shows as connected long before its last message.
+/// Maximum messages per pass, so that a large mailbox shows as connected long before it is fully fetched.
 const PASS_MESSAGES_MAX: usize = 250;
 
 /// An account as stored in the realm. If any field changes, its task restarts.
@@ -35,7 +35,7 @@ struct Order {
     credential_revision: u64,
 }
 
-/// Keeps one task for each account.
+/// Keeps one background task running per account.
 pub(crate) async fn run(mail: Arc<Mail>) {
     let mut applied = mail.node.realm.applied();
     let mut running: BTreeMap<String, (Order, DropGuard)> = BTreeMap::new();
@@ -59,7 +59,7 @@ pub(crate) async fn run(mail: Arc<Mail>) {
     }
 }
 
-/// Leaves out an account with damaged settings, which `status` shows. Blocks.
+/// Loads the connected accounts, skipping those with corrupt settings (`status` reports them). Blocks.
 fn orders(view: &View) -> Result<Vec<Order>> {
     let mut orders = Vec::new();
     for name in ACCOUNTS.names(view, ACCOUNTS_MAX)? {
@@ -81,7 +81,7 @@ async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
     mail.node.while_leased(&ending, || terms(mail, order), work).await;
 }
 
-/// `status` tells people why no node gets the lease.
+/// Checks the preconditions for the account's lease and returns its terms. `status` reports failures to the user.
 async fn terms(mail: &Arc<Mail>, order: &Order) -> Result<Option<(LeaseTerms, Turn)>> {
     let turn = mail.turn(&order.name)?;
     status::check_realm(mail, &mail.node.realm.view(Freshness::Local).await?, &order.name).await?;
@@ -90,7 +90,7 @@ async fn terms(mail: &Arc<Mail>, order: &Order) -> Result<Option<(LeaseTerms, Tu
     Ok(Some((LeaseTerms { name, note: "follows the mail account", ttl }, turn)))
 }
 
-/// Keeps a connection to the server.
+/// Maintains the server connection, reconnecting with backoff.
 async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
     let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     loop {

@@ -1,29 +1,29 @@
-//! Recognises a message that comes a second time, from another folder or under another UID.
+//! Detects duplicate messages across folders and UIDs.
 
 use crate::parse::head::{self, HEAD_BYTES_MAX, MAIL_MARKS_MAX};
 use mail_parser::{DateTime, HeaderName, Message, MessageParser};
 
-/// Two messages share these digits of their hashes by chance only; the marks have all digits.
+/// Hash digits in a file name, enough to make collisions unlikely. Deduplication marks use the full hash.
 const NAME_DIGITS: usize = 20;
 
 /// The properties that all copies of a message share.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Identity {
-    /// In hexadecimal.
+    /// Hex-encoded message hash.
     pub(crate) hash: String,
     /// The capsule's name. It reveals neither sender nor subject, because paths are not encrypted.
     pub(crate) file_name: String,
 }
 
 impl Identity {
-    /// Each delivery adds headers of its own, so only the sender's headers count. A Message-ID alone would not do:
-    /// some shops use one for all receipts. Without a Message-ID, every byte counts.
+    /// Computes a message's identity, ignoring headers added during delivery. The Message-ID alone is not enough,
+    /// because some shops reuse one for all receipts. Without a Message-ID, the entire message is hashed.
     pub(crate) fn of(message: &[u8]) -> Self {
-        // Headers beyond the limit count as content, and the parser does not see them.
+        // Headers beyond the size limit are hashed as body content instead of being parsed.
         let head_bytes = message.len() - head::split(message).1.len();
         let (head, body) = message.split_at(head_bytes.min(HEAD_BYTES_MAX));
         let head = head::with_few_marks(head.into(), MAIL_MARKS_MAX);
-        // A panic of the parser must not keep the message, or the others of its batch, out of the realm.
+        // A parser panic must not prevent this message or the rest of its batch from being stored.
         let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(&head));
         let parsed = parsed.ok().flatten();
         let mut hasher = blake3::Hasher::new_derive_key("althing mail identity 1");
@@ -77,20 +77,20 @@ mod tests {
     }
 
     #[test]
-    fn without_a_message_id_each_delivery_counts() {
+    fn deliveries_without_a_message_id_are_distinct() {
         let bare = |day| of(&format!("Received: by a; {day} Mar\r\nSubject: Rent\r\n\r\n500"));
         assert_ne!(bare(1), bare(2));
         assert!(bare(1).file_name.starts_with("undated-"));
     }
 
     #[test]
-    fn a_body_counts_also_without_an_empty_line_before_it() {
+    fn body_is_hashed_even_without_a_blank_separator_line() {
         let mail = MAIL.replace("\r\n\r\n", "\r\n");
         assert_ne!(of(&mail), of(&mail.replace("3.50", "4.50")));
     }
 
     #[test]
-    fn headers_beyond_the_limit_count_as_content() {
+    fn headers_beyond_the_limit_are_hashed_as_content() {
         let long =
             |end| format!("Message-ID: <1@a>\r\nX: {}\r\n\r\n{end}", "x".repeat(HEAD_BYTES_MAX));
         assert_ne!(of(&long(1)), of(&long(2)));

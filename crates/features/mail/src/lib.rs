@@ -8,13 +8,13 @@
 //!   /.althing/mail/NAME                an account that a node follows (`source`)
 //!   /.althing/nodes/mail/NAME          the state of the last connection (`status`)
 //!   PATH/DATE-HASH.eml                 a message
-//!   PATH/.vdfs/mail/seen/HASH          a mark: the folder has had this message
+//!   PATH/.vdfs/mail/seen/HASH          marks a message as already fetched
 //!   PATH/.vdfs/mail/accounts/NAME      the account's cursors and counts
 //! ```
 //!
 //! Start at [`Mail`].
 //!
-//! Does not know: receipts, extensions as guests, tokens.
+//! Out of scope: receipts, extension guests and tokens.
 
 pub mod api;
 mod fetch;

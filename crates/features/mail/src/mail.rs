@@ -1,4 +1,4 @@
-//! The handle of mail on one node.
+//! The per-node mail service.
 
 use crate::{follow, operations, problems, status};
 use althing_capsules::Capsules;
@@ -14,12 +14,12 @@ use std::{
     sync::{Arc, Weak},
 };
 
-/// Follows the realm's mail accounts, and runs single fetches. No method checks a grant.
+/// Syncs the realm's mail accounts and runs one-off fetches. Its methods do not check grants.
 pub struct Mail {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) outbound: Arc<Outbound>,
-    /// The accounts that this node is working on. A lease excludes only other nodes.
+    /// Accounts in use on this node. Needed because a lease only excludes other nodes.
     busy: Mutex<BTreeSet<String>>,
 }
 
@@ -30,7 +30,7 @@ pub(crate) struct Turn {
 }
 
 impl Mail {
-    /// After its start, each member competes for the lease on each connected account.
+    /// Creates the service. Once started, it competes with other members for each connected account's lease.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>, outbound: &Arc<Outbound>) -> Arc<Self> {
         let capsules = Arc::clone(capsules);
         let outbound = Arc::clone(outbound);

@@ -20,11 +20,11 @@ use futures::FutureExt;
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::time::{Instant, timeout};
 
-/// If the node dies in a fetch, the other nodes can fetch again after this time.
+/// Lease duration. If this node dies during a fetch, others can fetch once the lease expires.
 const LEASE: Duration = Duration::from_secs(30);
-/// One fetch, without its wait for mail.
+/// Timeout for one fetch, excluding time spent waiting for new mail.
 const FETCH_TIME_MAX: Duration = Duration::from_secs(600);
-/// While a fetch waits, it polls all folders this often.
+/// Interval for polling all folders while waiting for new mail.
 const WAITING_POLL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Once {
@@ -37,10 +37,10 @@ pub(crate) struct Once {
 }
 
 impl Once {
-    /// The caller has the grant for the account.
+    /// Runs the fetch. The caller's grant for the account must already be checked.
     pub(crate) async fn run(self) -> Result<Fetched> {
         let checked = self.allow().await?;
-        // A task, because the lease must be released also if the client hangs up.
+        // Spawn a task so that the lease is released even if the client disconnects.
         let task = self.mail.node.tracker().clone().spawn(async move {
             let mail = &self.mail;
             let name = &self.account;
@@ -59,13 +59,13 @@ impl Once {
         task.await.map_err(|error| Error::internal(format!("fetching mail: {error}")))?
     }
 
-    /// Runs the checks that need no connection. If an extension chose the server, returns its checked addresses.
+    /// Runs the pre-connection checks. If an extension chose the server, returns its validated addresses.
     async fn allow(&self) -> Result<Option<Vec<SocketAddr>>> {
         let Self { mail, context, account, source, .. } = self;
         let is_own = credentials::is_own(&source.credential);
         context.allow(&credentials::use_need(&source.credential)?).await?;
         source.allow_writing(context).await?;
-        // Another issuer could vouch for another server, which would then get the secret.
+        // A custom CA could let another server impersonate this one and obtain the secret.
         if source.ca.is_some() && !is_own {
             context.allow(&write_need(&credentials::key(&source.credential)?, false)).await?;
         }
@@ -111,7 +111,7 @@ impl Once {
             Ok(_) => Account { state: State::Fetched, ..account },
             Err(fault) => account.failing(fault),
         };
-        // The caller must learn of the stored messages in any case.
+        // Only log this failure, so that the caller still receives the list of stored messages.
         if let Err(error) = (Report { fence: 0, revision: 0, account }).write(&self.mail).await {
             tracing::warn!(%error, "the state of the mail account {} could not be written", self.account);
         }

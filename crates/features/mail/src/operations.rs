@@ -18,12 +18,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
 
-/// Messages of one fetch. Their paths fit into the reply to an extension.
+/// Maximum messages per fetch, so that their paths fit in a reply to an extension.
 const FETCH_MESSAGES_MAX: u32 = 1_000;
-/// The longest wait of a fetch for a new message.
+/// Maximum time that a fetch waits for a new message.
 const WAIT_S_MAX: u32 = 300;
 const POLL_S: u32 = 60;
-/// The holder renews three times in this time: 864 entries a day.
+/// Default lease duration. Three renewals per period add 864 log entries a day.
 const LEASE_S: u32 = 300;
 
 pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
@@ -70,7 +70,7 @@ pub(crate) fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FetchInput {
-    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended.
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. Each fetch resumes after the previous one with this name.
     pub account: String,
     /// The mailbox, and the folder in which its messages are stored.
     pub source: Source,
@@ -81,7 +81,7 @@ pub struct FetchInput {
     pub wait_s: u32,
 }
 
-/// A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path.
+/// A mailbox to fetch continuously. `role:node` needs `sys/get` and `sys/put` at the path.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConnectInput {
@@ -98,7 +98,7 @@ pub struct ConnectInput {
     pub sign: bool,
 }
 
-/// The account to forget.
+/// The account to remove.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DisconnectInput {

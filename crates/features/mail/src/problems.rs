@@ -4,7 +4,7 @@ use crate::{Account, AccountList, State, status::remedy_command};
 use althing_context::{Problem, Problems, words};
 use althing_protocol::MessageParts;
 
-/// A mail server that restarts is back within this time, and mail can wait.
+/// Grace period before an outage is reported. It covers a server restart, and mail is not urgent.
 const OUTAGE_US_MAX: u64 = 300_000_000;
 
 pub(crate) fn all(AccountList { accounts, .. }: &AccountList, now_us: u64) -> Problems {

@@ -1,4 +1,4 @@
-//! The settings of a fetch, and the stored form of an account that a node follows.
+//! Fetch settings, and the stored record for a connected account.
 
 use althing_capsules::path;
 use althing_context::records::{Folder, Record, check_name};
@@ -12,18 +12,18 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 pub(crate) const ACCOUNTS: Folder<Followed> = Folder::new("/.althing/mail/");
-/// Accounts of a realm, followed or fetched.
+/// Maximum accounts per realm, including those used for one-off fetches.
 pub(crate) const ACCOUNTS_MAX: usize = 64;
-/// Folders of one account.
+/// Maximum folders per account.
 const FOLDERS_MAX: usize = 16;
-/// The name of a folder or a user, and the path of the capsules.
+/// Maximum length of a folder name, user name or destination path.
 const NAME_BYTES_MAX: usize = 512;
-/// The certificates that an account trusts, in PEM.
+/// Maximum size of an account's trusted certificates, in PEM.
 pub const CERTIFICATES_BYTES_MAX: usize = 64 << 10;
-/// The methods of `sys` that the writer of mails needs at their folder. Conditions need `get`.
+/// The `sys` methods needed to store mail in a folder. Transaction conditions require `get`.
 pub const WRITER_METHODS: &str = "get|put";
 
-/// A mailbox, and the folder that gets its messages.
+/// A mailbox and the destination folder for its messages.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MailSource")]
@@ -32,7 +32,7 @@ pub struct Source {
     pub address: String,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
     pub credential: String,
-    /// The folders on the server. The server announces new mail of the first one only.
+    /// The server folders to fetch. Only the first gets new-mail notifications.
     #[serde(default = "inbox")]
     pub folders: Vec<String>,
     /// The folder in which the messages are stored. Default: `/receipts/mail/ACCOUNT`.
@@ -73,7 +73,7 @@ fn timeout_s() -> u32 {
     30
 }
 
-/// The value of a key below [`ACCOUNTS`].
+/// A connected account, as stored under [`ACCOUNTS`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Followed {
     pub(crate) source: Source,
@@ -81,7 +81,7 @@ pub(crate) struct Followed {
     pub(crate) lease_s: u32,
 }
 
-/// The folder of an account's capsules. The extension `receipts` reads the default folder.
+/// Returns an account's destination folder. The `receipts` extension reads from the default folder.
 ///
 /// # Errors
 /// `invalid` for a bad name, or a path that cannot hold capsules.
@@ -103,13 +103,13 @@ pub(crate) fn lease_name(account: &str) -> String {
     format!("althing/mail/{account}")
 }
 
-/// The revision of a followed account; 0 if no node follows it. Blocks.
+/// Returns the account's revision, or 0 if it is not connected. Blocks.
 pub(crate) fn revision(view: &View, account: &str) -> Result<u64> {
     kv::revision(view, &ACCOUNTS.key(account))
 }
 
 impl Source {
-    /// The same source, with address and path in their normal forms.
+    /// Validates the source and normalises its address and path.
     pub(crate) fn checked(mut self, account: &str) -> Result<Self> {
         self.address = self.server()?.to_string();
         credentials::use_need(&self.credential)?;
@@ -123,7 +123,7 @@ impl Source {
         within("timeout_s", self.timeout_s, 1..=300).map(|_| self)
     }
 
-    /// The address may have a password in it, so the error does not repeat the address.
+    /// Parses the server address. Errors omit the address, because it may contain a password.
     pub(crate) fn server(&self) -> Result<Receiver> {
         self.address.parse().ok().filter(|it: &Receiver| it.scheme.starts_with("imap")).ok_or_else(|| {
             Error::invalid("address: is not the address of a mail server; give imaps://HOST[:PORT], or imap://HOST[:PORT] for STARTTLS")
@@ -134,7 +134,7 @@ impl Source {
         Duration::from_secs(self.timeout_s.into())
     }
 
-    /// Whether the caller may write the capsules and their marks.
+    /// Checks that the caller may write messages and their deduplication marks.
     pub(crate) async fn allow_writing(&self, context: &Context) -> Result<()> {
         for method in WRITER_METHODS.split('|') {
             context.allow(&RequiredGrant::new(SYS, method).at(self.path.as_str())).await?;
@@ -142,7 +142,7 @@ impl Source {
         Ok(())
     }
 
-    /// As [`allow_writing`](Self::allow_writing), with a remedy that holds for all nodes.
+    /// Like [`allow_writing`](Self::allow_writing), but the error suggests a grant for all nodes.
     pub(crate) async fn allow_nodes(&self, context: &Context) -> Result<()> {
         self.allow_writing(context).await.map_err(|error| match error.kind {
             Kind::Denied => Error::denied(format!(
@@ -155,7 +155,7 @@ impl Source {
     }
 }
 
-/// A line break would inject another IMAP command.
+/// Checks the length and rejects control characters, since a line break would inject an IMAP command.
 pub(crate) fn check_text(what: &str, text: &str) -> Result<()> {
     if (1..=NAME_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control) {
         return Ok(());
@@ -181,13 +181,13 @@ impl Record for Followed {
 
 impl Followed {
     pub(crate) fn checked(self, account: &str) -> Result<Self> {
-        // Servers and routers drop a connection that is silent for half an hour.
+        // Servers and routers drop connections that are idle for half an hour.
         within("poll_s", self.poll_s, 1..=1_500)?;
         within("lease_s", self.lease_s, 3..=3_600)?;
         Ok(Self { source: self.source.checked(account)?, ..self })
     }
 
-    /// The account and its revision. An owner can write any bytes at its key, so they pass the checks again. Blocks.
+    /// Reads the account and its revision. Revalidates it, since an owner can write arbitrary bytes to its key. Blocks.
     pub(crate) fn read(view: &View, account: &str) -> Result<Option<(Self, u64)>> {
         check_name("account", account)?;
         let Some(entry) = ACCOUNTS.get(view, account)? else { return Ok(None) };
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_setting_is_named() {
+    fn errors_identify_the_invalid_setting() {
         for (field, value, named) in [
             ("address", json!("https://mail.test"), "address"),
             ("address", json!("imaps://me:sesame@mail.test"), "address"),

@@ -1,4 +1,4 @@
-//! The state of each account. The fetching node writes a report into the realm, so all nodes say the same.
+//! Account status. The fetching node stores a report in the realm, so that all nodes return the same status.
 
 use crate::{
     Mail,
@@ -20,7 +20,7 @@ pub(crate) const REPORTS: Folder<Report> = Folder::new("/.althing/nodes/mail/");
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MailAccountList")]
 pub struct AccountList {
-    /// By name.
+    /// The accounts, sorted by name.
     pub accounts: Vec<Account>,
 }
 
@@ -30,9 +30,10 @@ pub struct AccountList {
 pub struct Account {
     /// The name of the account.
     pub name: String,
-    /// `connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well).
+    /// `connecting`, `connected`, `failing`, `reconnect` (the user must log in again), or `fetched` (a one-off fetch
+    /// succeeded).
     pub state: State,
-    /// Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`.
+    /// Whether a node fetches the account continuously. Otherwise, only `action:mail.fetch.v1` fetches it.
     pub is_followed: bool,
     /// The server.
     pub address: String,
@@ -44,7 +45,7 @@ pub struct Account {
     pub path: String,
     /// Whether the server announces new mail (IDLE). Otherwise, the node polls.
     pub is_pushed: bool,
-    /// The number of the member that made the last connection.
+    /// The id of the member that connected most recently.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
     /// When this state began, in microseconds since the Unix epoch.
@@ -53,11 +54,11 @@ pub struct Account {
     /// When a node last stored a new message, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_mail_us: Option<u64>,
-    /// Messages that were stored.
+    /// The number of messages stored.
     pub mails: u64,
     /// Messages that were skipped because of their size.
     pub too_large: u64,
-    /// Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again.
+    /// Messages that failed to download, in the form `UID 7 of INBOX`. They are retried on each poll.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed: Vec<String>,
     /// If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy.
@@ -66,7 +67,7 @@ pub struct Account {
     /// The command that fixes the fault, if the remedy in `trouble` is a command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// Whether the fault may end without a person, as when the server restarts.
+    /// Whether the fault may be transient, such as a server restart.
     pub may_pass: bool,
 }
 
@@ -84,17 +85,17 @@ pub enum State {
     Fetched,
 }
 
-/// The value of a key below [`REPORTS`].
+/// An account's status, as stored under [`REPORTS`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Report {
-    /// The report on a followed account counts only while this lease lasts.
+    /// The reporting node's lease fence. A connected account's report is valid only while that lease is held.
     pub(crate) fence: u64,
-    /// The revision of the followed account that the report is about; 0 for a single fetch.
+    /// The account revision that this report applies to, or 0 for a one-off fetch.
     pub(crate) revision: u64,
     pub(crate) account: Account,
 }
 
-/// The reason why a connection has ended.
+/// The reason for a connection failure.
 pub(crate) struct Fault {
     pub(crate) error: Error,
     /// Whether the user must renew the credential.
@@ -108,7 +109,7 @@ impl From<Error> for Fault {
 }
 
 impl Account {
-    /// An account about which nothing is known but its settings.
+    /// Creates an account from its settings, with default status fields.
     pub(crate) fn of(name: &str, source: &Source) -> Self {
         let Source { address, credential, folders, path, .. } = source.clone();
         Self { name: name.into(), address, credential, folders, path, ..Self::default() }
@@ -126,9 +127,9 @@ impl Account {
     }
 }
 
-/// The command in a trouble of the form ``reason; run `COMMAND` ``.
+/// Extracts the command from a message of the form ``reason; run `COMMAND` ``.
 ///
-/// Only the last clause counts, because the reason may quote the server, semicolons included.
+/// Only the last clause is used, because the reason may quote server text that contains semicolons.
 pub(crate) fn remedy_command(trouble: &str) -> Option<&str> {
     MessageParts::with_last_clause(trouble).remedy?.strip_prefix("run `")?.strip_suffix('`')
 }
@@ -148,7 +149,7 @@ impl Report {
             Ok((report(view, &name)?, source::revision(view, &name)?))
         });
         let (last, revision) = read.await?;
-        // A report must not bring back an account that was disconnected meanwhile.
+        // Do not resurrect an account that was disconnected in the meantime.
         if revision != self.revision {
             return Ok(());
         }
@@ -167,19 +168,19 @@ impl Report {
     }
 }
 
-/// An unreadable report counts as missing, because the next report replaces it. Blocks.
+/// Reads an account's report. A corrupt one is treated as missing, since the next report replaces it. Blocks.
 fn report(view: &View, name: &str) -> Result<Option<Report>> {
     Ok(REPORTS.get(view, name)?.and_then(|entry| entry.record.ok()))
 }
 
-/// The accounts that are followed, or were fetched. Blocks.
+/// Returns the names of all connected or previously fetched accounts. Blocks.
 pub(crate) fn names(view: &View) -> Result<BTreeSet<String>> {
     let mut names = BTreeSet::from_iter(ACCOUNTS.names(view, ACCOUNTS_MAX)?);
     names.extend(REPORTS.names(view, ACCOUNTS_MAX)?);
     Ok(names)
 }
 
-/// Fails if `name` would be one account too many. Blocks.
+/// Fails if adding `name` would exceed the account limit. Blocks.
 pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
     let names = names(view)?;
     if names.contains(name) || names.len() < ACCOUNTS_MAX {
@@ -190,7 +191,7 @@ pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
     )))
 }
 
-/// Fails if the realm lets no node take the lease on the account, or report on it.
+/// Checks that nodes are able to acquire the account's lease and write its report.
 pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<()> {
     mail.node.realm.check_switched("leases", view).await?;
     let mut commands = althing_capsules::missing_grants(&mail.node.realm, &mail.node.key.public());
@@ -202,7 +203,7 @@ pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<
     Err(Error::denied(format!("the nodes may not hold leases on mail accounts; run `{commands}`")))
 }
 
-/// Blocks.
+/// Reads one account's status. Blocks.
 fn account(view: &View, name: &str) -> Result<Option<Account>> {
     let report = report(view, name)?;
     let mut account = match Followed::read(view, name) {
@@ -230,7 +231,7 @@ fn account(view: &View, name: &str) -> Result<Option<Account>> {
     Ok(Some(Account { mails, too_large, last_mail_us, ..account }))
 }
 
-/// The accounts and their states, whichever nodes follow them.
+/// Returns the status of every account, regardless of which node fetches it.
 pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
     let view = mail.node.realm.view(read).await?;
     let at = view.clone();
@@ -243,7 +244,7 @@ pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
             *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
         }
     }
-    // Reports do not store the command, so it is also shown for those of older nodes.
+    // Derive the command instead of storing it, so that reports from older nodes get one too.
     for account in &mut accounts {
         account.command = account.trouble.as_deref().and_then(remedy_command).map(str::to_owned);
     }

@@ -1,4 +1,4 @@
-//! The folder of the capsules, with its marks and cursors.
+//! Writes messages, deduplication marks and cursors to the destination folder.
 //!
 //! Capsules, marks and cursor change in one transaction, signed by one key. So marks and cursors are stored under the
 //! folder, where the same grant covers them. They are attached keys: lists omit them, and they remain when a message is
@@ -17,17 +17,17 @@ use std::{
     sync::Arc,
 };
 
-/// Messages of one transaction. Each takes a capsule and a mark, and the cursor takes one write more.
+/// Maximum messages per transaction. Each needs two writes (capsule and mark), plus one write for the cursor.
 pub(crate) const BATCH_MESSAGES_MAX: usize = (TXN_OPS_MAX - 1) / 2;
-/// Messages whose chunks are written at the same time, so that they share flushes.
+/// Number of messages whose chunks are written concurrently, to share flushes.
 const WRITES_MAX: usize = 16;
 
-/// The work that one account has done in a folder of capsules.
+/// An account's fetch progress for one destination folder.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// A hash of server, user and start date. The cursors are valid only for these.
     mailbox: String,
-    /// By the name of the folder on the server.
+    /// Cursors, keyed by server folder name.
     pub(crate) cursors: BTreeMap<String, Cursor>,
     pub(crate) mails: u64,
     pub(crate) too_large: u64,
@@ -39,11 +39,11 @@ pub(crate) struct Progress {
 #[serde(default)]
 pub(crate) struct Cursor {
     validity: u32,
-    /// No message up to this UID needs a download. Older versions read no other field, and so lose no message.
+    /// All messages up to this UID are done. Older versions read only this position, so they never skip a message.
     uid: u32,
-    /// Of the messages up to this UID, only the `failed` ones need a download.
+    /// Highest UID processed. Up to here, only `failed` messages still need downloading.
     pub(crate) last: u32,
-    /// The order differs for each connection, so a message that breaks the connection is not always tried first.
+    /// UIDs to retry. The order varies per connection, so a message that breaks the connection is not always first.
     pub(crate) failed: HashSet<u32>,
 }
 
@@ -54,7 +54,7 @@ pub(crate) struct MessageWriter {
     path: String,
     key: String,
     pub(crate) progress: Progress,
-    /// The revision of `key`. If a former holder of the lease wakes up, its transaction fails at this condition.
+    /// Expected revision of `key`. Makes transactions from a stale lease holder fail.
     revision: u64,
 }
 
@@ -62,7 +62,7 @@ fn progress_key(path: &str, account: &str) -> String {
     attached::key(path, &format!("mail/accounts/{account}"))
 }
 
-/// The progress and its revision. Damage costs only downloads, because the marks recognise the messages. Blocks.
+/// Reads the progress and its revision. A corrupt record only causes repeat downloads, which are deduplicated. Blocks.
 pub(crate) fn progress(view: &View, path: &str, account: &str) -> Result<(Progress, u64)> {
     Ok(kv::get(view, &progress_key(path, account))?.map_or_else(Default::default, |stored| {
         (serde_json::from_slice(&stored.value).unwrap_or_default(), stored.modify)
@@ -70,7 +70,7 @@ pub(crate) fn progress(view: &View, path: &str, account: &str) -> Result<(Progre
 }
 
 impl MessageWriter {
-    /// The caller of `context` signs all writes.
+    /// Opens a writer that signs as the caller in `context`.
     pub(crate) async fn open(
         capsules: &Arc<Capsules>,
         context: &Context,
@@ -85,7 +85,7 @@ impl MessageWriter {
         let read = capsules
             .inspect(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
         let (mut progress, revision) = read.await?;
-        // Older versions could skip mail on a server with a limit. A different hash resets those cursors.
+        // Older versions could skip mail on servers with a message limit. Changing the hash resets those cursors.
         let since = since.as_deref().unwrap_or_default();
         let limit = if has_limit { "\nlimit" } else { "" };
         let mailbox = format!("{address}\n{user}\n{since}{limit}");
@@ -138,7 +138,7 @@ impl MessageWriter {
         Ok(paths)
     }
 
-    /// The messages never stored in this folder before, by path, each with the key of its mark.
+    /// Filters out messages previously stored in this folder. Returns the rest by path, each with its mark's key.
     async fn new_ones(
         &self,
         messages: Vec<Vec<u8>>,
@@ -169,7 +169,7 @@ impl MessageWriter {
         let announced = Announced { size, attributes: attributes.clone(), upload: None };
         let received = capsules.receive(context, &path, false, announced, body_of(message)).await?;
         let capsule = capsules.seal(context, &received, attributes).await?;
-        // Another account may bring the same message into this folder at the same moment.
+        // Another account may store the same message in this folder concurrently.
         Ok(capsule.expect(&path, Some(0)).expect(&mark, Some(0)).put(&mark, Vec::new()))
     }
 }

@@ -6,7 +6,7 @@ use althing_protocol::Result;
 use std::{collections::BTreeMap, time::Duration};
 
 const SECRET: &str = "sesame";
-/// The input ends and never stalls, so no timeout runs out.
+/// This timeout never fires, because the input is finite and never stalls.
 const PATIENCE: Duration = Duration::from_secs(600);
 
 const USUAL_SERVER: &str = "* OK ready\n\
@@ -18,7 +18,7 @@ const USUAL_SERVER: &str = "* OK ready\n\
     a5 OK\n\
     + idling\n* 3 EXISTS\na6 OK\n* BYE sesame\n";
 
-/// Names no next UID, lists the newest message first, and refuses the download.
+/// A server that omits `UIDNEXT`, lists the newest message first, and rejects the download.
 const ODD_SERVER: &str = "* OK [ALERT] hello\n\
     * XNEWS 1\na1 ok\n\
     * FLAGS (\\Seen)\n* LIST () \"/\" {1}\nx\n* OK [UIDVALIDITY 4294967295] .\na2 OK\n\
@@ -29,7 +29,7 @@ const ODD_SERVER: &str = "* OK [ALERT] hello\n\
     * 1 EXPUNGE\na7 OK sesame\n\
     * 3 EXISTS\n";
 
-/// What the client has learnt from the server.
+/// Data that the client received from the server.
 #[derive(Debug, Default, PartialEq)]
 struct Learnt {
     days: BTreeMap<u32, Option<String>>,

@@ -1,4 +1,4 @@
-//! The IMAP client: `open` connects and logs in, and `wire` bounds each response. This file has the commands.
+//! IMAP client commands. `open` connects and logs in, and `wire` enforces limits on responses.
 
 #[cfg(test)]
 mod fuzz;
@@ -15,41 +15,41 @@ use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 use wire::{Ending, Frame, Wire, foreign};
 
-/// Messages of one listing.
+/// Maximum number of messages per listing.
 pub(crate) const LISTED_MAX: usize = 1_000;
-/// The announced sizes of the messages of one download, unless it has a single message.
+/// Limit on the total reported message size per download. A single message may exceed it.
 pub(crate) const DOWNLOAD_BYTES_MAX: usize = 8 << 20;
 
-/// A connection on which the user has logged in.
+/// An authenticated IMAP connection.
 pub(crate) struct Session {
     wire: Wire,
-    /// The user, as the server knows it.
+    /// The login name on the server.
     pub(crate) user: String,
-    /// Whether the server announces new messages.
+    /// Whether the server supports IDLE notifications.
     pub(crate) can_idle: bool,
-    /// Whether the server may answer for only a part of a range (RFC 9738).
+    /// Whether the server may return partial results for a range (RFC 9738).
     pub(crate) has_limit: bool,
 }
 
-/// The folder that is open.
+/// The currently selected folder.
 pub(crate) struct Folder {
-    /// If this number changes, the UIDs stand for other messages.
+    /// The `UIDVALIDITY` value. A change invalidates all known UIDs.
     pub(crate) validity: u32,
-    /// No message has a higher UID.
+    /// Upper bound on the UIDs in the folder.
     pub(crate) uid_last: u32,
 }
 
-/// A message that the folder has.
+/// A message in a folder listing.
 pub(crate) struct Listed {
     pub(crate) uid: u32,
-    /// Some servers estimate it.
+    /// Message size. Some servers report only an estimate.
     pub(crate) bytes: usize,
-    /// Its arrival date as `YYYY-MM-DD`, if the server reports it.
+    /// Arrival date as `YYYY-MM-DD`, if the server reports it.
     pub(crate) day: Option<String>,
 }
 
 impl Session {
-    /// Opens a folder. Without `may_change`, the server itself refuses each change, also of the flag `\Recent`.
+    /// Selects a folder. Unless `may_change` is set, the server enforces read-only access, even for the `\Recent` flag.
     pub(crate) async fn select(&mut self, name: &str, may_change: bool) -> Result<Folder> {
         let verb = if may_change { "SELECT" } else { "EXAMINE" };
         let mut validity = None;
@@ -97,7 +97,7 @@ impl Session {
         done(fetched.await?).map(|()| last)
     }
 
-    /// The first [`LISTED_MAX`] messages with these UIDs.
+    /// Lists the first [`LISTED_MAX`] messages in the UID range.
     pub(crate) async fn list(&mut self, first: u32, mut last: u32) -> Result<Vec<Listed>> {
         let mut all = BTreeMap::new();
         loop {
@@ -161,7 +161,7 @@ impl Session {
         done(self.wire.command(&command, |_, _| Ok(())).await?)
     }
 
-    /// Returns when the open folder may have a new message, and after `most` at the latest.
+    /// Waits up to `most` for a possible new message in the selected folder.
     pub(crate) async fn wait(&mut self, most: Duration) -> Result<()> {
         let until = Instant::now() + most;
         if self.can_idle && !self.wire.has_news {

@@ -1,16 +1,16 @@
-//! Texts, folders, dates and sets of UIDs, as IMAP writes them.
+//! IMAP encodings for strings, folder names, dates and UID sets.
 
 use data_encoding::BASE64_NOPAD;
 
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/// `text` must have no control character.
+/// Quotes `text`, which must not contain control characters.
 pub(super) fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// The name of a folder in IMAP's own UTF-7.
+/// Encodes a folder name in IMAP's modified UTF-7.
 pub(super) fn folder(name: &str) -> String {
     let letters: Vec<_> = name.chars().collect();
     let mut encoded = String::new();
@@ -26,14 +26,14 @@ pub(super) fn folder(name: &str) -> String {
     encoded
 }
 
-/// `2025-03-04` for ` 4-Mar-2025 10:00:00 +0100`.
+/// Converts ` 4-Mar-2025 10:00:00 +0100` to `2025-03-04`.
 pub(super) fn day(date: &str) -> Option<String> {
     let mut parts = date.trim_start().split(['-', ' ']);
     let day = parts.next()?;
     let month = parts.next()?;
     let year = parts.next()?;
     let month = 1 + MONTHS.iter().position(|known| known.eq_ignore_ascii_case(month))?;
-    // Days are compared as text, so each part must keep its width.
+    // Dates are compared as strings, so each field must have a fixed width.
     let year = year.parse::<u16>().ok().filter(|year| *year <= 9999)?;
     let day = day.parse::<u8>().ok().filter(|day| (1..=31).contains(day))?;
     Some(format!("{year:04}-{month:02}-{day:02}"))
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn a_date_out_of_range_is_an_unknown_day() {
+    fn out_of_range_date_is_treated_as_unknown() {
         for date in ["4-Mar-20255", "104-Mar-2025", "0-Mar-2025"] {
             assert_eq!(day(date), None, "{date}");
         }

@@ -25,7 +25,7 @@ use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-/// If a guard has `checked` addresses, the node connects to these, and does not look the name up again.
+/// Connects and logs in. If `checked` holds validated addresses, uses them instead of resolving the host again.
 pub(crate) async fn open(
     outbound: &Arc<Outbound>,
     source: &Source,
@@ -71,7 +71,7 @@ fn refusal(source: &Source, secret: &CredentialSecret, reason: &str) -> Fault {
     Fault { error, needs_login: true }
 }
 
-/// Returns a connection that is safe for secrets: it uses TLS, or stays on this machine.
+/// Opens a connection that is safe for secrets: either TLS or local to this machine.
 async fn connect(source: &Source, checked: Option<&[SocketAddr]>) -> Result<Wire> {
     let (silence, Receiver { scheme, host, port }) = (source.timeout(), source.server()?);
     let connected = match checked {

@@ -1,7 +1,7 @@
-//! Lines and literals of IMAP, bounded in size and time.
+//! Reads IMAP lines and literals, with size limits and timeouts.
 //!
-//! This file cuts the stream into responses before the parser sees a byte. So a server that lies about a length
-//! reserves no memory, and a server that nests lists cannot exhaust the stack.
+//! Responses are framed before parsing, so a bogus length cannot trigger an allocation, and deeply nested lists cannot
+//! overflow the stack.
 
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
@@ -14,14 +14,14 @@ use tokio::{
 
 /// Larger messages are skipped. Common providers accept 35 MiB or less.
 pub const MESSAGE_BYTES_MAX: usize = 48 << 20;
-/// One response without its literals.
+/// Maximum size of a response, excluding literals.
 const TEXT_BYTES_MAX: usize = 64 << 10;
-/// Opening brackets in one response. The parser recurses for each, and the node asks for nothing nested.
+/// Maximum opening brackets per response. The parser recurses on each, and the client never requests nested data.
 const BRACKETS_MAX: usize = 32;
 /// The timeout for a whole command, as a multiple of the idle timeout between bytes.
 const COMMAND_SILENCES_MAX: u32 = 20;
 const BUFFER_BYTES: usize = 64 << 10;
-/// How much of the server's message an error quotes.
+/// Maximum length of a server message quoted in an error.
 const QUOTE_CHARS_MAX: usize = 200;
 /// Prefixes of status responses, which have an optional code followed by human-readable text.
 const STATUSES: [&str; 5] = ["* OK", "* NO", "* BAD", "* BYE", "* PREAUTH"];
@@ -29,12 +29,12 @@ const STATUSES: [&str; 5] = ["* OK", "* NO", "* BAD", "* BYE", "* PREAUTH"];
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// One connection.
+/// A framed IMAP connection.
 pub(super) struct Wire {
     stream: BufReader<Box<dyn Stream>>,
     pub(super) silence: Duration,
     commands: u64,
-    /// Whether the server has announced a message since somebody reset this field.
+    /// Whether the server has reported a new message since this flag was last cleared.
     pub(super) has_news: bool,
     /// Secrets to redact from errors.
     pub(super) secrets: Vec<zeroize::Zeroizing<String>>,
@@ -44,7 +44,7 @@ pub(super) struct Wire {
 pub(super) struct Frame {
     bytes: Vec<u8>,
     is_nested: bool,
-    /// Whether a literal was too large. An empty literal stands in its place.
+    /// Whether an oversized literal was replaced with an empty one.
     pub(super) is_cut: bool,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct Frame {
 pub(super) enum Ending {
     Done,
     GoOn,
-    /// Holds the server's message.
+    /// The command was rejected, with the server's message.
     Refused(String),
 }
 
@@ -68,7 +68,7 @@ impl Frame {
         self.words().nth(2).is_some_and(|word| word.eq_ignore_ascii_case(b"FETCH"))
     }
 
-    /// If a response about a message is unparsable, its UID is kept, so only that message fails.
+    /// Parses the frame. For a malformed message response, recovers the UID so that only that message fails.
     fn parsed(&self) -> Option<Response<'_>> {
         let parsed = (!self.is_nested).then(|| catch_unwind(|| self.parse()).ok()?);
         parsed.flatten().or_else(|| {
@@ -78,8 +78,8 @@ impl Frame {
         })
     }
 
-    /// The parser panics if a letter beyond ASCII follows the code of a status, as in `* OK [UIDNEXT 5]Über`. Only the
-    /// code is needed, so the parser gets a copy without such letters.
+    /// Works around a parser panic on non-ASCII text after a status code, as in `* OK [UIDNEXT 5]Über`. Only the code
+    /// is needed, so this parses an ASCII-only copy.
     fn parse(&self) -> Option<Response<'_>> {
         let is_status = STATUSES.iter().any(|status| self.starts_with(status));
         if !is_status || self.bytes.is_ascii() {
@@ -101,7 +101,7 @@ impl Wire {
         Self { stream, silence, commands: 0, has_news: false, secrets: Vec::new() }
     }
 
-    /// Drops the bytes that were read ahead. So nothing that came before TLS counts after it.
+    /// Returns the inner stream, discarding buffered bytes so that plaintext cannot be injected into the TLS session.
     pub(super) fn into_stream(self) -> Box<dyn Stream> {
         self.stream.into_inner()
     }
@@ -116,7 +116,7 @@ impl Wire {
         self.send(&zeroize::Zeroizing::new(format!("a{} {command}", self.commands)), take).await
     }
 
-    /// Sends a further line of the last command.
+    /// Sends a continuation line for the current command.
     pub(super) async fn send(
         &mut self,
         line: &str,
@@ -144,7 +144,7 @@ impl Wire {
         timeout(most, exchange).await.map_err(|_| slow(most))?
     }
 
-    /// The first response of the server.
+    /// Reads the server greeting.
     pub(super) async fn greeting(&mut self) -> Result<()> {
         let frame = self.unasked().await?;
         self.untagged(&frame)?;
@@ -180,7 +180,7 @@ impl Wire {
             Some(Response::MailboxData(imap_proto::MailboxDatum::Exists(_))) => {
                 self.has_news = true
             }
-            // Without this error, the cursor would pass the message.
+            // Fail here, or the cursor would skip the message.
             None if frame.is_about_a_message() => {
                 return Err(Error::unavailable(
                     "the server describes a message in a way that IMAP does not allow; read its log",
@@ -192,7 +192,7 @@ impl Wire {
     }
 
     async fn frame(&mut self) -> Result<Frame> {
-        // A flood must leave time for the lease, which runs in the same task.
+        // Yield so that a flood of responses cannot starve lease renewal, which runs in the same task.
         tokio::task::coop::consume_budget().await;
         let mut bytes = Vec::new();
         let mut is_cut = false;
@@ -220,7 +220,7 @@ impl Wire {
         }
     }
 
-    /// Appends one line of at most `bytes_max`, with its end.
+    /// Appends one line of at most `bytes_max` bytes, including the line ending.
     async fn line(&mut self, bytes: &mut Vec<u8>, bytes_max: usize) -> Result<()> {
         let mut bounded = (&mut self.stream).take(bytes_max as u64);
         let read = timeout(self.silence, bounded.read_until(b'\n', bytes)).await;
@@ -231,7 +231,7 @@ impl Wire {
         }
     }
 
-    /// Memory grows with the bytes that come, not with the size that the server has announced.
+    /// Reads exactly `size` bytes. Allocates as data arrives, rather than trusting the declared size.
     async fn exactly(&mut self, mut size: usize, mut kept: Option<&mut Vec<u8>>) -> Result<()> {
         while size > 0 {
             let filled = timeout(self.silence, self.stream.fill_buf()).await;
@@ -253,7 +253,7 @@ impl Wire {
         let words = String::from_utf8_lossy(&words[..words.len().min(TEXT_BYTES_MAX)]).into_owned();
         let secrets = self.secrets.iter().filter(|secret| !secret.is_empty());
         let words = secrets.fold(words, |words, secret| words.replace(secret.as_str(), "..."));
-        // An error's remedy starts at its first semicolon, and backticks mark a command.
+        // Replace characters that are special in errors: a semicolon starts the remedy, and backticks mark a command.
         on_one_line(&words.trim().replace(';', ",").replace('`', "'"), QUOTE_CHARS_MAX)
     }
 }
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_that_lies_stalls_or_echoes_gives_an_error_with_the_cause() {
+    async fn misbehaving_server_produces_a_descriptive_error() {
         let nested = format!("* 1 FETCH (BODYSTRUCTURE {}\r\n", "(".repeat(TEXT_BYTES_MAX / 2));
         for (answer, cause) in [
             (nested.as_str(), "does not allow"),
@@ -365,12 +365,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_status_is_read_even_if_a_letter_beyond_ascii_follows_its_code() {
+    async fn parses_status_code_followed_by_non_ascii_text() {
         let error = ask(text("* BYE [ALERT]Überlastet\r\n")).await.unwrap_err();
         assert!(error.message.contains("(BYE [ALERT]Überlastet)"), "{error}");
     }
 
-    /// The responses in `answer` that are about a message, up to the first error.
+    /// Parses the message responses in `answer`, stopping at the first error.
     fn described(answer: Vec<u8>) -> Vec<Vec<String>> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         let stream = tokio::io::join(io::Cursor::new(answer), tokio::io::sink());
@@ -390,7 +390,7 @@ mod tests {
         * OK [UIDNEXT 5] so\r\n* 4 FETCH (UID 4 BODY[] {4}\r\nmail FLAGS (\\Seen))\r\na1 OK\r\n";
 
     #[test]
-    fn a_missing_date_or_an_unreadable_line_loses_no_message() {
+    fn missing_date_or_malformed_line_does_not_drop_messages() {
         let all = described(ODD.into());
         assert_eq!(all[0], ["Uid(2)", "InternalDate(\"-\")", "Rfc822Size(9)"]);
         assert_eq!(all[1], ["Uid(3)"]);

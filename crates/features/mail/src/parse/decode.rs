@@ -1,4 +1,4 @@
-//! Transfer encodings and character sets, as mails really have them.
+//! Lenient decoding of the transfer encodings and character sets found in real mail.
 
 use mail_parser::decoders::{
     base64::base64_decode, charsets::map::charset_decoder,
@@ -6,7 +6,7 @@ use mail_parser::decoders::{
 };
 use std::borrow::Cow;
 
-/// The bytes of a body. None if its base64 is damaged.
+/// Decodes a body. Returns `None` for invalid base64.
 pub(super) fn body<'a>(encoding: &str, body: &'a [u8]) -> Option<Cow<'a, [u8]>> {
     match encoding.trim().to_ascii_lowercase().as_str() {
         "base64" => base64_decode(body).map(Cow::Owned),
@@ -39,10 +39,10 @@ fn quoted_printable(mut rest: &[u8]) -> Vec<u8> {
 
 pub(super) fn text(charset: Option<&str>, bytes: &[u8]) -> String {
     let charset = charset.unwrap_or_default().trim().to_ascii_lowercase();
-    // Text of an old code page is hardly ever valid UTF-8 by chance.
+    // Text in a legacy code page is almost never valid UTF-8 by accident.
     let is_utf8 = !bytes.is_ascii() && !bytes.contains(&0) && str::from_utf8(bytes).is_ok();
     let decoder = match charset.as_str() {
-        // Senders that name Latin-1 mean Windows-1252, which has the euro sign.
+        // Mail labelled Latin-1 is really Windows-1252, which includes the euro sign.
         "utf-8" | "utf8" | "us-ascii" | "ascii" | "iso-8859-1" | "latin1" => None,
         _ if is_utf8 => None,
         _ => charset_decoder(charset.as_bytes()),
@@ -50,7 +50,7 @@ pub(super) fn text(charset: Option<&str>, bytes: &[u8]) -> String {
     decoder.map_or_else(|| mixed(bytes), |decode| decode(bytes))
 }
 
-/// UTF-8, and Windows-1252 for each byte that cannot be UTF-8.
+/// Decodes UTF-8, falling back to Windows-1252 for invalid bytes.
 fn mixed(bytes: &[u8]) -> String {
     let western = charset_decoder(b"windows-1252");
     let mut text = String::with_capacity(bytes.len());

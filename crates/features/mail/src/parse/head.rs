@@ -1,4 +1,4 @@
-//! The header lines of a mail or of one of its parts.
+//! Parses message and MIME part headers.
 
 use super::decode;
 use mail_parser::{Address, HeaderName, MessageParser, MimeHeaders as _, parsers::MessageStream};
@@ -7,12 +7,12 @@ use serde::Serialize;
 
 /// The header size limit for one part. Later lines are ignored.
 pub(crate) const HEAD_BYTES_MAX: usize = 256 << 10;
-/// `?` and `*` in one header. An encoded word has four. A part gets fewer, because a mail has many parts.
+/// Maximum `?` and `*` characters per header (an encoded word has four). Lower for parts, since a message has many.
 pub(crate) const MAIL_MARKS_MAX: usize = 4_000;
 pub(super) const PART_MARKS_MAX: usize = 256;
-/// A file name. Most file systems take 255 bytes, and a capsule's name gets a tag.
+/// Maximum file name length. Leaves space for a hash suffix within the usual 255-byte file system limit.
 const NAME_BYTES_MAX: usize = 200;
-/// A media type or a Content-ID.
+/// Maximum length of a media type or Content-ID.
 const LABEL_BYTES_MAX: usize = 127;
 
 /// The headers of a mail.
@@ -52,10 +52,10 @@ pub(super) struct Header {
     pub(super) value: String,
 }
 
-/// What the headers declare about a body.
+/// Body metadata from the MIME headers.
 #[derive(Default)]
 pub(super) struct Label {
-    /// In lower case, like `text/html`.
+    /// Lower-case media type, such as `text/html`.
     pub(super) content_type: Option<String>,
     pub(super) charset: Option<String>,
     pub(super) boundary: Option<String>,
@@ -74,7 +74,7 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
         let is_header = name.is_some_and(|name| !name.contains(&b' '));
         match line {
             b"\n" | b"\r\n" => return (&part[..at], &part[at + line.len()..]),
-            // A folded header, and the first line of an mbox.
+            // Accept folded header lines and an mbox's leading `From ` line.
             [b' ' | b'\t', ..] if at > 0 => {}
             _ if is_header || (at == 0 && line.starts_with(b"From ")) => {}
             _ => break,
@@ -84,14 +84,14 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
     part.split_at(at)
 }
 
-/// Header lines should be ASCII, but many are UTF-8 or Latin-1.
+/// Normalises header lines for parsing. They should be ASCII, but are often UTF-8 or Latin-1.
 fn lines_of(head: &[u8], marks_max: usize) -> Vec<u8> {
     let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
     lines.truncate(lines.trim_end().len());
     with_few_marks((with_whole_letters(&lines) + "\n\n").into(), marks_max)
 }
 
-/// The parser may read a whole header again for each `?` and `*` in it. So those beyond the limit become `_`.
+/// Replaces `?` and `*` beyond the limit with `_`, because the parser may rescan the whole header for each one.
 pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
     for header in head.chunk_by_mut(|byte, next| *byte != b'\n' || b" \t".contains(next)) {
         let marks = header.iter_mut().filter(|byte| b"?*".contains(byte));
@@ -126,7 +126,7 @@ fn with_whole_letters(lines: &str) -> String {
 }
 
 impl Head {
-    /// None if there is no common mail header.
+    /// Parses the headers. Returns `None` if no common mail header is present.
     pub(super) fn read(head: &[u8]) -> Option<Self> {
         use HeaderName::{ContentType, Date, From, MessageId, Received, Subject, To};
         let lines = lines_of(head, MAIL_MARKS_MAX);

@@ -2,7 +2,7 @@
 
 use mail_parser::decoders::html::add_html_token;
 
-/// The longest name of an entity has 31 letters.
+/// The longest HTML entity name has 31 characters.
 const ENTITY_BYTES_MAX: usize = 34;
 
 /// The space between two words. With several tags in between, the largest gap wins.
@@ -12,7 +12,7 @@ enum Gap {
     None,
     Blank,
     Line,
-    /// A paragraph at the edge of a cell does not break the row.
+    /// A cell boundary. Overrides an adjacent paragraph break, to keep the row on one line.
     Cell,
     Row,
 }
@@ -89,7 +89,7 @@ impl Page {
 
     fn put(&mut self, c: char) {
         match c {
-            // Senders fill their previews with these invisible characters.
+            // Senders pad preview text with these invisible characters.
             '\u{ad}' | '\u{34f}' | '\u{200b}' | '\u{200c}' | '\u{feff}' => {}
             _ if c.is_whitespace() && !self.is_preformatted => self.widen(Gap::Blank),
             _ => {
@@ -106,7 +106,7 @@ impl Page {
     }
 }
 
-/// The HTML after the `>` that ends a tag. A `>` in a quoted value does not end it.
+/// Returns the HTML after the tag's closing `>`, ignoring any `>` in quoted values.
 fn after_tag(tag: &str) -> &str {
     let mut quote = None;
     let mut before = 0;
@@ -124,7 +124,7 @@ fn after_tag(tag: &str) -> &str {
     ""
 }
 
-/// The HTML from the end tag of `name` on.
+/// Skips ahead to the closing tag for `name`.
 fn at_end_of<'a>(name: &str, html: &'a str) -> &'a str {
     let is_end = |at: &usize| {
         html.get(at + 2..at + 2 + name.len()).is_some_and(|tag| tag.eq_ignore_ascii_case(name))

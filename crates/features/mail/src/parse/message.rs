@@ -1,7 +1,7 @@
-//! The parts of a mail.
+//! Walks a message's MIME parts.
 //!
-//! `mail-parser` reads the headers. Its walk over the parts has no limit of depth, and it loses the bytes of text
-//! in a wrong character set. So the walk is here. Each level reads its bytes once.
+//! `mail-parser` is used only for headers, because its own traversal has no depth limit and drops bytes from text with
+//! a wrong charset. Each nesting level scans its bytes once.
 
 use super::{
     decode,
@@ -10,13 +10,13 @@ use super::{
 };
 use std::borrow::Cow;
 
-/// Parts of one mail, with those inside attached mails and `winmail.dat`.
+/// Maximum parts per message, including those in attached messages and `winmail.dat`.
 pub(super) const PARTS_MAX: usize = 2_000;
 /// The maximum nesting depth of parts.
 pub(super) const DEPTH_MAX: usize = 16;
-/// The text in an answer.
+/// Maximum size of the text in a response.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 10;
-/// Attached mails and `winmail.dat` need their decoded bytes while their parts are read. This is the sum.
+/// Limit on the total decoded size of attached messages and `winmail.dat`, which are held in memory for parsing.
 pub(super) const UNPACKED_BYTES_MAX: usize = 128 << 20;
 const FAULTS_MAX: usize = 20;
 const OUTLOOK_MSG: &[u8] = b"\xD0\xCF\x11\xE0";
@@ -99,7 +99,7 @@ impl Walk {
         }
     }
 
-    /// Counts a part. False if the mail has too many.
+    /// Increments the part count. Returns false if it exceeds the limit.
     fn admits_part(&mut self) -> bool {
         self.parts += 1;
         if self.parts > PARTS_MAX {
@@ -108,7 +108,7 @@ impl Walk {
         self.parts <= PARTS_MAX
     }
 
-    /// Whether the parts inside `bytes` may be read. If not, `bytes` stay one file.
+    /// Returns whether `bytes` can be unpacked within the limits. If not, they are kept as a single file.
     fn may_open(&mut self, bytes: &[u8], is_copy: bool, depth: usize) -> bool {
         self.unpacked_bytes += if is_copy { bytes.len() } else { 0 };
         let may = depth < DEPTH_MAX && self.unpacked_bytes <= UNPACKED_BYTES_MAX;
@@ -179,7 +179,7 @@ impl Walk {
             texts
                 .extend(Some(self.part(part, default_type, depth)).filter(|text| !text.is_empty()));
         }
-        // The last alternative is the one that people see. The first is often only a link.
+        // Mail clients display the last alternative. The first is often just a link.
         if subtype == "alternative" { texts.pop().unwrap_or_default() } else { texts.join("\n\n") }
     }
 
@@ -213,7 +213,7 @@ impl Walk {
     }
 }
 
-/// The parts between the boundaries, at most one more than a mail may have; and whether the last boundary came.
+/// Splits `body` at `boundary`, stopping one part past the limit. Also returns whether the closing boundary was found.
 fn parts_of<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, bool) {
     let mut parts = Vec::new();
     let mut start = None;

@@ -4,10 +4,10 @@
 //!   message    the parts of a mail, within limits      head    the header lines
 //!   decode     transfer encodings and character sets   html    HTML as rows of text
 //!   tnef       Outlook's winmail.dat                   store   attachments as capsules
-//!   recent     the mail that was parsed last
+//!   recent     caches the last parsed mail
 //! ```
 //!
-//! Only `store` and this file know the realm.
+//! Only `store` and this file access the realm.
 
 mod decode;
 pub(crate) mod head;
@@ -31,11 +31,11 @@ use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// A mail, with its encoded attachments.
+/// Maximum message size, including encoded attachments.
 const MAIL_BYTES_MAX: usize = 64 << 20;
-/// Bytes of an attachment in one answer.
+/// Maximum attachment bytes per response.
 const PIECE_BYTES_MAX: u64 = 8 << 20;
-/// Mails that a node has in memory at once. Further calls wait.
+/// Maximum number of messages that a node parses concurrently. Further calls wait.
 const AT_ONCE_MAX: usize = 4;
 
 struct Parser {
@@ -46,7 +46,7 @@ struct Parser {
 
 /// The bytes of a mail.
 struct Source {
-    /// Identifies the bytes, if they are those of a stored file.
+    /// Cache key for the content, if it comes from a stored file.
     version: Option<String>,
     body: Body,
 }
@@ -72,7 +72,7 @@ pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
     .example(json!({"path": "/receipts/order.eml"}))
 }
 
-/// A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`.
+/// An email in `.eml` format. Set one of `path`, `data_base64` and `upload`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ParseInput {
@@ -80,24 +80,24 @@ struct ParseInput {
     path: Option<String>,
     /// The bytes, in base64.
     data_base64: Option<String>,
-    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    /// Data that the caller has uploaded to `/.althing/scratch`.
     upload: Option<Upload>,
     /// The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
     /// The call never replaces a file, so a repeated call changes nothing.
     attachments_to: Option<String>,
     /// Only the attachments with these numbers are stored. Default: all.
     only: Option<Vec<u32>>,
-    /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
+    /// Requests a byte range of one attachment. The response then omits the text and other attachments.
     piece: Option<Piece>,
 }
 
-/// Some bytes of an attachment.
+/// A byte range of an attachment.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Piece {
     /// The number of the attachment.
     number: u32,
-    /// The first byte. Default: 0.
+    /// The start offset in bytes. Default: 0.
     #[serde(default)]
     offset: u64,
     /// The maximum number of bytes to return, up to 8 MiB, which is the default.
@@ -109,18 +109,18 @@ struct Piece {
 struct Parsed {
     #[serde(flatten)]
     head: Head,
-    /// The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table.
+    /// The body text, including attached emails. HTML tables become one line per row, with two spaces between cells.
     text: String,
-    /// The files, also inline ones, and those inside attached mails and `winmail.dat`.
+    /// All attachments, including inline files and those inside attached emails and `winmail.dat`.
     attachments: Vec<Attachment>,
-    /// Damage, and limits that the mail has reached. All else was read.
+    /// Corruption found and limits exceeded while parsing. Everything else was parsed.
     faults: Vec<String>,
 }
 
-/// A file in a mail.
+/// An email attachment.
 #[derive(Serialize, JsonSchema)]
 struct Attachment {
-    /// Its position among the attachments, from 1.
+    /// The attachment's position, starting at 1.
     number: u32,
     /// The file name, without folders.
     name: String,
@@ -149,7 +149,7 @@ async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> 
         Some(mail) => (mail, turn),
         None => {
             let bytes = collect(&name, body, MAIL_BYTES_MAX).await?;
-            // The work continues if the caller gives up, so it must hold the permit.
+            // Parsing continues even if the request is cancelled, so the task must own the permit.
             let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
             let (hash, message, turn) = work
                 .await
@@ -211,7 +211,7 @@ async fn answer(
     Ok(Parsed { head: head.clone(), text, attachments, faults: faults.clone() })
 }
 
-/// Begins to read, so grants and policies are checked even if the mail is parsed already.
+/// Opens the input. This checks grants and policies even if the parsed message is cached.
 async fn open(
     capsules: &Arc<Capsules>,
     context: &Context,

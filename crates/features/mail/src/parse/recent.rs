@@ -1,4 +1,4 @@
-//! Keeps the last parsed mail for a moment, because a caller fetches a large attachment in many pieces.
+//! Briefly caches the last parsed message, because callers fetch large attachments over many requests.
 
 use althing_operations::task::spawn;
 use parking_lot::Mutex;
@@ -9,7 +9,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// A mail may take 64 MiB, so it is evicted soon after its last use.
 const LIFETIME: Duration = Duration::from_secs(10);
 
-/// At most one value, under the version of the bytes that it was made from.
+/// A single-entry cache, keyed by the version of the source data.
 pub(super) struct Recent<T>(Arc<Mutex<Option<Entry<T>>>>);
 
 struct Entry<T> {

@@ -1,6 +1,7 @@
-//! Attachments as capsules.
+//! Stores attachments as capsules.
 //!
-//! Clients retry queries automatically, so the path is derived from the mail, and is written only if it is free.
+//! Clients retry queries automatically, so storing is idempotent: paths are derived from the message and never
+//! overwritten.
 
 use super::message::File;
 use althing_capsules::{Announced, Attributes, Capsules, body_of, path};
@@ -9,13 +10,13 @@ use althing_protocol::{Hash, Kind, Result, SYS};
 use althing_realm::{Freshness, kv};
 use std::sync::Arc;
 
-/// Many mails have an `invoice.pdf`. This many digits let a folder hold millions of them.
+/// Length of the hash suffix. Enough for millions of attachments named `invoice.pdf` in one folder.
 const TAG_DIGITS: usize = 16;
 
 /// `FOLDER/invoice-TAG.pdf`. The tag is a hash of the whole mail, so it does not reveal the attachment's content.
 pub(super) fn path(folder: &str, mail: &Hash, number: u32, name: &str) -> Result<String> {
     let tag = blake3::hash(format!("{mail} {number}").as_bytes()).to_hex();
-    // A file with a dot in front would be hidden.
+    // A leading dot would hide the file.
     let name = name.trim_start_matches('.');
     let (stem, ending) = name.split_at(name.rfind('.').unwrap_or(name.len()));
     path::parse(&format!("{}/{stem}-{}{ending}", folder.trim_end_matches('/'), &tag[..TAG_DIGITS]))
@@ -42,7 +43,7 @@ pub(super) async fn keep(
         Attributes { content_type: Some(file.content_type.clone()), ..Attributes::default() };
     let change = capsules.seal(context, &received, attributes).await?;
     match capsules.commit(context, change.expect(path, Some(0))).await {
-        // Another call for the same mail was faster.
+        // A concurrent call for the same message stored the file first.
         Err(error) if error.kind == Kind::Conflict && is_taken(capsules, path).await? => Ok(()),
         committed => committed.map(drop),
     }

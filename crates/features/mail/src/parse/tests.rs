@@ -87,7 +87,7 @@ fn phone_and_scanner_files_are_detected_by_content() {
 }
 
 #[test]
-fn other_files_are_refused_with_the_cause() {
+fn non_mail_files_are_rejected_with_a_reason() {
     for (bytes, cause) in
         [(&b""[..], "is empty"), (PDF, "is not an email"), (b"\xD0\xCF\x11\xE0", ".msg")]
     {
@@ -125,7 +125,7 @@ fn the_first_non_header_line_starts_the_body() {
 }
 
 #[test]
-fn carelessly_encoded_words_are_read() {
+fn malformed_encoded_words_are_decoded() {
     let split = "=?UTF-8?Q?B=C3?=\r\n =?UTF-8?Q?=A4ckerei_Sonne?=";
     for from in [
         format!("{split} <till@shop.example>"),
@@ -141,7 +141,7 @@ fn carelessly_encoded_words_are_read() {
 }
 
 #[test]
-fn base64_needs_no_padding() {
+fn base64_padding_is_optional() {
     for size in 0..6 {
         let part = file("Content-Type: a/b", &PDF[..size]);
         for part in [part.replace('=', ""), part] {
@@ -151,7 +151,7 @@ fn base64_needs_no_padding() {
 }
 
 #[test]
-fn a_wrong_character_set_loses_no_letter() {
+fn wrong_charset_does_not_drop_characters() {
     for (charset, bytes, text) in [
         ("UTF-8", &b"B\xe4ckerei 4,50 \x80"[..], "Bäckerei 4,50 €"),
         ("utf-8", b"B\xc3\xa4cker M\xfcller", "Bäcker Müller"),
@@ -200,7 +200,7 @@ fn each_exceeded_limit_is_reported_as_a_fault() {
 }
 
 #[test]
-fn the_parser_sees_a_bounded_number_of_marks_in_each_header() {
+fn special_characters_per_header_are_limited() {
     let marks = "?".repeat(MAIL_MARKS_MAX);
     let mail = |end| format!("Subject: {marks}\r\n {end}\r\n{}", HEAD.replace("Subject", "X"));
     let head = read(mail("=?aa?q?x*")).head;
@@ -215,7 +215,7 @@ fn the_parser_sees_a_bounded_number_of_marks_in_each_header() {
 }
 
 #[test]
-fn a_file_name_cannot_leave_its_folder() {
+fn file_name_cannot_escape_its_folder() {
     let long = format!("{}.pdf", "é".repeat(300));
     let message = read(mixed(&["../../.vdfs", "..", "a\u{202e}b", &long].map(pdf)));
     assert_eq!(names(&message)[..3], [".vdfs", "attachment.pdf", "ab"]);
@@ -227,7 +227,7 @@ fn a_file_name_cannot_leave_its_folder() {
 }
 
 #[test]
-fn html_keeps_the_rows_of_its_tables() {
+fn html_conversion_preserves_table_rows() {
     let page = "<!DOCTYPE html><head><title>Hi</title><STYLE>a>b{}</style></head><!-- <p>x -->\
         <h1>M&amp;M &copy;&zwnj;</h1><table><tr><td title='a>b'><p>Total</p></td>\n<td></td>\
         <td><div><b>4</b>,50&nbsp;&#x20AC;</div></td></tr><tr><td>1 < 2 & 3<br>A&B;</td></table><p";
@@ -263,7 +263,7 @@ fn winmail_is_unpacked_and_kept_if_damaged() {
     let message = sent(&whole);
     assert_eq!((message.text.as_str(), names(&message)), ("Hello", vec!["März 2025.pdf"]));
     assert!(message.files[0].bytes == PDF && message.faults.is_empty());
-    // Newer writers have the bytes of a file in a property.
+    // Newer TNEF writers store the file content in a property.
     let property = [1, 0x3701_0102, 1, 4, u32::from_le_bytes(*b"data")].map(u32::to_le_bytes);
     let second = [attribute(0x0006_9002, &[0; 14]), attribute(0x0006_9005, &property.concat())];
     assert_eq!(sent(&[whole.clone(), second.concat()].concat()).files[1].bytes, b"data");

@@ -1,4 +1,4 @@
-//! Outlook's `winmail.dat`, in the format TNEF: a list of attributes, some of which hold lists of properties.
+//! Parses Outlook's `winmail.dat` (TNEF): a list of attributes, some of which contain property lists.
 
 use super::decode;
 
@@ -16,7 +16,7 @@ const BODY_HTML: u16 = 0x1013;
 const DATA: u16 = 0x3701;
 const LONG_NAME: u16 = 0x3707;
 const FIRST_NAMED: u16 = 0x8000;
-// Types of properties.
+// Property types.
 const UNICODE: u16 = 0x001F;
 const BINARY: u16 = 0x0102;
 const MANY: u16 = 0x1000;
@@ -25,13 +25,13 @@ const MANY: u16 = 0x1000;
 pub(super) struct Contents<'a> {
     pub(super) text: String,
     pub(super) html: Option<&'a [u8]>,
-    /// Names and bytes. An attached item of Outlook has no bytes.
+    /// Attachment names and contents. Embedded Outlook items have no content.
     pub(super) files: Vec<(String, Option<&'a [u8]>)>,
     /// False if data is damaged or missing, or an attachment is not a plain file.
     pub(super) is_whole: bool,
 }
 
-/// Reads up to the first damage, and at most `files_max` files.
+/// Reads at most `files_max` files, stopping at the first corrupt data.
 pub(super) fn read(bytes: &[u8], files_max: usize) -> Contents<'_> {
     let mut contents = Contents::default();
     let is_read = contents.fill(Reader(bytes), files_max).is_some();
@@ -41,7 +41,7 @@ pub(super) fn read(bytes: &[u8], files_max: usize) -> Contents<'_> {
 
 impl<'a> Contents<'a> {
     fn fill(&mut self, mut reader: Reader<'a>, files_max: usize) -> Option<()> {
-        // The signature and a key.
+        // Skip the signature and key.
         reader.take(6)?;
         // Some servers add a line break at the end.
         while !reader.0.trim_ascii_start().is_empty() {
@@ -77,7 +77,7 @@ fn property(list: &[u8], wanted: u16) -> Option<(u16, &[u8])> {
         let kind = reader.u16()?;
         let id = reader.u16()?;
         if id >= FIRST_NAMED {
-            // A GUID, and a number or a name.
+            // Skip the named property's GUID and its numeric id or name.
             reader.take(16)?;
             if reader.u32()? == 0 {
                 reader.take(4)?
@@ -141,7 +141,7 @@ impl<'a> Reader<'a> {
         let length = self.u32()?;
         let data = self.take(length as usize)?;
         let sum = data.iter().fold(0_u16, |sum, byte| sum.wrapping_add((*byte).into()));
-        // Old writers have wrong sums for other attributes.
+        // Only verify file data, because old writers produce wrong checksums for other attributes.
         (self.u16()? == sum || attribute != FILE_DATA).then_some((attribute, data))
     }
 }

@@ -1,17 +1,17 @@
-//! Offers operations to assistants, as tools of the Model Context Protocol.
+//! Exposes operations to assistants as Model Context Protocol tools.
 //!
 //! ```text
 //!   stdio, /mcp ─> server ─> `Node::call` ─> query:mcp.tools.v1, then the tool's operation
 //!
-//!   operations   the tools of one caller, and the owner's change of the picks
+//!   operations   lists a caller's tools, and updates the selection
 //!   names        `kv_get` for `query:kv.get.v1`
-//!   picks        the tools that the realm offers at all
-//!   reach        whether a caller's grants reach an operation
+//!   picks        the tools that the owner has enabled
+//!   reach        whether a caller's grants allow an operation
 //! ```
 //!
 //! The server only calls operations, so both transports offer the same tools and keep no state.
 //!
-//! Does not know: any other operation, listeners, tokens.
+//! Out of scope: other operations, listeners and tokens.
 
 pub mod api;
 mod names;

@@ -1,4 +1,4 @@
-//! The names of tools. Clients refuse dots and colons.
+//! Derives tool names from operation names, since clients reject dots and colons.
 
 use althing_operations::{Descriptor, OperationKind};
 use std::{
@@ -6,10 +6,10 @@ use std::{
     sync::Arc,
 };
 
-/// The operations by the names of their tools.
+/// Maps tool names to operations.
 pub(crate) type Catalog<'a> = BTreeMap<String, &'a Descriptor>;
 
-/// If a query and an action have one name, the query's tool ends with `_read`.
+/// Builds the tool catalogue. A query that shares its name with an action gets a `_read` suffix.
 pub(crate) fn catalog(operations: &[Arc<Descriptor>]) -> Catalog<'_> {
     let operations = operations.iter().map(Arc::as_ref);
     let is_action = |operation: &&Descriptor| operation.kind == OperationKind::Action;
@@ -18,11 +18,11 @@ pub(crate) fn catalog(operations: &[Arc<Descriptor>]) -> Catalog<'_> {
         name if !is_action(&operation) && actions.contains(&name) => (name + "_read", operation),
         name => (name, operation),
     });
-    // An assistant must not pick its own tools, or make an address that opens files for whoever gets it.
+    // An assistant must not choose its own tools, or create download URLs that give any holder access to files.
     named.filter(|(name, _)| !name.starts_with("mcp_") && !name.starts_with("download_")).collect()
 }
 
-/// A later version keeps its number: `kv_get_v2`.
+/// Returns the base tool name. Versions after v1 keep their suffix, as in `kv_get_v2`.
 fn short(operation: &Descriptor) -> String {
     let name = operation.name.split_once(':').map_or(&*operation.name, |(_, name)| name);
     name.strip_suffix(".v1").unwrap_or(name).replace('.', "_")

@@ -1,4 +1,4 @@
-//! Lists the tools of a caller, and sets the owner's picks.
+//! Operations to list a caller's tools and to select which tools are enabled.
 
 use crate::{
     Picks, api,
@@ -24,7 +24,7 @@ use std::{
 /// The node's operations, from which the tools are chosen.
 pub struct Listed {
     descriptors: Vec<Arc<Descriptor>>,
-    /// By the name of the operation.
+    /// Required grants, keyed by operation name.
     requirements: BTreeMap<String, Requirement>,
 }
 
@@ -45,7 +45,7 @@ struct Toolbox {
     listed: Arc<OnceLock<Listed>>,
 }
 
-/// All operations of this crate. The node fills in `listed` before it serves.
+/// Returns this crate's operations. The node must set `listed` before serving requests.
 pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Listed>>) -> Vec<Operation> {
     let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
     vec![
@@ -72,24 +72,24 @@ pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Listed>>) -> V
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ToolsInput {
-    /// Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`.
+    /// Return only this tool, regardless of the caller's grants. Fails with `not-found` if the tool is not picked.
     pub name: Option<String>,
     /// Also list the tools that the owner has not picked.
     #[serde(default)]
     pub all: bool,
 }
 
-/// The tools of one caller.
+/// The tools available to the caller.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "McpTools")]
 pub struct Tools {
-    /// The tools, by name.
+    /// The tools, sorted by name.
     pub tools: Vec<Tool>,
-    /// The current picks.
+    /// The current tool selection.
     pub picks: Picks,
 }
 
-/// An operation as a tool.
+/// An operation exposed as a tool.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "McpTool")]
 pub struct Tool {
@@ -97,22 +97,22 @@ pub struct Tool {
     pub name: String,
     /// Whether the realm offers the tool.
     pub is_picked: bool,
-    /// Whether the tool changes nothing.
+    /// Whether the tool is read-only.
     pub only_reads: bool,
     /// The operation that the tool calls.
     pub operation: Descriptor,
 }
 
-/// The owner's picks.
+/// The tools to enable.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PickInput {
-    /// Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm.
+    /// Tool names. `vdfs_*` matches all names with that prefix. Default: the selection that a new realm starts with.
     pub tools: Option<Vec<String>>,
     /// Of these tools, offer only the read-only ones.
     #[serde(default)]
     pub read_only: bool,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -126,14 +126,14 @@ impl Toolbox {
         Ok(names::catalog(&self.listed()?.descriptors))
     }
 
-    /// Blocks.
+    /// Lists the caller's tools. Blocks.
     fn tools(&self, context: &Context, view: &View, input: &ToolsInput) -> Result<Tools> {
         let realm = self.capsules.realm();
         let mut catalog = self.catalog()?;
         let picks = Picks::get(realm, view)?;
         catalog.retain(|name, operation| input.all || picks.has(name, operation));
         if let Some(name) = &input.name {
-            // The operation's own denial names the grant that is missing, so the grants do not count here.
+            // Skip the grant check, because the operation's own error reports which grant is missing.
             catalog = [catalog.remove_entry(name).ok_or_else(|| not_offered(name))?].into();
         } else {
             let reach = Reach::of(context, realm, view)?;

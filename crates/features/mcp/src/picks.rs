@@ -1,4 +1,4 @@
-//! The tools that a realm offers. One key holds the owner's picks, as JSON.
+//! The owner's selection of enabled tools, stored as JSON under one key.
 
 use crate::names::Catalog;
 use althing_operations::{Descriptor, OperationKind, text::on_one_line};
@@ -8,12 +8,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const KEY: &str = "/.althing/mcp/picks";
-/// Names and patterns in the picks.
+/// Maximum number of names and patterns in the selection.
 const PICKS_MAX: usize = 512;
-/// Characters of an unknown name in an error.
+/// Maximum length of an unknown tool name quoted in an error.
 pub(crate) const SHOWN_CHARS_MAX: usize = 80;
 
-/// Tools for the contents of a realm. None of them is made to change its rules or to give out a secret.
+/// Tools enabled by default. They work on realm content, and none is meant to change rules or reveal secrets.
 const DEFAULT: &[&str] = &[
     "actor_list",
     "actor_send",
@@ -41,7 +41,7 @@ const DEFAULT: &[&str] = &[
 /// Queries that store capsules on request. Clients run read-only tools without asking the user.
 const STORING_QUERIES: [&str; 1] = ["query:mail.parse.v1"];
 
-/// Whether no input lets `operation` change the realm.
+/// Returns whether `operation` is read-only for every input.
 pub(crate) fn only_reads(operation: &Descriptor) -> bool {
     operation.kind == OperationKind::Query && !STORING_QUERIES.contains(&operation.name.as_str())
 }
@@ -65,7 +65,7 @@ impl Default for Picks {
 }
 
 impl Picks {
-    /// If the picks are not known, the answer is an error: the default may offer more than the owner wants. Blocks.
+    /// Reads the selection. Fails if it is unavailable, since the default may expose more than the owner wants. Blocks.
     pub(crate) fn get(realm: &Realm, view: &View) -> Result<Self> {
         if realm.keeps().is_some_and(|kept| !kept.iter().any(|at| KEY.as_bytes().starts_with(at))) {
             return Err(Error::conflict(format!(

@@ -1,25 +1,25 @@
 //! Whether a caller's grants allow an operation at any path.
 //!
-//! The answer only chooses the tools that a list shows. Each call is checked again, with its real paths.
+//! This only filters the tool list. Each call is authorised again with its actual paths.
 
 use althing_operations::{Context, Quantifier, RequiredGrant, Requirement, Scope};
 use althing_protocol::{ACTOR, Result, SYS, v1};
 use althing_realm::{Realm, View};
 
-/// In a [`Requirement`], these stand for fields of the input.
+/// Placeholders for input fields in a [`Requirement`].
 const ANY_PROGRAM: &str = "{program}";
 const ANY_METHOD: &str = "{method}";
-/// Methods in grants that show things about a program, and call none of its code.
+/// Grant methods that inspect a program without running its code.
 const ABOUT_PROGRAMS: [&str; 3] = ["describe", "events", "logs"];
 
-/// A caller, with the grants that name its key, its roles or everybody.
+/// A caller and the grants that apply to its key, its roles or everyone.
 pub(crate) struct Reach<'a> {
     context: &'a Context,
     grants: Vec<v1::Grant>,
 }
 
 impl<'a> Reach<'a> {
-    /// Blocks.
+    /// Collects the caller's grants. Blocks.
     pub(crate) fn of(context: &'a Context, realm: &Realm, view: &View) -> Result<Self> {
         let (key, (table, _)) = (&context.caller.key, realm.grants()?);
         let roles = table.roles(key).map(|role| format!("role:{role}"));
@@ -32,7 +32,7 @@ impl<'a> Reach<'a> {
     pub(crate) fn has(&self, needed: &Requirement) -> bool {
         let mut methods = needed.methods.iter();
         match needed.quantifier {
-            // A transaction that may only read is no use as a tool.
+            // The transaction tool is useless to a caller with only read access.
             Quantifier::PerStep => {
                 methods.any(|method| method != "get" && self.has_method(needed, method))
             }
@@ -41,7 +41,8 @@ impl<'a> Reach<'a> {
         }
     }
 
-    /// The grants only supply candidates. The authority decides, because it knows about expiry and exclusive grants.
+    /// Checks whether the caller may use `method` at some path. Grants only supply candidates for the authority to
+    /// check, since it handles expiry and exclusive grants.
     fn has_method(&self, needed: &Requirement, method: &str) -> bool {
         let plain = RequiredGrant::new(&needed.program, method)
             .at(needed.scope.sample_path().unwrap_or_default());
@@ -51,7 +52,7 @@ impl<'a> Reach<'a> {
     }
 }
 
-/// A grant that the operation could require, and that `grant` covers.
+/// Returns a concrete instance of `needed` that `grant` covers, if any.
 fn within(grant: &v1::Grant, needed: &Requirement, method: &str) -> Option<RequiredGrant> {
     let program = match needed.program.as_str() {
         ANY_PROGRAM if [SYS, ACTOR, "node"].contains(&grant.program.as_str()) => return None,

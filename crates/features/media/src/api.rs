@@ -16,7 +16,7 @@ pub const MEDIA_THUMBNAIL: Op<ThumbnailInput, Thumbnail> = Op::new("query:media.
 pub const MEDIA_LIST: Op<MediaListInput, MediaPage> = Op::new("query:media.list.v1");
 /// Returns the date of one file.
 pub const MEDIA_SHOW: Op<MediaShowInput, MediaItem> = Op::new("query:media.show.v1");
-/// Corrects that date.
+/// Corrects a file's capture date.
 pub const MEDIA_SET_DATE: Op<SetDateInput, MediaItem> = Op::new("action:media.set_date.v1");
-/// Lists the companion files of some photos.
+/// Lists the companion files of the given photos.
 pub const MEDIA_COMPANIONS: Op<CompanionsInput, Companions> = Op::new("query:media.companions.v1");

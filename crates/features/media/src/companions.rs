@@ -10,18 +10,18 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Some pictures and videos.
+/// The pictures and videos to find companion files for.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CompanionsInput {
-    /// Their paths, up to 1,000.
+    /// Up to 1,000 file paths.
     pub paths: Vec<String>,
 }
 
-/// The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos.
+/// The Takeout JSON files, XMP files and Live Photo videos that belong to the requested files.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Companions {
-    /// The paths of those that the caller may read.
+    /// The companion file paths that the caller may read.
     pub paths: Visible<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Hands a file to a worker of `althing-models`, on this node or on another member.
+//! Sends files to an `althing-models` worker, on this node or another member.
 //!
 //! A request between members is a [`MediaRequest`] as JSON, a zero byte, and the file.
 
@@ -27,7 +27,7 @@ pub(crate) struct Decoder {
     keeper: Keeper,
 }
 
-/// The id of a member that has the program.
+/// The id of a member with `althing-models` installed.
 #[derive(Clone, Copy)]
 pub(crate) struct Member(u64);
 
@@ -39,12 +39,12 @@ impl Decoder {
         decoder
     }
 
-    /// Call this before reading the file, so that a house without the program reads nothing.
+    /// Chooses a member to decode on. Call this first, to avoid reading the file if no member has `althing-models`.
     pub(crate) async fn choose(&self) -> Result<Member> {
         self.runner.choose(&DECODERS, OCR.name).await.map(Member)
     }
 
-    /// `invalid` means that the file is at fault, and that another try would not help.
+    /// Sends a request to the member's decoder. An `invalid` error means a bad file, so retrying will not help.
     pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         Member(member): Member,

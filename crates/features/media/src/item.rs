@@ -1,4 +1,4 @@
-//! A picture or a video, with the best of the dates that are known for it.
+//! A picture or video and its most reliable known date.
 
 use crate::{Media, MediaKind, dates::Dates};
 use althing_capsules::{Capsule, Found};
@@ -11,9 +11,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The namespace of an entry's metadata that holds a person's correction.
+/// Entry metadata namespace for manual date corrections.
 pub(crate) const NAMESPACE: &str = "media";
-/// The field of that correction. Uploaders use the same name in the metadata of a capsule.
+/// Metadata field for the capture date, used both in corrections and in uploaded capsule metadata.
 pub(crate) const TAKEN: &str = "taken";
 
 /// A picture or a video.
@@ -21,14 +21,14 @@ pub(crate) const TAKEN: &str = "taken";
 pub struct MediaItem {
     /// The file.
     pub capsule: Capsule,
-    /// Its kind.
+    /// The media kind.
     pub kind: MediaKind,
-    /// When it was taken: `2019-07-01T12:30:00` on the local clock, or with a final `Z` in UTC.
+    /// The capture time: `2019-07-01T12:30:00` in local time, or with a trailing `Z` in UTC.
     #[schemars(with = "String")]
     pub taken: Moment,
-    /// Where that time comes from.
+    /// The source of `taken`.
     pub taken_from: DateSource,
-    /// Whether the nodes have yet to read the file, so that the time may still change.
+    /// Whether date extraction is still pending, so that `taken` may change.
     pub pending: bool,
 }
 
@@ -36,22 +36,22 @@ pub struct MediaItem {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DateSource {
-    /// A person has set it.
+    /// Set manually by a user.
     Person,
-    /// The camera wrote it into the file.
+    /// Embedded in the file by the camera.
     Camera,
-    /// A JSON file of Google Takeout has it.
+    /// Read from a Google Takeout JSON file.
     Takeout,
-    /// The uploader sent it as the metadata `taken`.
+    /// Sent by the uploader in the `taken` metadata field.
     Uploader,
-    /// A guess: the time at which the file was last changed before its upload.
+    /// Estimated from the file's modification time before upload.
     FileTime,
-    /// A guess: the time of the upload.
+    /// Estimated from the upload time.
     UploadTime,
 }
 
 impl MediaItem {
-    /// None for any other kind of file. Blocks.
+    /// Builds the item, or returns `None` if the file is not a picture or video. Blocks.
     pub(crate) fn of(
         media: &Media,
         view: &View,
@@ -67,7 +67,7 @@ impl MediaItem {
             metadata.get(NAMESPACE).and_then(|fields| fields.get(TAKEN)?.as_str()?.parse().ok());
         let dates = Dates::get(view, found)?;
         let pending = dates.is_none() && corrected.is_none();
-        // The dates come from the original, and a transform may be there to hide them.
+        // Only expose dates to callers who can see the original, since a transform may be meant to hide them.
         let sees_original = capsule.transforms.is_empty() || capsule.hash.is_some();
         let dates = dates.filter(|_| sees_original).unwrap_or_default();
         let (taken_from, taken) = best(corrected, dates, &capsule.metadata).unwrap_or_else(|| {
@@ -83,7 +83,7 @@ fn best(
     Dates { camera, takeout }: Dates,
     sent: &BTreeMap<String, String>,
 ) -> Option<(DateSource, Moment)> {
-    // A difference that no time zone explains means that somebody has corrected the date in Google Photos.
+    // A difference too large for a time zone means that the date was corrected in Google Photos.
     let agrees_with_takeout = |camera: &Moment| {
         let clock = |moment: Moment| moment.on_clock(TimeDelta::zero());
         takeout.is_none_or(|takeout| (clock(takeout) - clock(*camera)).abs() < TimeDelta::days(1))
@@ -98,7 +98,8 @@ fn best(
     candidates.into_iter().find_map(|(source, moment)| Some((source, moment?)))
 }
 
-/// The page, `althing file put` and rclone send seconds as `mtime`. `althing ingest` has them in the second word of its stamp.
+/// Returns the uploaded modification time. The web UI, `althing file put` and rclone send seconds as `mtime`; `althing
+/// ingest` sends them as the second word of its stamp.
 fn file_time(sent: &BTreeMap<String, String>) -> Option<Moment> {
     let of_ingest = || sent.get("ingest-stamp")?.split(' ').nth(1);
     let seconds = sent.get("mtime").map(String::as_str).or_else(of_ingest)?;
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn takeout_beats_the_camera_only_if_they_disagree() {
+    fn takeout_date_overrides_camera_date_only_if_they_disagree() {
         let source = |takeout: &str| {
             let dates =
                 Dates { camera: "2019-07-01T23:30".parse().ok(), takeout: takeout.parse().ok() };
@@ -121,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn an_uploader_may_send_any_text() {
+    fn arbitrary_uploader_metadata_is_tolerated() {
         for (name, value, expected) in [
             ("taken", "1965-06-01 14:30", Some("1965-06-01T14:30:00")),
             ("mtime", "1660471200.25", Some("2022-08-14T10:00:00Z")),

@@ -1,4 +1,4 @@
-//! Which files count as pictures and videos.
+//! Classifies files as pictures or videos.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ pub enum MediaKind {
     Picture,
     /// A video.
     Video,
-    /// The raw file of a camera.
+    /// A camera raw file.
     Raw,
 }
 
@@ -40,7 +40,7 @@ impl MediaKind {
         })
     }
 
-    /// The kind for a name's extension, ignoring case.
+    /// Returns the kind for a file name's extension, ignoring case.
     pub fn of_name(name: &str) -> Option<Self> {
         if is_apple_double(name) {
             return None;
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn the_attribute_files_of_macos_are_not_media() {
+    fn macos_attribute_files_are_not_media() {
         assert_eq!(MediaKind::of("/card/._a.jpg", "image/jpeg"), None);
         assert_eq!(MediaKind::of_name("._a.MOV"), None);
         assert_eq!(MediaKind::of_name("/._card/a._b.jpg"), Some(MediaKind::Picture));

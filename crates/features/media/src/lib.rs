@@ -1,4 +1,4 @@
-//! Pictures and videos: their thumbnails, and the time at which they were taken.
+//! Thumbnails and capture dates for pictures and videos.
 //!
 //! ```text
 //!   operations ─> thumbnails ─> a sidecar, or the cache of the capsules ─┐
@@ -8,7 +8,7 @@
 //!   companions, takeout: the files that an export puts beside a photo
 //! ```
 //!
-//! The node parses no picture itself. Does not know: tokens, HTTP, extensions, the format of any file.
+//! The node never parses pictures itself. Out of scope: tokens, HTTP, extensions and file formats.
 
 pub mod api;
 mod companions;
@@ -34,7 +34,7 @@ use althing_vdfs::Tree;
 use decoder::Decoder;
 use std::sync::{Arc, Weak};
 
-/// The pictures and videos of a realm, on one node.
+/// The per-node service for pictures and videos.
 pub struct Media {
     node: NodeContext,
     capsules: Arc<Capsules>,
@@ -44,7 +44,7 @@ pub struct Media {
 }
 
 impl Media {
-    /// Opens the peer service at which other members ask this node. A worker starts at the first picture.
+    /// Registers the peer service for requests from other members. A worker is started on first use.
     pub fn new(node: NodeContext, tree: &Arc<Tree>, runner: &Arc<Runner>) -> Arc<Self> {
         Arc::new(Self {
             node,

@@ -26,7 +26,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             api::MEDIA_LIST,
             "Lists the pictures and videos in a folder with their dates, a page at a time.",
             at_path("list"),
-            // A link to chosen files has no grant for their folder, so the list of capsules decides.
+            // Access is checked by the capsule listing, since a link to selected files has no grant for their folder.
             |_: &MediaListInput| Ok(None::<RequiredGrant>),
             with(media, timeline::list),
         )
@@ -43,7 +43,7 @@ pub(crate) fn all(media: &Arc<Media>) -> Vec<Operation> {
             api::MEDIA_COMPANIONS,
             "Names the JSON files, XMP files and Live Photo videos that an export has put beside these pictures and videos.",
             GrantTemplate::new(SYS, "get").at("paths"),
-            // The search checks each path.
+            // `companions::find` checks access to each path.
             |_: &CompanionsInput| Ok(None::<RequiredGrant>),
             with(media, companions::find),
         )

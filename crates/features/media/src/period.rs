@@ -1,10 +1,10 @@
-//! The year, month or day that a person searches for.
+//! A year, month or day used as a search filter.
 
 use althing_protocol::{Error, Result};
 use chrono::{Datelike, NaiveDate};
 use std::str::FromStr;
 
-/// Written as `2022`, `2022-08` or `2022-08-14`.
+/// A year, month or day, written as `2022`, `2022-08` or `2022-08-14`.
 #[derive(Clone, Copy, Debug)]
 pub struct Period {
     year: i32,
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_period_begins_with_its_year() {
+    fn period_must_start_with_the_year() {
         let day = NaiveDate::from_ymd_opt(2022, 8, 14).unwrap();
         let contains = |text| Period::parse(text).map(|period| period.contains(day));
         for text in ["2022", "2022-8", " 2022-08-14", "2022/08/14"] {

@@ -1,19 +1,19 @@
 //! The names of the JSON files that Google Takeout puts beside photos.
 
-/// Newer exports have this between the photo's name and `.json`.
+/// Inserted between the photo's name and `.json` in newer exports.
 const SUPPLEMENT: &str = ".supplemental-metadata";
-/// Takeout cuts a name to this length, before it adds a counter and `.json`.
+/// Takeout truncates names to this length before appending a counter and `.json`.
 const NAME_CHARACTERS_MAX: usize = 46;
-/// An edited copy shares the JSON file of its original. The mark is in the language of the account.
+/// Suffixes for edited copies, which share the original's JSON file. The suffix depends on the account's language.
 const EDITED: [&str; 6] =
     ["-edited", "-bearbeitet", "-modifié", "-editado", "-modificato", "-bewerkt"];
 
-/// The paths that the JSON file of the photo at `path` may have, the likeliest first.
+/// Returns candidate paths for the photo's JSON file, most likely first.
 pub(crate) fn json_paths(path: &str) -> Vec<String> {
     let Some((folder, name)) = path.rsplit_once('/') else { return Vec::new() };
     let Some((stem, ending)) = name.rsplit_once('.') else { return Vec::new() };
     let mut paths = Vec::new();
-    // A number in brackets may belong to the name, or count the photos that have this name.
+    // A number in parentheses may be part of the name or a duplicate counter, so try both.
     for (stem, counter) in [(stem, ""), split_counter(stem)] {
         let stem = EDITED.iter().find_map(|mark| stem.strip_suffix(mark)).unwrap_or(stem);
         for whole in
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_photo_and_its_json_file_find_each_other() {
+    fn photo_and_json_paths_match_in_both_directions() {
         for (photo, json) in [
             ("a.jpg", "a.jpg.json"),
             ("a.jpg", "a.json"),
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn the_second_photo_of_a_name_does_not_take_the_date_of_the_first() {
+    fn duplicate_photo_name_does_not_match_the_first_json_file() {
         assert!(!json_paths("/a(1).jpg").contains(&"/a.jpg.json".into()));
     }
 }

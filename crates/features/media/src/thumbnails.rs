@@ -16,15 +16,15 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// The name of a sidecar that holds a file's tile.
+/// Name of the sidecar that stores a file's tile-sized thumbnail.
 pub const SIDECAR: &str = "thumbnail.jpg";
 const SIDECAR_BYTES_MAX: usize = 512 << 10;
-/// Thumbnails that wait for their turn on one node. They hold no bytes yet.
+/// Maximum queued thumbnail requests per node. Queued requests have not loaded their files yet.
 const WAITING_MAX: usize = 64;
-/// One file is loaded while the worker decodes another.
+/// Maximum files in memory: one loading while another is decoded.
 const LOADED_MAX: usize = 2;
 
-/// A file, and the thumbnail to make of it.
+/// A thumbnail request.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ThumbnailInput {
@@ -35,11 +35,11 @@ pub struct ThumbnailInput {
     pub size: ThumbnailSize,
     /// The page of a PDF or a TIFF. Default: 1.
     pub page: Option<u32>,
-    /// The UUID of a version in the trash, to show that one in place of the present file.
+    /// The UUID of a version in the trash to use instead of the current file.
     pub deleted: Option<String>,
 }
 
-/// The cache keeps refusals too, so that a grid does not decode a damaged picture again and again.
+/// A cached result. Failures are cached too, so that a photo grid does not repeatedly decode a corrupt picture.
 #[derive(Serialize, Deserialize)]
 enum Cached {
     Made(Thumbnail),
@@ -78,14 +78,14 @@ pub(crate) async fn thumbnail(
     }
 }
 
-/// A sidecar only saves work. If there is anything wrong with it, the node makes the tile itself.
+/// Reads a precomputed tile from the sidecar. Returns `None` on any problem, so that the node generates the tile.
 async fn from_sidecar(media: &Media, context: &Context, file: &Capsule) -> Option<Vec<u8>> {
-    // The sidecar may show what the transforms hide.
+    // The sidecar could reveal content that the transforms hide.
     if !file.transforms.is_empty() {
         return None;
     }
     let sidecars = media.tree.sidecars(context, &file.path).await.ok()?;
-    // A move renews all revisions, and a copy keeps the time. So it takes both to notice new content.
+    // Check both time and revision for staleness: a move bumps all revisions, and a copy preserves the time.
     let (_, current) = sidecars.into_iter().find(|(sidecar, found)| {
         sidecar.name == SIDECAR
             && sidecar.modified_us >= file.modified_us
@@ -122,7 +122,7 @@ async fn make(media: Arc<Media>, request: MediaRequest, bytes: Body) -> Result<B
     encode(&cached)
 }
 
-/// Limits the thumbnails in progress.
+/// Limits concurrent thumbnail generation.
 pub(crate) struct Queue {
     waiting: Semaphore,
     loaded: Semaphore,

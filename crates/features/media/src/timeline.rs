@@ -16,45 +16,45 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, json};
 use std::sync::Arc;
 
-/// A page of the pictures and videos in a folder.
+/// A request for one page of a folder's pictures and videos.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MediaListInput {
     /// The folder. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// List the files of deeper folders too, and no folders.
+    /// Include files in subfolders, and omit the folders themselves.
     #[serde(default)]
     pub recursive: bool,
-    /// Only those taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`.
+    /// Only list files taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`.
     pub taken: Option<String>,
-    /// How far the caller's time zone is ahead of UTC. It decides the day of a time that is known only in UTC.
+    /// The caller's UTC offset. Determines the local date for capture times known only in UTC.
     #[serde(default)]
     pub utc_offset_minutes: i16,
     /// The `next` value of the previous page.
     pub after: Option<String>,
-    /// The maximum number of files and folders to look at, up to 1,000, which is the default.
+    /// The maximum number of files and folders to scan. Default and upper limit: 1,000.
     pub limit: Option<usize>,
 }
 
 impl MediaListInput {
-    /// The path with a slash at each end. `/a//` is another folder than `/a/`.
+    /// Returns the path with leading and trailing slashes. `/a//` and `/a/` are different folders.
     fn folder(&self) -> String {
         let path = rooted(&self.path);
         if path.ends_with('/') { path } else { path + "/" }
     }
 }
 
-/// Pictures and videos in the order of their paths.
+/// A page of pictures and videos, sorted by path.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MediaPage {
     /// The pictures and videos.
     pub items: Visible<MediaItem>,
-    /// The folders, each with a slash at its end.
+    /// The folders, each with a trailing slash.
     pub folders: Visible<String>,
-    /// The number of files of other kinds that this page skipped.
+    /// The number of non-media files skipped on this page.
     pub others: u64,
-    /// The number of pictures and videos that the nodes have yet to read. `taken` may have missed them.
+    /// The number of pictures and videos awaiting date extraction. The `taken` filter may have missed them.
     pub pending: u64,
     /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -89,7 +89,7 @@ pub(crate) async fn list(
             pending += u64::from(item.as_ref().is_some_and(|item| item.pending));
             match item {
                 Some(item) if is_wanted(&item) => items.push(clearance, item),
-                // A path with a final slash only marks a folder.
+                // A path with a trailing slash is a folder marker, not a file.
                 None if !found.show(&context).path.ends_with('/') => others += 1,
                 _ => {}
             }
@@ -99,11 +99,11 @@ pub(crate) async fn list(
     page.await
 }
 
-/// A picture or a video.
+/// The picture or video to show.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MediaShowInput {
-    /// Its path.
+    /// The file's path.
     pub path: String,
 }
 
@@ -124,13 +124,13 @@ pub(crate) async fn show(
     })
 }
 
-/// A picture or a video, and its true date.
+/// A date correction for a picture or video.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetDateInput {
-    /// Its path.
+    /// The file's path.
     pub path: String,
-    /// Like `1965-06-01`, which means noon, or `1965-06-01T14:30`. Leave it out to undo the correction.
+    /// The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction.
     pub taken: Option<String>,
 }
 
@@ -141,7 +141,7 @@ pub(crate) async fn set_date(
 ) -> Result<MediaItem> {
     let taken = input.taken.as_deref().map(str::parse::<Moment>).transpose();
     let taken = taken.map_err(|reason| Error::invalid(format!("taken: {reason}")))?;
-    // No time zone is a day ahead.
+    // Reject future dates, allowing one day for time zone differences.
     let latest = Utc::now().naive_utc() + TimeDelta::days(1);
     if let Some(future) = taken.filter(|taken| taken.on_clock(TimeDelta::zero()) > latest) {
         return Err(Error::invalid(format!("taken: {future} is in the future; check the year")));

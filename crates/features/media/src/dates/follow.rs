@@ -1,4 +1,4 @@
-//! The leader's loop. It goes through all files once, and takes new files in between, so that they need not wait.
+//! Date extraction loop on the leader. Scans all files once, interleaving new files so that they are not delayed.
 
 use super::read::Unread;
 use crate::{Media, decoder::Member, takeout};
@@ -9,13 +9,13 @@ use althing_realm::Freshness;
 use std::{collections::BTreeSet, mem, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Files whose dates share one entry of the log.
+/// Number of files whose dates are written in one log entry.
 const BATCH_FILES: usize = 64;
-/// Files that are checked when a JSON file comes after its photo.
+/// Maximum number of candidate photos checked when a JSON file is uploaded after its photo.
 const NAMESAKES_MAX: usize = 16;
 const IDLE_PAUSE: Duration = Duration::from_secs(1);
 const DECODER_PAUSE: Duration = Duration::from_secs(5);
-/// A file that could not be read gets another try in a new scan. The pause doubles with each such scan.
+/// Initial delay before rescanning to retry unreadable files. Doubles with each rescan.
 const RESCAN_PAUSE_MIN: Duration = Duration::from_secs(10);
 const RESCAN_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 

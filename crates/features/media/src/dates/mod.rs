@@ -1,4 +1,4 @@
-//! The dates in the files themselves. The leader reads each picture and video once, whichever route it came by.
+//! Extracts dates embedded in files. The leader reads each picture and video once, however it was uploaded.
 
 mod follow;
 mod read;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 const FACT: &str = "dates";
 
-/// What the leader has found. A file without any date has a record too, so that it is not read again.
+/// The dates extracted from a file. Stored even if empty, so that the file is not read again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Dates {
     pub(crate) camera: Option<Moment>,
@@ -27,7 +27,8 @@ impl Record for Dates {
 }
 
 impl Dates {
-    /// None until the leader has read the file. No person has set this record, so an unreadable one is made again. Blocks.
+    /// Returns the stored dates, or `None` if not yet extracted. They are derived data, so a corrupt record is rebuilt.
+    /// Blocks.
     pub(crate) fn get(view: &View, found: &Found) -> Result<Option<Self>> {
         Ok(found.fact(view, FACT)?.and_then(|value| records::decode(&value).ok()))
     }

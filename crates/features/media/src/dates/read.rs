@@ -9,7 +9,7 @@ use althing_protocol::{Kind, Result};
 use althing_realm::View;
 use bytes::Bytes;
 
-/// The sizes of the parts that are read until the date is found. Together they fit one message to another member.
+/// Successive read sizes, tried until a date is found. Their total fits in one peer message.
 const PART_BYTES: [usize; 6] = [128 << 10, 256 << 10, 512 << 10, 1 << 20, 4 << 20, 8 << 20];
 const JSON_BYTES_MAX: usize = 1 << 20;
 
@@ -22,7 +22,7 @@ pub(super) struct Unread {
 }
 
 impl Unread {
-    /// Blocks.
+    /// Looks up a file whose dates still need extracting. Blocks.
     pub(super) fn at(
         capsules: &Capsules,
         view: &View,
@@ -82,7 +82,7 @@ impl Unread {
     }
 }
 
-/// Reading a damaged file again would not help.
+/// Treats a corrupt file as having no date, since retrying would not help.
 fn none_if_damaged(date: Result<Option<Moment>>) -> Result<Option<Moment>> {
     match date {
         Err(error) if error.kind == Kind::Invalid => Ok(None),

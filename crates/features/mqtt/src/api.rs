@@ -13,11 +13,11 @@ use althing_operations::{Nothing, Op};
 pub const MQTT_SHOW: Op<Nothing, Status> = Op::new("query:mqtt.show.v1");
 /// Lists the devices that announce themselves.
 pub const MQTT_DISCOVER: Op<Nothing, Devices> = Op::new("query:mqtt.discover.v1");
-/// Names the broker.
+/// Configures the broker.
 pub const MQTT_SET: Op<SetInput, Concluded> = Op::new("action:mqtt.set.v1");
-/// Forgets the broker.
+/// Removes the broker configuration.
 pub const MQTT_OFF: Op<OffInput, Concluded> = Op::new("action:mqtt.off.v1");
-/// Makes a topic a series.
+/// Adds an input, which records a topic as a series.
 pub const MQTT_ADD: Op<AddInput, Concluded> = Op::new("action:mqtt.add.v1");
 /// Removes an input.
 pub const MQTT_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:mqtt.remove.v1");

@@ -1,4 +1,4 @@
-//! One connection to the broker, and its failures in words.
+//! A broker connection, with user-facing error messages.
 
 use crate::{Broker, Mqtt, Trouble, parse_broker};
 use althing_outbound::{credentials, tls};
@@ -12,15 +12,15 @@ use rumqttc::{
 use std::{io::ErrorKind, time::Duration};
 use tokio::time::timeout;
 
-/// For the connection, and for the acknowledgements of one window.
+/// Timeout for connecting, and for the broker to acknowledge one window of messages.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
-/// After one and a half times this silence, the broker publishes the last will.
+/// Keep-alive interval. The broker publishes the last will after 1.5 intervals without traffic.
 const KEEP_ALIVE_S: u16 = 20;
-/// Messages that may wait for their acknowledgement.
+/// Maximum number of unacknowledged messages in flight.
 const WINDOW_MESSAGES: usize = 32;
-/// A client cannot skip a packet, so a larger packet ends the connection.
+/// Maximum packet size. A larger packet closes the connection, because the client cannot skip it.
 const PACKET_BYTES_MAX: usize = 1 << 20;
-/// Packets that the library reads before it hands out the first.
+/// Maximum number of packets that the MQTT library reads ahead.
 const READ_PACKETS_MAX: usize = 8;
 
 pub(crate) struct Message {
@@ -28,10 +28,10 @@ pub(crate) struct Message {
     pub(crate) payload: String,
 }
 
-/// The sending half. Nothing moves unless somebody waits for [`Receiver::next`].
+/// The sending half of a connection. Only makes progress while [`Receiver::next`] is polled.
 pub(crate) struct Sender(AsyncClient);
 
-/// The receiving half. If it is dropped, the connection ends, and the broker publishes the last will.
+/// The receiving half. Dropping it closes the connection, and the broker publishes the last will.
 pub(crate) struct Receiver {
     events: Box<EventLoop>,
     is_stuck: bool,
@@ -41,14 +41,14 @@ pub(crate) struct Receiver {
 pub(crate) struct Link {
     pub(crate) sender: Sender,
     pub(crate) receiver: Receiver,
-    /// Whether the broker has continued a session.
+    /// Whether the broker resumed an existing session.
     pub(crate) is_resumed: bool,
 }
 
 pub(crate) enum Login {
-    /// The session ends with the connection. An earlier session of the client ends at once.
+    /// A clean session: discards the client's previous session, and ends on disconnect.
     Brief,
-    /// The broker keeps the subscriptions, and each message of QoS 1 until [`Sender::acknowledge`].
+    /// A persistent session: the broker keeps subscriptions, and QoS 1 messages until [`Sender::acknowledge`].
     Lasting { will: Message },
 }
 
@@ -71,13 +71,13 @@ pub(crate) async fn open(
     network.set_connection_timeout(ANSWER_WAIT.as_secs());
     events.set_network_options(network);
     let mut receiver = Receiver { events: Box::new(events), is_stuck: false };
-    // The first event is the broker's answer to the login.
+    // The first event is the broker's CONNACK.
     let answer = in_time(receiver.event()).await?;
     let is_resumed = matches!(answer, Event::Incoming(Packet::ConnAck(it)) if it.session_present);
     Ok(Link { sender: Sender(client), receiver, is_resumed })
 }
 
-/// Makes the broker forget the lasting session of the client `id`, and the messages that it keeps for it.
+/// Discards the persistent session and queued messages for client `id`.
 pub(crate) async fn end_session(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<(), Trouble> {
     open(mqtt, broker, id, Login::Brief).await.map(drop)
 }
@@ -104,7 +104,7 @@ async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> 
 }
 
 impl Sender {
-    /// Returns when the broker has acknowledged all `messages`.
+    /// Publishes `messages` and waits until the broker has acknowledged them all.
     pub(crate) async fn send(&self, messages: &[Message], retain: bool) -> Result<(), Trouble> {
         let options = PublishOptions::at_least_once().retain(retain);
         for window in messages.chunks(WINDOW_MESSAGES) {
@@ -132,7 +132,7 @@ impl Sender {
         Ok(())
     }
 
-    /// Gives whether the broker allows the subscription.
+    /// Subscribes to `filter` and returns whether the broker accepted.
     pub(crate) async fn subscribe(&self, filter: &str, qos: QoS) -> Result<bool, Trouble> {
         in_time(async {
             let notice = self.0.subscribe_tracked(filter, qos).await.map_err(broken)?;
@@ -154,7 +154,7 @@ impl Sender {
 }
 
 impl Receiver {
-    /// Keeps the connection going until a message comes.
+    /// Drives the connection until a message arrives.
     pub(crate) async fn next(&mut self) -> Result<Publish, Trouble> {
         loop {
             if let Event::Incoming(Packet::Publish(message)) = self.event().await? {
@@ -163,13 +163,13 @@ impl Receiver {
         }
     }
 
-    /// Whether a message was too large. In the same session, the broker would send it again at each connection.
+    /// Returns whether an oversized message was received. The broker would redeliver it whenever the session resumes.
     pub(crate) fn is_stuck(&self) -> bool {
         self.is_stuck
     }
 
     async fn event(&mut self) -> Result<Event, Trouble> {
-        // A flood must leave time for the sending half and the lease, which run in the same task.
+        // Yield so that a flood cannot starve the sender and lease renewal, which run in the same task.
         tokio::task::yield_now().await;
         let polled = althing_operations::task::confined("node", Box::pin(self.events.poll())).await;
         let unread = |_| Trouble::passing("The node cannot read a packet from the broker.", REMEDY);
@@ -243,7 +243,7 @@ fn in_words(error: &ConnectionError) -> Trouble {
             if error.kind() == ErrorKind::ConnectionReset { closed() } else { broken(error) }
         }
         MqttState(StateError::ConnectionAborted) => closed(),
-        // The library's words would repeat the whole packet.
+        // Use our own message, because the library's includes the entire packet.
         NotConnAck(_) | MqttState(StateError::Deserialization(_)) => Trouble::passing(
             "The response is not MQTT.",
             "Check the port. If it requires TLS, use mqtts://.",
@@ -252,7 +252,7 @@ fn in_words(error: &ConnectionError) -> Trouble {
     }
 }
 
-/// Runs `work` over a connection of its own, which needs no lease. `take` gets the messages. Nothing is tried twice.
+/// Runs `work` on a temporary connection, without a lease or retries. Passes incoming messages to `take`.
 pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
     mqtt: &Mqtt,
     broker: &Broker,
@@ -272,7 +272,7 @@ pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
             }
         });
         tokio::select! {
-            // If the connection fails, the receiving half knows why.
+            // Poll the receiver first, because its error has the cause of a connection failure.
             biased;
             trouble = &mut receiving => return Err(trouble),
             done = work(Sender(client.clone())) => done?,
@@ -287,7 +287,7 @@ pub(crate) async fn once<F: Future<Output = Result<(), Trouble>>>(
 }
 
 impl Message {
-    /// Returns when the broker has acknowledged the message.
+    /// Publishes the message and waits for the broker's acknowledgement.
     pub(crate) async fn publish(self, mqtt: &Mqtt, broker: &Broker, retain: bool) -> Result<()> {
         let send = |sender: Sender| async move { sender.send(&[self], retain).await };
         once(mqtt, broker, send, drop).await

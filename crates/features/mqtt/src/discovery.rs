@@ -1,6 +1,6 @@
-//! The topics of a realm, and the messages by which Home Assistant finds its sensors.
+//! The realm's topics and Home Assistant discovery messages.
 //!
-//! Each id is made of the realm's id and the name of the series. So no id depends on a node, or on a restart.
+//! Ids are derived from the realm id and series name, so they are stable across nodes and restarts.
 
 use crate::Broker;
 use althing_operations::text::on_one_line;
@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 
 pub(crate) const ONLINE: &str = "online";
 pub(crate) const OFFLINE: &str = "offline";
-/// Anybody with a grant can write a reading, with texts of any length.
+/// Truncation limits, since anyone with a grant can write a reading with arbitrarily long strings.
 const UNIT_CHARS_MAX: usize = 16;
 const REASON_CHARS_MAX: usize = 200;
 
-/// Units, a word that the name of the measurement must contain, and the device class. The first match counts.
+/// Maps units and a measurement name substring to a device class. The first match wins.
 const CLASSES: &[(&[&str], &str, &str)] = &[
     (&["°C", "°F", "K"], "", "temperature"),
     (&["%"], "humid", "humidity"),
@@ -42,7 +42,7 @@ const CLASSES: &[(&[&str], &str, &str)] = &[
 pub(crate) struct Topics {
     base: String,
     discovery: String,
-    /// 23 letters and digits, the most that each broker must take as the id of a client.
+    /// The client id: 23 alphanumeric characters, the longest that every broker must accept.
     pub(crate) id: String,
 }
 
@@ -52,12 +52,12 @@ impl Topics {
         Self { base: broker.topic.clone(), discovery: broker.discovery.clone(), id }
     }
 
-    /// `online` while a node of the realm is connected.
+    /// Returns the status topic, which is `online` while any node is connected.
     pub(crate) fn status(&self) -> String {
         format!("{}/status", self.base)
     }
 
-    /// Where the realm sends messages to itself.
+    /// Returns the topic for probes that the realm sends to itself.
     pub(crate) fn probe(&self) -> String {
         format!("{}/probe", self.base)
     }
@@ -67,7 +67,7 @@ impl Topics {
         format!("{}/unused", self.base)
     }
 
-    /// Home Assistant says `online` here when it has started.
+    /// Returns the topic on which Home Assistant publishes `online` at startup.
     pub(crate) fn birth(&self) -> String {
         format!("{}/status", self.discovery)
     }
@@ -84,7 +84,7 @@ impl Topics {
         self.config_of(&object(series))
     }
 
-    /// The filter for the configs of all series of this realm.
+    /// Returns a topic filter that matches all of this realm's discovery configs.
     pub(crate) fn configs(&self) -> String {
         self.config_of("+")
     }
@@ -98,7 +98,7 @@ impl Topics {
         format!("{}/sensor/{}/{object}/config", self.discovery, self.id)
     }
 
-    /// The series that a config at `topic` announces, if a node of this realm has sent the config.
+    /// Returns the series that a config describes, if this realm published it.
     pub(crate) fn announced(&self, topic: &str, payload: &[u8]) -> Option<String> {
         let config: Value = serde_json::from_slice(payload).ok()?;
         let (_, series) = config["unique_id"].as_str()?.split_once('/')?;
@@ -106,7 +106,7 @@ impl Topics {
         (self.config(&series) == topic).then_some(series)
     }
 
-    /// The description of a sensor for Home Assistant. Each plugin of each machine is a device.
+    /// Builds a sensor's Home Assistant config. Each plugin on each machine appears as a device.
     pub(crate) fn describe(&self, reading: &Reading) -> Value {
         let Reading { series, node, plugin, name, .. } = reading;
         let class = class(name, &reading.unit);
@@ -114,7 +114,7 @@ impl Topics {
             "name": name.replace(['-', '_'], " "),
             "unique_id": format!("{}/{series}", self.id),
             "state_topic": self.state(series),
-            // The empty state of a withdrawal may overtake the empty config.
+            // When a sensor is removed, its empty state may arrive before its empty config.
             "value_template": "{{ value_json.value if value_json is defined else None }}",
             "state_class": if class == Some("energy") { "total_increasing" } else { "measurement" },
             "availability": [{"topic": self.status()}, {"topic": self.availability(series)}],
@@ -136,7 +136,7 @@ impl Topics {
     }
 }
 
-/// The message with a reading.
+/// Builds the state message for a reading.
 pub(crate) fn state(reading: &Reading) -> Value {
     json!({
         "value": reading.value,
@@ -148,8 +148,8 @@ pub(crate) fn state(reading: &Reading) -> Value {
     })
 }
 
-/// The series as one level of a topic. Names may have each sign that Home Assistant allows there, so only the hash
-/// keeps `a_b/c/d` apart from `a/b_c/d`.
+/// Encodes a series as one topic level. Every character that Home Assistant allows may also occur in names, so a hash
+/// is needed to distinguish `a_b/c/d` from `a/b_c/d`.
 fn object(series: &str) -> String {
     format!("{}_{:.8}", series.replace('/', "_"), Hash::of(series.as_bytes()).to_string())
 }

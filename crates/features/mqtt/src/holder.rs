@@ -1,4 +1,4 @@
-//! The life of a member towards the broker: it waits for the lease, talks, and gives the lease up.
+//! A member's MQTT loop: acquire the lease, maintain the broker connection, and release the lease.
 
 use crate::{
     Mqtt, Trouble, connection,
@@ -21,20 +21,19 @@ use std::{
 };
 use tokio::{sync::watch, time::sleep};
 
-/// Between two looks at the settings, and between two reports.
+/// Interval between settings checks, and between status reports.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The pause after a failure doubles, from the first of these times to the second. A broker that has restarted may
-/// keep no messages until the node is back, so the pause stays short.
+/// Reconnect backoff. The cap is low because a restarted broker may not queue messages until the node reconnects.
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(4));
-/// With an election and a new connection, the inputs are then recorded again within ten seconds.
+/// Lease duration for fast failover. Recording resumes within ten seconds, including the election and reconnect.
 const SHORT_LEASE: Duration = Duration::from_secs(5);
 
-/// The things that outlast a connection while this node has the lease.
+/// State that persists across reconnects while this node holds the lease.
 pub(crate) struct Holder<'a> {
     pub(crate) mqtt: &'a Mqtt,
     pub(crate) settings: watch::Receiver<Settings>,
     pub(crate) inbox: Inbox,
-    /// Whether a new connection has been tried since the probes began to stay away.
+    /// Whether a reconnect has been tried since probes started timing out.
     pub(crate) has_redialled: AtomicBool,
 }
 
@@ -49,7 +48,7 @@ pub(crate) async fn run(mqtt: Arc<Mqtt>) {
     mqtt.node.while_leased(mqtt.node.stopping(), || terms(mqtt), work).await;
 }
 
-/// None unless a broker is set. `status` tells people why no node gets the lease.
+/// Returns the lease terms, or `None` if no broker is set. `status` reports anything that prevents the lease.
 async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, ())>> {
     let Some(settings) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(None) };
     let view = mqtt.node.realm.view(Freshness::Local).await?;
@@ -61,7 +60,8 @@ async fn terms(mqtt: &Mqtt) -> Result<Option<(LeaseTerms, ())>> {
     Ok(Some((terms, ())))
 }
 
-/// A short lease costs many entries. It pays only if another feature is waiting for an input, and a node may die.
+/// Chooses the lease duration. Short leases cost many log entries, so one is only used if a feature reacts to inputs
+/// and the realm can survive a node failure.
 async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
     let usual = Duration::from_secs(settings.broker.lease_s.into());
     let is_urgent = !settings.inputs.is_empty()
@@ -70,10 +70,10 @@ async fn ttl(mqtt: &Mqtt, settings: &Settings) -> Result<Duration> {
     Ok(if is_urgent { usual.min(SHORT_LEASE) } else { usual })
 }
 
-/// Returns when the settings ask for another lease, or for none.
+/// Runs until the settings require a different lease, or none.
 async fn hold(mqtt: &Mqtt, lease: &Lease) -> Result<()> {
     let recording = Recording::take_over(mqtt, lease).await?;
-    // These settings include each input that the last holder has subscribed to.
+    // Load the settings after takeover, so that they include every input the previous holder subscribed to.
     let Some(first) = Settings::load(mqtt, Freshness::Local).await? else { return Ok(()) };
     let (changes, settings) = watch::channel(first);
     let (reports, reported) = watch::channel(None);
@@ -89,7 +89,7 @@ async fn hold(mqtt: &Mqtt, lease: &Lease) -> Result<()> {
     if Settings::load(mqtt, Freshness::Local).await?.is_none() {
         let broker = holder.settings.borrow().broker.clone();
         let id = Topics::new(&mqtt.node.realm.id(), &broker).id;
-        // If the broker is down, the session stays there, and a later holder ends it.
+        // If the broker is down, a later lease holder cleans up the session.
         let _ = connection::end_session(mqtt, &broker, &id).await;
     }
     Ok(())
@@ -107,7 +107,7 @@ async fn follow(mqtt: &Mqtt, lease: &Lease, changes: &watch::Sender<Settings>) {
     }
 }
 
-/// Keeps a connection to the broker that the settings name.
+/// Maintains a connection to the configured broker.
 async fn talk(holder: &Holder<'_>, reports: &watch::Sender<Option<Report>>) -> Infallible {
     let Holder { mqtt, settings, .. } = holder;
     loop {

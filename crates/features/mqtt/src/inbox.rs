@@ -1,8 +1,8 @@
-//! The messages of inputs, between the connection and the recorder.
+//! Buffers incoming messages between the connection and the recorder.
 //!
-//! A flood costs a copy of each message and no more: the inbox keeps only the newest ones of its topic, and counts the
-//! others. They are acknowledged at once, because the broker sends only a few messages ahead of their acknowledgements,
-//! and the other devices would have to wait.
+//! A flood costs only one copy per message: the inbox keeps the topic's newest messages and counts the dropped ones.
+//! Flood messages are acknowledged immediately, because the broker's in-flight window is small and they would otherwise
+//! delay other devices.
 
 use crate::{
     Inputs, Trouble,
@@ -23,56 +23,57 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 
-/// Within this time after a connection, the broker has sent what it kept for the session.
+/// Time allowed after connecting for the broker to deliver the session's backlog.
 const BACKLOG_TIME: Duration = Duration::from_secs(15);
 
-/// Zigbee2MQTT repeats all states half a minute after Home Assistant has started.
+/// How long to expect replayed states after Home Assistant starts. Zigbee2MQTT resends them after 30 seconds.
 const BIRTH_TIME: Duration = Duration::from_secs(60);
 
-/// A message as it has arrived.
+/// A received message.
 #[derive(Default)]
 pub(crate) struct Arrival {
     pub(crate) topic: String,
     pub(crate) payload: Vec<u8>,
-    /// Unique, and later than that of all earlier messages.
+    /// Arrival time. Strictly increases across messages.
     pub(crate) time_us: u64,
-    /// Whether the message is from before the subscription. Its age is unknown then.
+    /// Whether the message was retained from before the subscription, so that its age is unknown.
     pub(crate) is_retained: bool,
-    /// The longest time that it can have waited at the broker.
+    /// Upper bound on how long the broker queued the message.
     pub(crate) waited_us: u64,
-    /// Whether the broker had it queued when a broken connection came back. After a crash, a broker restores an old queue.
+    /// Whether the message is backlog after a lost connection. It may be stale, as a crashed broker restores an old
+    /// queue.
     pub(crate) follows_break: bool,
     /// Whether Home Assistant has just started.
     pub(crate) follows_birth: bool,
-    /// Present if it came with QoS 1.
+    /// Delivery receipt, for QoS 1 messages only.
     pub(crate) receipt: Option<Receipt>,
 }
 
-/// The start of a connection.
+/// Records that a connection was established.
 #[derive(Clone, Copy)]
 pub(crate) struct Reconnection {
     pub(crate) time_us: u64,
-    /// Whether the broker still had the session, and with it the messages of QoS 1.
+    /// Whether the broker resumed the session, including its queued QoS 1 messages.
     pub(crate) is_resumed: bool,
 }
 
-/// All that the recorder has not seen yet.
+/// Messages and state pending for the recorder.
 pub(crate) struct Batch {
-    /// In the order of their arrival.
+    /// Messages in arrival order.
     pub(crate) arrivals: Vec<Arrival>,
-    /// The receipts that the recorder has to give back with [`Inbox::mark_recorded`].
+    /// Receipts that the recorder must pass to [`Inbox::mark_recorded`].
     pub(crate) owed: Vec<Receipt>,
-    /// The receipts that it has given back, and that the broker may still repeat.
+    /// Receipts for recorded messages that the broker may still redeliver.
     pub(crate) recorded: Vec<Receipt>,
     pub(crate) reconnection: Option<Reconnection>,
     pub(crate) session: Option<SessionId>,
     pub(crate) is_connected: bool,
-    /// After all of these messages, and before all later ones.
+    /// A timestamp after every message in this batch, and before all later ones.
     pub(crate) time_us: u64,
     pub(crate) delivery: Delivery,
-    /// Whether the broker's queue has turned out to be full.
+    /// Whether the broker's queue overflowed.
     pub(crate) has_overflowed: bool,
-    /// The topics whose subscription the broker refuses.
+    /// Topics for which the broker rejected the subscription.
     pub(crate) refused: BTreeSet<String>,
 }
 
@@ -81,7 +82,7 @@ pub(crate) struct Inbox {
     /// Wakes the recorder before its next cycle.
     pub(crate) urgent: Notify,
     acknowledgeable: Notify,
-    /// The session that the next holder would continue.
+    /// The session that the next lease holder would resume.
     recorded_session: watch::Sender<Option<SessionId>>,
 }
 
@@ -92,12 +93,12 @@ struct State {
     session: Option<SessionId>,
     reconnection: Option<Reconnection>,
     is_connected: bool,
-    /// While the broker may be sending its backlog: since when.
+    /// When the session was resumed. Set only while the broker may be sending its backlog.
     resumed: Option<Instant>,
     delivery: Delivery,
     /// Whether the backlog and the retained messages of this connection have arrived.
     is_drained: bool,
-    /// A marker counts only from then on.
+    /// The last marker received. Only reported once `is_drained` is set.
     marker: u64,
     follows_break: bool,
     birth: Option<Instant>,
@@ -105,7 +106,7 @@ struct State {
     refused: BTreeSet<String>,
 }
 
-/// The messages of one topic.
+/// Pending messages for one topic.
 struct Queue {
     arrivals: VecDeque<Arrival>,
     bytes: usize,
@@ -116,11 +117,11 @@ struct Queue {
 #[derive(Default)]
 struct Flood {
     dropped: u64,
-    /// Whether its subscription has gone down to QoS 0. Messages with QoS 1 are then old ones that were overtaken.
+    /// Whether the subscription was downgraded to QoS 0. Any QoS 1 message after that is stale.
     is_downgraded: bool,
 }
 
-/// Tells the inbox when the connection ends.
+/// A guard that marks the inbox as disconnected on drop.
 pub(crate) struct Connected<'a>(&'a Inbox);
 
 impl Drop for Connected<'_> {
@@ -132,7 +133,7 @@ impl Drop for Connected<'_> {
 }
 
 impl Inbox {
-    /// Continues where the last holder has stopped. All messages get a time after `last_us`.
+    /// Resumes from the previous lease holder's ledger. New messages are timestamped after `last_us`.
     pub(crate) fn new(ledger: &Ledger, last_us: u64) -> Self {
         let state = State {
             queues: BTreeMap::new(),
@@ -160,18 +161,18 @@ impl Inbox {
         }
     }
 
-    /// The ledger in the log names this session.
+    /// Signals that the committed ledger contains `session`.
     pub(crate) fn mark_session_recorded(&self, session: Option<SessionId>) {
         self.recorded_session.send_replace(session);
     }
 
-    /// Waits until the ledger in the log names `session`.
+    /// Waits until the committed ledger contains `session`.
     pub(crate) async fn until_session_recorded(&self, session: &SessionId) {
         let mut recorded = self.recorded_session.subscribe();
         let _ = recorded.wait_for(|recorded| recorded.as_ref() == Some(session)).await;
     }
 
-    /// Whether a session that the broker has kept is the one to continue.
+    /// Returns whether `session` should be resumed if the broker still has it.
     pub(crate) fn continues(&self, session: &SessionId) -> bool {
         self.state.lock().session.as_ref() == Some(session)
     }
@@ -200,7 +201,7 @@ impl Inbox {
         Connected(self)
     }
 
-    /// Nothing is waiting at the broker any more: a probe has come back, or `is_broken` and none will.
+    /// Marks the broker's backlog as drained, because a probe returned or, if `is_broken`, never will.
     pub(crate) fn mark_drained(&self, is_broken: bool) {
         let mut state = self.state.lock();
         if !state.is_drained || state.delivery.is_broken != is_broken {
@@ -228,7 +229,7 @@ impl Inbox {
         self.state.lock().refused.clone_from(topics);
     }
 
-    /// Keeps a message. The caller has checked that an input names its topic.
+    /// Queues a message. The caller must have checked that an input uses its topic.
     pub(crate) fn put(&self, message: &Publish) {
         let (state, now) = (&mut *self.state.lock(), Instant::now());
         let receipt = receipt_of(message);
@@ -238,11 +239,11 @@ impl Inbox {
         }
         let arrival = Arrival {
             topic: String::from_utf8_lossy(&message.topic).into_owned(),
-            // One byte more than the limit is enough to see that there are too many.
+            // Keep one byte past the limit, so that oversized payloads can still be detected.
             payload: message.payload[..message.payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec(),
             time_us: state.next_time_us(),
             is_retained: message.retain,
-            // A clock that has gone back says nothing about the wait.
+            // Use the absolute difference, so that a backwards clock jump is not mistaken for no delay.
             waited_us: now_us().abs_diff(state.delivery.drained_us),
             follows_break: state.follows_break,
             follows_birth: state.birth.is_some_and(|at| now < at + BIRTH_TIME),
@@ -251,7 +252,7 @@ impl Inbox {
         let allowance = if state.resumed.is_some() { Allowance::BACKLOG } else { Allowance::USUAL };
         let queue = state.queues.entry(arrival.topic.clone()).or_insert_with(|| Queue::new(now));
         let waived = queue.push(arrival, allowance, now);
-        // The broker is waiting for the acknowledgement of a message with QoS 1.
+        // QoS 1 messages are urgent, because the broker is waiting for the acknowledgement.
         if queue.flood.is_none() && (receipt.is_some() || !queue.pace.is_chatty()) {
             self.urgent.notify_one();
         }
@@ -261,7 +262,7 @@ impl Inbox {
         }
     }
 
-    /// Acknowledges a message that no input wants.
+    /// Acknowledges and drops a message that matches no input.
     pub(crate) fn discard(&self, message: &Publish) {
         if let Some(receipt) = receipt_of(message) {
             let receipts = &mut self.state.lock().receipts;
@@ -271,7 +272,7 @@ impl Inbox {
         }
     }
 
-    /// Takes the waiting messages. Those of a flood wait until `with_floods`.
+    /// Takes the pending messages. Flooded topics are included only if `with_floods` is set.
     pub(crate) fn take(&self, with_floods: bool) -> Batch {
         let (state, now) = (&mut *self.state.lock(), Instant::now());
         if state.resumed.take_if(|at| at.elapsed() >= BACKLOG_TIME).is_some() {
@@ -307,7 +308,7 @@ impl Inbox {
         }
     }
 
-    /// Forgets the topics that no input names any more.
+    /// Drops empty queues for topics that are no longer used by any input.
     pub(crate) fn retain(&self, inputs: &Inputs) {
         let named = BTreeSet::from_iter(inputs.values().flat_map(|input| input.topics()));
         let is_needed =
@@ -315,7 +316,7 @@ impl Inbox {
         self.state.lock().queues.retain(is_needed);
     }
 
-    /// The messages of these receipts are in the log.
+    /// Marks the messages with these receipts as committed to the log.
     pub(crate) fn mark_recorded(&self, recorded: impl IntoIterator<Item = Receipt>) {
         let receipts = &mut self.state.lock().receipts;
         for receipt in recorded {
@@ -335,7 +336,7 @@ impl Inbox {
         }
     }
 
-    /// The broker has the acknowledgements of these packets.
+    /// Records that the broker received the acknowledgements for `packets`.
     pub(crate) fn mark_acknowledged(&self, packets: &[u16]) {
         self.state.lock().receipts.forget(packets);
     }
@@ -346,7 +347,7 @@ impl Inbox {
         flooded.map(|(topic, _)| topic.clone()).collect()
     }
 
-    /// Names the devices that send too much. Each new text is an entry of the log, so a count shows only its doublings.
+    /// Reports flooding devices. Drop counts are rounded down to a power of two, since each change costs a log entry.
     pub(crate) fn flood(&self, inputs: &Inputs) -> Option<Trouble> {
         let state = self.state.lock();
         let sentences = state.queues.iter().filter_map(|(topic, queue)| {
@@ -368,10 +369,10 @@ fn receipt_of(message: &Publish) -> Option<Receipt> {
 }
 
 impl State {
-    /// The history has one value for each time.
+    /// Returns a unique timestamp, since the history stores only one value per timestamp.
     fn next_time_us(&mut self) -> u64 {
         let now_us = now_us();
-        // A time that is far ahead came from a wrong clock, and the recorder would refuse its successor.
+        // Ignore a far-future `last_us`: it came from a wrong clock, and the recorder would reject later times.
         let is_near = self.last_us < now_us + althing_readings::AHEAD_US_MAX;
         self.last_us = if is_near { now_us.max(self.last_us + 1) } else { now_us };
         self.last_us
@@ -383,11 +384,11 @@ impl Queue {
         Self { arrivals: VecDeque::new(), bytes: 0, pace: Pace::new(now), flood: None }
     }
 
-    /// Returns the receipts of the messages that need no longer wait for the log.
+    /// Queues a message, and returns the receipts that can be acknowledged without waiting for a commit.
     fn push(&mut self, arrival: Arrival, allowance: Allowance, now: Instant) -> Vec<Receipt> {
         let bytes = arrival.payload.len();
         self.pace.count(bytes, allowance, now);
-        // While the realm takes no writes, even a slow topic fills its queue.
+        // Even a slow topic can fill its queue while the realm is not accepting writes.
         let is_full = allowance.is_exceeded_by(self.arrivals.len() + 1, self.bytes + bytes);
         let mut waived = Vec::new();
         if self.flood.is_none() && (is_full || self.pace.is_flood(now)) {
@@ -435,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_leaves_the_newest_messages_and_is_named_and_counted() {
+    fn flood_keeps_newest_messages_and_reports_device_and_drop_count() {
         let inbox = inbox();
         let input = |topic: &str| Input { topic: topic.into(), ..Input::default() };
         let inputs = [("meter/power".into(), input("t")), ("door/a".into(), input("door"))].into();
@@ -464,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_is_acknowledged_at_once_and_another_message_only_from_the_log() {
+    fn flood_is_acknowledged_immediately_and_other_messages_after_commit() {
         let inbox = inbox();
         inbox.put(&reliable("leak", 500));
         (1..=100).for_each(|packet| inbox.put(&reliable("meter", packet)));

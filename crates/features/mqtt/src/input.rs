@@ -1,4 +1,4 @@
-//! The topics that become series.
+//! Inputs: MQTT topics that are recorded as series.
 
 use crate::{devices::follow::LINKS, topic::check_topic};
 use althing_context::records::{Entry, Folder, Record, check_name};
@@ -9,23 +9,23 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
-/// The series of inputs begin with this name, whichever node records them.
+/// The node name used in all input series, regardless of which node records them.
 pub const NODE: &str = althing_readings::MQTT_IN;
-/// The value of a valve, a cover or a lock between its two positions.
+/// The value recorded while a valve, cover or lock is moving.
 pub const MOVING: f64 = 0.5;
 pub(crate) const INPUTS: Folder<Input> = Folder::new("/.althing/mqtt/inputs/");
 pub(crate) const INPUTS_MAX: usize = 256;
 const FIELD_BYTES_MAX: usize = 128;
 const WORDS_MAX: usize = 32;
-/// Further sources of one input, and its topics of availability.
+/// Limit on an input's additional sources, and on its availability topics.
 const TOPICS_MAX: usize = 4;
-/// The recorder has this limit. An input beyond it would never get a value.
+/// Matches the recorder's unit length limit. An input that exceeded it would never be recorded.
 const UNIT_BYTES_MAX: usize = 16;
 /// A message may wait five seconds to be recorded, so a shorter interval would make each reading stale.
 pub(crate) const INTERVAL_S: RangeInclusive<u32> = 5..=ONLY_CHANGES_S;
-/// The interval of a device that sends only changes. Its silence says little.
+/// Interval for devices that only report changes, where long silences are normal.
 pub(crate) const ONLY_CHANGES_S: u32 = 31 * 24 * 3_600;
-/// Sensors on batteries are often silent for most of an hour.
+/// Default measurement interval. Battery-powered sensors are often silent for most of an hour.
 const MEASUREMENT_S: u32 = 3_600;
 
 /// The inputs, by `DEVICE/NAME`.
@@ -41,9 +41,9 @@ pub struct Input {
     pub field: Option<String>,
     /// The unit of the values.
     pub unit: String,
-    /// The time between two messages, in seconds. After three such times without a value, the reading is stale.
+    /// The expected time between messages, in seconds. The reading is stale after three intervals without a value.
     pub interval_s: u32,
-    /// The numbers that words stand for, in any letter case.
+    /// Maps text payloads to numbers, ignoring case.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub map: BTreeMap<String, f64>,
     /// `measurement`; `state`, which is on or off; or `button`, where each message is a press.
@@ -52,18 +52,18 @@ pub struct Input {
     /// Other messages that carry the same value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also: Vec<Source>,
-    /// The device is offline while one of these topics says so.
+    /// Availability topics. The device is offline while any of them reports offline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub availability: Vec<Availability>,
-    /// If the input is the state of a switch: how to switch it.
+    /// The commands to control the device, if the input is a switch's state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
-    /// For a sensor that only ever says "on": the seconds after which it counts as off again.
+    /// Seconds after which the state resets to off, for sensors that only report "on".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub off_delay_s: Option<u32>,
 }
 
-/// What the messages of an input stand for.
+/// How an input's messages are interpreted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MqttInputKind")]
@@ -75,7 +75,7 @@ pub enum InputKind {
     Button,
 }
 
-/// A place where a device reports a value.
+/// A topic and optional field in which a device reports a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttSource")]
 pub struct Source {
@@ -86,18 +86,18 @@ pub struct Source {
     pub field: Option<String>,
 }
 
-/// A topic at which a device, or its last will, says whether it is online.
+/// A topic on which a device or its last will reports whether it is online.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttAvailability")]
 pub struct Availability {
     /// The topic.
     pub topic: String,
-    /// If the messages are JSON: the field with the word. Default: `state`.
+    /// For JSON messages, the field that holds the status. Default: `state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
-    /// The word for online, in any letter case.
+    /// The payload that means online, ignoring case.
     pub online: String,
-    /// The word for offline.
+    /// The payload that means offline.
     pub offline: String,
 }
 
@@ -105,11 +105,11 @@ pub struct Availability {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttCommand")]
 pub struct Command {
-    /// The topic that takes them.
+    /// The command topic.
     pub topic: String,
-    /// The payload that switches it on.
+    /// The payload that switches the device on.
     pub on: String,
-    /// The payload that switches it off.
+    /// The payload that switches the device off.
     pub off: String,
 }
 
@@ -118,7 +118,7 @@ impl InputKind {
         *self == Self::default()
     }
 
-    /// The interval of an input that names none.
+    /// Returns the default interval for this kind of input.
     pub(crate) fn usual_interval_s(self) -> u32 {
         match self {
             Self::Measurement => MEASUREMENT_S,
@@ -128,14 +128,14 @@ impl InputKind {
 }
 
 impl Availability {
-    /// With the usual words, `online` and `offline`.
+    /// Creates an availability topic with the default payloads `online` and `offline`.
     pub fn at(topic: String) -> Self {
         Self { topic, field: None, online: "online".into(), offline: "offline".into() }
     }
 }
 
 impl Command {
-    /// The payload for a position.
+    /// Returns the on or off payload.
     pub fn payload(&self, turns_on: bool) -> &str {
         if turns_on { &self.on } else { &self.off }
     }
@@ -145,7 +145,7 @@ impl Command {
         (self.topic == topic).then(|| self.meaning_of(payload))?
     }
 
-    /// Most devices ignore the letter case, but for a few it is all that tells the two commands apart.
+    /// Parses `word` as on or off. Tries an exact match first, since a few devices' commands differ only in case.
     pub(crate) fn meaning_of(&self, word: &str) -> Option<bool> {
         let exact = [true, false].into_iter().find(|on| self.payload(*on) == word);
         exact.or_else(|| {
@@ -160,7 +160,7 @@ impl Record for Input {
 }
 
 impl Input {
-    /// The topics that carry its value.
+    /// Returns the topics that carry the input's value.
     pub(crate) fn value_topics(&self) -> impl Iterator<Item = &String> {
         [&self.topic].into_iter().chain(self.also.iter().map(|source| &source.topic))
     }
@@ -169,12 +169,12 @@ impl Input {
         self.availability.iter().map(|availability| &availability.topic)
     }
 
-    /// All topics that it listens to.
+    /// Returns all topics that the input subscribes to.
     pub(crate) fn topics(&self) -> impl Iterator<Item = &String> {
         self.value_topics().chain(self.availability_topics())
     }
 
-    /// The fields, words and payloads of its other sources, its availability and its command.
+    /// Returns the field names and payloads from `also`, `availability` and `command`.
     fn texts(&self) -> Vec<&String> {
         let mut texts: Vec<_> = self.also.iter().flat_map(|source| &source.field).collect();
         for Availability { field, online, offline, .. } in &self.availability {
@@ -223,7 +223,7 @@ impl Input {
     }
 }
 
-/// `DEVICE/NAME`, also of the whole name of the series.
+/// Shortens a full series name to `DEVICE/NAME`. Other names are returned unchanged.
 pub(crate) fn short(name: &str) -> &str {
     let rest = name.strip_prefix(NODE).and_then(|rest| rest.strip_prefix('/'));
     rest.filter(|rest| rest.contains('/')).unwrap_or(name)
@@ -239,7 +239,7 @@ pub(crate) fn key(name: &str) -> Result<String> {
     Ok(INPUTS.key(name))
 }
 
-/// The valid inputs. Blocks.
+/// Reads all valid inputs. Blocks.
 pub fn inputs(view: &View) -> Result<Inputs> {
     let mut inputs = Inputs::new();
     for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
@@ -250,12 +250,12 @@ pub fn inputs(view: &View) -> Result<Inputs> {
     Ok(inputs)
 }
 
-/// The sum of the entries that wrote the inputs. Blocks.
+/// Returns the sum of all input revisions, for change detection. Blocks.
 pub(crate) fn revision(view: &View) -> Result<u64> {
     INPUTS.names(view, INPUTS_MAX)?.iter().map(|name| kv::revision(view, &INPUTS.key(name))).sum()
 }
 
-/// The name of the first key among the inputs that holds no valid input. Blocks.
+/// Returns the name of the first invalid stored input. Blocks.
 pub(crate) fn unreadable(view: &View) -> Result<Option<String>> {
     for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
         if validated(&name, entry).is_none() {
@@ -265,14 +265,14 @@ pub(crate) fn unreadable(view: &View) -> Result<Option<String>> {
     Ok(None)
 }
 
-/// The input with the topics that its device announces now. Blocks.
+/// Returns the input, updated with its device's currently announced topics. Blocks.
 fn followed(view: &View, name: &str, entry: Entry<Input>) -> Result<Option<Input>> {
     let link = LINKS.get(view, name)?.and_then(|link| link.record.ok());
     let moved = link.filter(|link| link.revision == entry.revision).map(|link| link.input);
     Ok(moved.filter(|input| input.check(name).is_ok()).or_else(|| validated(name, entry)))
 }
 
-/// Anybody with a grant may have written the key, so the input is checked again.
+/// Revalidates a stored input, since anyone with a grant could have written its key.
 fn validated(name: &str, entry: Entry<Input>) -> Option<Input> {
     entry.record.ok().filter(|input| input.check(name).is_ok())
 }
@@ -296,7 +296,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_is_room_for_so_many_inputs() {
+    fn input_count_is_limited() {
         let input = Input { topic: "t".into(), interval_s: 5, ..Input::default() };
         let named = |n: usize| (format!("d{}/m{n}", n / PLUGIN_SERIES_MAX), input.clone());
         let full: Inputs = (0..INPUTS_MAX).map(named).collect();

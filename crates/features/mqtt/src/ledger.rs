@@ -1,4 +1,4 @@
-//! What one holder of the lease leaves to the next. It is written in the same entry as the readings.
+//! State handed over between lease holders. It is written in the same log entry as the readings.
 
 use crate::{Deafness, receipts::Receipt, settings::SessionId};
 use althing_context::records::{self, Record};
@@ -12,38 +12,38 @@ pub(crate) const LEDGER: &str = "/.althing/nodes/mqtt/ledger";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Ledger {
     pub(crate) session: Option<SessionId>,
-    /// The recorded messages whose acknowledgement the broker may lack.
+    /// Receipts for recorded messages whose acknowledgement may not have reached the broker.
     pub(crate) receipts: Vec<Receipt>,
-    /// A recent time at which a holder was still connected.
+    /// Heartbeat: a recent time at which a lease holder was connected.
     pub(crate) heard_us: u64,
-    /// The inputs whose last value came with QoS 1, so that the broker keeps their messages during a takeover.
+    /// Inputs whose last value used QoS 1, meaning that the broker queues their messages during failover.
     pub(crate) reliable: BTreeSet<String>,
     /// The inputs whose device is offline.
     pub(crate) outages: BTreeMap<String, Outage>,
-    /// A holder of an older release writes none.
+    /// Delivery status, or `None` if an older release wrote the ledger.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) delivery: Option<Delivery>,
-    /// When each switch last said that it is online.
+    /// When each switch last reported online.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) returns_us: BTreeMap<String, u64>,
     /// The inputs whose messages may not be arriving.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) doubts: BTreeMap<String, Doubt>,
-    /// The time of the last press that had waited too long at the broker.
+    /// Time of the last button press that was stale on arrival.
     #[serde(default)]
     pub(crate) old_press_us: u64,
 }
 
-/// What the probes have shown about the way through the broker.
+/// The broker's delivery status, as measured by probes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Delivery {
-    /// The start of the connection.
+    /// When the connection was established.
     pub(crate) connected_us: u64,
     /// A recent time at which the broker had no backlog. No queued message is older.
     pub(crate) drained_us: u64,
     /// The last marker that has arrived.
     pub(crate) marker: u64,
-    /// Whether the probes stay away.
+    /// Whether probes are timing out.
     pub(crate) is_broken: bool,
 }
 
@@ -55,9 +55,9 @@ pub(crate) struct Doubt {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Outage {
-    /// The topics of availability that say so.
+    /// The availability topics that report the device offline.
     pub(crate) topics: BTreeSet<String>,
-    /// The last value. A device that sends only changes may not repeat it when it comes back.
+    /// The last value before the outage. A device that only reports changes may not resend it on reconnect.
     pub(crate) value: Option<f64>,
 }
 
@@ -67,7 +67,7 @@ impl Record for Ledger {
 }
 
 impl Ledger {
-    /// Without a readable ledger, the holder begins a new session. Blocks.
+    /// Reads the ledger. A missing or corrupt one yields the default, which starts a new session. Blocks.
     pub(crate) fn read(view: &View) -> Result<Self> {
         Ok(records::get(view, LEDGER)?.and_then(|entry| entry.record.ok()).unwrap_or_default())
     }

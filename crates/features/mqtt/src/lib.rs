@@ -1,4 +1,4 @@
-//! MQTT: the realm's readings go out, and the topics that the owner names come in.
+//! MQTT bridge: publishes the realm's readings, and records the topics that the owner configures.
 //!
 //! ```text
 //!   holder ─┬─> session ─> connection ─┬─ outbox ─> discovery       readings out
@@ -6,17 +6,18 @@
 //!           │                          ├─ devices::follow            renamed devices
 //!           │                          └─ inbox ─> pace, receipts    messages in
 //!           ├─> recording ─> meaning ─> payload                      messages become readings
-//!           └─> status                    the state in words, for all nodes
+//!           └─> status                    connection status, visible to all nodes
 //!
-//!   topic, settings, input       the keys that people write, by `operations`
+//!   topic, settings, input       user configuration, written by `operations`
 //!   devices                      the inputs that devices announce
-//!   reception                    how well the inputs are heard, for those who act on them
+//!   reception                    delivery health, for features that act on inputs
 //! ```
 //!
-//! All work of the holder is one task. So when the task drops that work, the node has stopped talking.
+//! The lease holder does all its work in one task, so dropping that future stops its broker traffic.
 //!
-//! The realm has one lasting session at the broker. A message is acknowledged only after its readings are in the log, so
-//! the broker gives the next holder whatever the last one has not finished. `ledger` has all else that the next one needs.
+//! The realm has one persistent session on the broker. Messages are acknowledged only after their readings are
+//! committed, so the broker redelivers unfinished ones to the next lease holder. `ledger` holds the remaining handover
+//! state.
 //!
 //! ```text
 //!   /.althing/mqtt/broker               address, user and topics of the broker
@@ -29,7 +30,7 @@
 //!
 //! Start at [`Mqtt`].
 //!
-//! Does not know: alarms, automations, plugins, tokens.
+//! Out of scope: alarms, automations, plugins and tokens.
 
 pub mod api;
 mod connection;

@@ -1,4 +1,4 @@
-//! What a message means for one input. Knows no realm and no clock.
+//! Interprets messages for one input, without accessing the realm or the clock.
 
 use crate::{
     Availability, Deafness, Input, InputKind, MOVING,
@@ -10,14 +10,15 @@ use crate::{
 
 /// The value of a button that is not pressed.
 const RELEASED: f64 = 0.0;
-/// A press that may be older runs nothing. This covers a takeover, and the time since the ledger's last heartbeat.
+/// Button presses that may be older than this trigger nothing. Allows for a failover plus the ledger's heartbeat
+/// interval.
 pub const PRESS_AGE_US_MAX: u64 = 45_000_000;
-/// The same for other values, which have a slower heartbeat.
+/// Like [`PRESS_AGE_US_MAX`], but for other values, which use a slower heartbeat.
 const VALUE_AGE_US_MAX: u64 = 90_000_000;
-/// Zigbee2MQTT says here whether it runs. Within [`REPLAY_US`] of its start, it sends all states from its cache.
+/// Zigbee2MQTT's status topic suffix. The bridge replays all cached states within [`REPLAY_US`] of starting.
 const BRIDGE_STATE: &str = "/bridge/state";
 const REPLAY_US: u64 = 30_000_000;
-/// The words of other makers, such as Shelly's `true` and Homie's `ready`.
+/// Availability payloads from various vendors, such as Shelly's `true` and Homie's `ready`.
 const ONLINE_WORDS: [&str; 7] = ["online", "true", "1", "on", "connected", "ready", "sleeping"];
 const OFFLINE_WORDS: [&str; 7] =
     ["offline", "false", "0", "off", "disconnected", "lost", "connection lost"];
@@ -40,24 +41,24 @@ pub(crate) struct Newest {
     pub(crate) time_us: u64,
 }
 
-/// All that is known about one input.
+/// The tracked state of one input.
 #[derive(Default)]
 pub(crate) struct Tracked {
     pub(crate) newest: Option<Newest>,
     pub(crate) outage: Option<Outage>,
-    /// Whether its last value came with QoS 1.
+    /// Whether the last value was delivered with QoS 1.
     pub(crate) is_reliable: bool,
     pub(crate) doubt: Option<Doubt>,
-    /// If it is a switch: when it last said that it is online.
+    /// When the device last reported online. Only set for switches.
     pub(crate) returned_us: Option<u64>,
-    /// Until then, its next value probably comes from a bridge's cache.
+    /// Before this time, the next value is assumed to be replayed from a bridge's cache.
     pub(crate) replay_until_us: u64,
 }
 
 impl Tracked {
-    /// Takes a message of any topic. Returns the new reading, if there is one.
+    /// Processes a message on any topic, and returns the resulting reading, if any.
     pub(crate) fn hear(&mut self, input: &Input, message: &Arrival) -> Option<News> {
-        // The messages of a flood are recorded late, and must not undo what was heard since.
+        // Flood messages are recorded late, and must not overwrite newer values.
         if self.newest.is_some_and(|newest| message.time_us <= newest.time_us) {
             return None;
         }
@@ -74,7 +75,7 @@ impl Tracked {
         Some(news)
     }
 
-    /// When the input's off delay ends, if it is running.
+    /// Returns when the input's off delay expires, if it is running.
     pub(crate) fn off_due_us(&self, input: &Input) -> Option<u64> {
         let on = self.newest.filter(|newest| newest.value.is_some_and(|value| value != 0.0))?;
         Some(on.time_us + u64::from(input.off_delay_s?) * 1_000_000)
@@ -87,7 +88,7 @@ impl Tracked {
         Some(News::Value(0.0))
     }
 
-    /// Whether the message says that the device is online. None if it says nothing about that.
+    /// Returns whether the message reports the device online, or `None` if it does not report availability.
     fn hear_availability(&mut self, input: &Input, message: &Arrival) -> Option<bool> {
         let availability = input.availability.iter().find(|it| it.topic == message.topic)?;
         if input.value_topics().any(|topic| *topic == message.topic) {
@@ -160,7 +161,7 @@ impl Tracked {
         let news = if is_main_source {
             match read(input.field.as_deref())? {
                 Ok(value) => News::Value(value),
-                // An absent field is a fault only until the series has a reading: then it is probably misspelt.
+                // Only report a missing field before the first reading, when it is probably a typo.
                 Err(Fault::Absent(_)) if self.newest.is_some() => return None,
                 Err(Fault::Absent(reason) | Fault::Bad(reason)) => News::Bad(reason),
             }
@@ -169,7 +170,7 @@ impl Tracked {
             News::Value(sources.find_map(|source| read(source.field.as_deref())?.ok())?)
         };
         if message.is_retained {
-            // With several sources, the retained message may be older than a change.
+            // Only clear the gap for a single source. With several, the retained message may predate a change.
             self.doubt.take_if(|doubt| doubt.cause == Deafness::Gap && input.also.is_empty());
             return self.hear_retained(news, is_main_source);
         }
@@ -190,26 +191,26 @@ impl Tracked {
         Some(news)
     }
 
-    /// Also while the device is offline.
+    /// Returns the last known value, even if the device is offline.
     fn last_value(&self) -> Option<f64> {
         self.value().or_else(|| self.outage.as_ref()?.value)
     }
 
-    /// Whether a bridge may have sent `value` in the name of a device that has said nothing.
+    /// Returns whether `value` may be from a bridge's cache rather than the device.
     fn may_be_cached(&mut self, input: &Input, message: &Arrival, value: f64) -> bool {
         let is_replay = message.time_us < std::mem::take(&mut self.replay_until_us);
         let is_bridged = input.topic.starts_with("zigbee2mqtt/")
             || input.availability_topics().any(|topic| topic.ends_with(BRIDGE_STATE));
-        // A cache holds one value. So a change shows that the device lives, even if its word for that was lost.
+        // A changed value cannot be cached, so the device is alive even if its online message was lost.
         let has_changed = self.value().is_some_and(|last| last != value);
         is_replay
             || (!has_changed && (self.outage.is_some() || (is_bridged && message.follows_birth)))
     }
 
-    /// A retained message has no age. It counts only if it tells something new.
+    /// Handles a retained message. Its age is unknown, so it is only recorded if it adds information.
     fn hear_retained(&mut self, news: News, is_main_source: bool) -> Option<News> {
         let News::Value(value) = news else { return self.newest.is_none().then_some(news) };
-        // Of several retained messages, nobody knows which is the newest.
+        // Retained messages cannot be ordered, so only the main source may replace a known value.
         let replaces =
             |known: Option<f64>| known.is_none() || (is_main_source && known != Some(value));
         if let Some(outage) = &mut self.outage {
@@ -222,14 +223,14 @@ impl Tracked {
     }
 }
 
-/// A switch may report in the words of its commands, and a motor says when it is running.
+/// Parses a position from a switch's command payloads, or from a motor state such as `opening`.
 fn position(input: &Input, message: &[u8], field: Option<&str>) -> Option<f64> {
     let word = payload::word(message, field).ok()?.to_lowercase();
     let is_on = input.command.as_ref()?.meaning_of(&word);
     is_on.map(f64::from).or(MOVING_WORDS.contains(&word.as_str()).then_some(MOVING))
 }
 
-/// The value of a press. With a map, only its words are presses. Without one, any word is.
+/// Parses a button press. If the input has a map, only mapped payloads are presses; otherwise any non-empty one is.
 fn press(input: &Input, message: &[u8], field: Option<&str>) -> Option<f64> {
     let word = payload::word(message, field).ok().filter(|word| !word.is_empty())?.to_lowercase();
     if input.map.is_empty() {
@@ -239,7 +240,8 @@ fn press(input: &Input, message: &[u8], field: Option<&str>) -> Option<f64> {
 }
 
 impl Availability {
-    /// Its own two words come before the `usual` ones. None if the message has none of them.
+    /// Parses an availability message, trying the configured payloads before the `usual` ones. Returns `None` if none
+    /// match.
     fn says_online(
         &self,
         message: &[u8],
@@ -262,7 +264,7 @@ mod tests {
     use super::{News::*, *};
     use crate::Source;
 
-    /// Each step is a topic, a payload and the news. A topic that ends with `*` has a retained message.
+    /// Replays steps of topic, payload and expected reading. A trailing `*` on the topic marks a retained message.
     #[track_caller]
     fn plays(input: &Input, steps: &[(&str, &str, Option<News>)]) {
         let mut tracked = Tracked::default();
@@ -286,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn each_value_counts_and_a_message_without_one_spoils_no_reading() {
+    fn every_value_is_recorded_and_valueless_messages_keep_the_reading() {
         let input = Input { field: Some("a".into()), ..input(InputKind::Measurement) };
         let typo = Bad(r#"the message "{"b":1}" has no field "a""#.into());
         plays(&input, &[("t", r#"{"a":""}"#, None), ("t", r#"{"b":1}"#, Some(typo))]);
@@ -298,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_retained_state_counts_only_if_it_differs() {
+    fn retained_state_is_recorded_only_if_it_differs() {
         let steps = [
             ("t*", "OFF", Some(Undated(0.0))),
             ("t*", "OFF", None),
@@ -309,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_is_gone_while_one_topic_says_offline_and_then_comes_back() {
+    fn state_is_cleared_while_any_topic_is_offline_and_then_restored() {
         let steps = [
             ("status*", "online", None),
             ("t", "OFF", Some(Value(0.0))),
@@ -323,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_measurement_does_not_come_back_and_a_new_one_always_counts() {
+    fn old_measurement_is_not_restored_and_new_ones_are_always_recorded() {
         let waiting = Bad("the device is back online, and has not sent a value yet".into());
         let steps = [
             ("t", "55", Some(Value(55.0))),
@@ -339,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn each_press_counts_and_nothing_else_does() {
+    fn button_records_every_press_and_ignores_other_messages() {
         let map = [("single".into(), 1.0), ("double".into(), 2.0), (String::new(), 0.0)].into();
         let button = Input { map, field: Some("action".into()), ..input(InputKind::Button) };
         let steps = [
@@ -357,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn another_source_gives_values_but_no_faults_and_no_old_state() {
+    fn secondary_source_provides_values_but_not_faults_or_stale_state() {
         let also = vec![Source { topic: "result".into(), field: Some("POWER".into()) }];
         let steps = [
             ("result", r#"{"Dimmer":3}"#, None),
@@ -368,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_a_bridge_repeats_does_not_revive_its_device() {
+    fn value_replayed_by_a_bridge_does_not_mark_the_device_online() {
         let mut input = input(InputKind::Measurement);
         input.availability[0].topic = "z/bridge/state".into();
         let steps = [
@@ -384,7 +386,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_will_of_each_maker_counts() {
+    fn last_will_payloads_of_each_vendor_are_recognised() {
         for [gone, back] in [["false", "true"], ["lost", "ready"], ["Connection Lost", "Connected"]]
         {
             let steps = [
@@ -397,7 +399,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_from_a_long_outage_is_undated_and_one_from_a_takeover_is_not() {
+    fn queued_message_is_undated_after_a_long_outage_but_not_after_failover() {
         for kind in [InputKind::Button, InputKind::State] {
             for (waited_us, expected) in [(30_000_000, Value(1.0)), (120_000_000, Undated(1.0))] {
                 let message = Arrival {
@@ -412,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_valve_reports_in_the_words_of_its_commands() {
+    fn valve_state_is_parsed_from_its_command_payloads() {
         let command =
             Some(crate::Command { topic: "set".into(), on: "OPEN".into(), off: "CLOSE".into() });
         let steps = [("t", "closing", Some(Value(MOVING))), ("t", "CLOSE", Some(Value(0.0)))];

@@ -1,4 +1,4 @@
-//! The handle of MQTT on one node.
+//! The per-node MQTT service.
 
 use crate::{
     State, Status, connection::Message, discovery::Topics, holder, operations, parse_broker,
@@ -19,18 +19,18 @@ use std::{
 };
 use tokio::{net::lookup_host, time::timeout};
 
-/// For the addresses of the broker's name.
+/// Timeout for resolving the broker's host name.
 const LOOKUP_WAIT: Duration = Duration::from_millis(500);
 
-/// Tests whether a feature needs the short lease in this state. It may block.
+/// Returns whether a feature needs fast failover in the given view. May block.
 pub type ShortLeaseTest = fn(&View) -> Result<bool>;
 
-/// Has a say in each message that a client publishes, because it may be a command to a device.
+/// A hook that can reject messages published by clients, since they may be device commands.
 pub trait CommandGuard: Send + Sync {
-    /// Fails if the message must not go out.
+    /// Returns an error if the message must not be published.
     fn admit<'a>(&'a self, topic: &'a str, payload: &'a str) -> BoxFuture<'a, Result<()>>;
 
-    /// Called once the broker has the message.
+    /// Called after the broker has acknowledged the message.
     fn note_sent<'a>(
         &'a self,
         caller: &'a Caller,
@@ -39,7 +39,7 @@ pub trait CommandGuard: Send + Sync {
     ) -> BoxFuture<'a, ()>;
 }
 
-/// Talks to the broker. While a broker is set, each member competes for the lease on it. No method checks a grant.
+/// The MQTT service. While a broker is configured, members compete for a lease to connect. Methods do not check grants.
 pub struct Mqtt {
     pub(crate) node: NodeContext,
     pub(crate) capsules: Arc<Capsules>,
@@ -48,7 +48,7 @@ pub struct Mqtt {
 }
 
 impl Mqtt {
-    /// Starts nothing yet.
+    /// Creates the service without starting it.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
         Arc::new(Self {
             node,
@@ -58,7 +58,7 @@ impl Mqtt {
         })
     }
 
-    /// From now on, `guard` sees each call of `action:mqtt.publish.v1`.
+    /// Installs `guard` to check every call to `action:mqtt.publish.v1`.
     pub fn guard_commands(&self, guard: Weak<dyn CommandGuard>) {
         *self.guard.lock() = Some(guard);
     }
@@ -67,7 +67,7 @@ impl Mqtt {
         self.guard.lock().as_ref()?.upgrade()
     }
 
-    /// Publishes one message without asking the guard, and waits for the broker's acknowledgement.
+    /// Publishes a message, bypassing the guard, and waits for the broker's acknowledgement.
     pub async fn send(&self, topic: &str, payload: &str, retain: bool) -> Result<()> {
         let Settings { broker, .. } = Settings::now(self).await?;
         Message { topic: topic.into(), payload: payload.into() }
@@ -75,8 +75,8 @@ impl Mqtt {
             .await
     }
 
-    /// Sends `marker` through the broker. Once [`Reception::marker`](crate::Reception::marker) shows it, all that the
-    /// broker had received before is in the log.
+    /// Sends `marker` through the broker as a barrier. Once [`Reception::marker`](crate::Reception::marker) returns it,
+    /// all messages that the broker received earlier are committed.
     pub async fn send_marker(&self, marker: u64) -> Result<()> {
         let Settings { broker, .. } = Settings::now(self).await?;
         let topic = Topics::new(&self.node.realm.id(), &broker).probe();
@@ -93,8 +93,8 @@ impl Mqtt {
         })
     }
 
-    /// Asks for a quick takeover when the connected node dies, whenever `is_needed` holds. This is for features that
-    /// react to the inputs. The test reads the replicated state, so all members choose the same lease.
+    /// Requests fast failover whenever `is_needed` returns true, for features that react to inputs. The predicate reads
+    /// replicated state, so all members choose the same lease duration.
     pub fn prefer_short_lease(&self, is_needed: ShortLeaseTest) {
         self.short_lease_tests.lock().push(is_needed);
     }
@@ -112,11 +112,12 @@ impl Mqtt {
         self.node.read(Freshness::Local, any_holds).await
     }
 
-    /// Publishes `body` at `topic` below the realm's base topic, and waits for the broker's acknowledgement. The
-    /// message has a connection of its own, so this node needs no lease.
+    /// Publishes `body` to `topic` under the realm's base topic, and waits for the broker's acknowledgement. Uses a
+    /// separate connection, so no lease is required.
     ///
     /// # Errors
-    /// `not-found` when no broker is set, `invalid` for the topic, `unavailable` when the broker does not take it.
+    /// Returns `not-found` if no broker is set, `invalid` for a bad topic, or `unavailable` if the broker does not
+    /// accept the message.
     pub async fn publish(&self, topic: &str, body: &Value) -> Result<()> {
         check_topic(topic)?;
         let Settings { broker, .. } = Settings::now(self).await?;
@@ -125,7 +126,7 @@ impl Mqtt {
         Message { topic, payload }.publish(self, &broker, false).await
     }
 
-    /// Checks that [`publish`](Self::publish) has a broker. Sends nothing.
+    /// Checks that a broker is configured for [`publish`](Self::publish), without sending anything.
     ///
     /// # Errors
     /// `not-found`, with the command that sets a broker.
@@ -133,7 +134,7 @@ impl Mqtt {
         Settings::now(self).await.map(drop)
     }
 
-    /// Whether the broker runs on this machine. A name that has no address now counts as another machine's.
+    /// Returns whether the broker runs on this machine. An unresolvable host name is treated as remote.
     async fn has_broker(&self) -> Result<bool> {
         let Status { broker, state, member, .. } = self.status(Freshness::Local).await?;
         let Some(broker) = broker else { return Ok(false) };
@@ -141,7 +142,7 @@ impl Mqtt {
         let found = timeout(LOOKUP_WAIT, lookup_host((address.host, 0))).await;
         let is_connected_here = state == State::Connected && member == Some(self.node.realm.me());
         let mut found = found.ok().and_then(Result::ok).into_iter().flatten();
-        // Each machine has a loopback address. Any other address can be bound only by its machine.
+        // A successful bind proves that an address is local, except for loopback, which every machine has.
         Ok(found.any(|at| match at.ip().is_loopback() {
             true => is_connected_here,
             false => UdpSocket::bind(at).is_ok(),

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The holder renews three times in this time: 2,880 entries a day.
+/// Default lease duration. Three renewals per period add 2,880 log entries a day.
 const LEASE_S: u32 = 90;
 const MESSAGE_BYTES_MAX: usize = 256 << 10;
 
@@ -82,13 +82,13 @@ pub(crate) fn all(mqtt: &Arc<Mqtt>) -> Vec<Operation> {
     ]
 }
 
-/// A broker.
+/// The broker settings.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetInput {
     /// `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
     pub address: String,
-    /// The name of the user at the broker.
+    /// The user name for the broker.
     pub user: Option<String>,
     /// The credential with the user's password. It must be stored for `address`.
     pub credential: Option<String>,
@@ -96,7 +96,7 @@ pub struct SetInput {
     pub ca: Option<String>,
     /// The base topic. Default: `althing/` and the first eight digits of the realm's id.
     pub topic: Option<String>,
-    /// The topic below which Home Assistant looks for sensors. Default: `homeassistant`.
+    /// Home Assistant's discovery prefix. Default: `homeassistant`.
     pub discovery: Option<String>,
     /// If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
     pub lease_s: Option<u32>,
@@ -105,7 +105,7 @@ pub struct SetInput {
     pub sign: bool,
 }
 
-/// The signer of the change.
+/// Options for removing the broker configuration.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OffInput {
@@ -114,7 +114,7 @@ pub struct OffInput {
     pub sign: bool,
 }
 
-/// A topic, and the series that it becomes.
+/// A topic to record as a series.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddInput {
@@ -122,14 +122,14 @@ pub struct AddInput {
     pub name: String,
     /// One topic, without wildcards.
     pub topic: String,
-    /// If the messages are JSON: the field with the value. Dots lead into objects and arrays.
+    /// For JSON messages, the field that holds the value. Use dots for nested objects and arrays.
     pub field: Option<String>,
     /// The unit of the values.
     #[serde(default)]
     pub unit: String,
-    /// The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days.
+    /// The expected time between messages, in seconds. Default: 3600 for a measurement, otherwise 31 days.
     pub interval_s: Option<u32>,
-    /// The numbers that words stand for, in any letter case, such as `{"single": 1}`.
+    /// Maps text payloads to numbers, ignoring case. For example, `{"single": 1}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub map: BTreeMap<String, f64>,
     /// `measurement`; `state`, which is on or off; or `button`, where each message is a press.
@@ -138,13 +138,13 @@ pub struct AddInput {
     /// Up to four other messages that carry the same value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub also: Vec<Source>,
-    /// The device is offline while one of these topics says so. Up to four.
+    /// Up to four availability topics. The device is offline while any of them reports offline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub availability: Vec<Availability>,
-    /// If the input is the state of a switch: how to switch it.
+    /// The commands to control the device, if the input is a switch's state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
-    /// For a sensor that only ever says "on": the seconds after which it counts as off again.
+    /// Seconds after which the state resets to off, for sensors that only report "on".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub off_delay_s: Option<u32>,
     /// Return the transaction for the client to sign.
@@ -153,7 +153,7 @@ pub struct AddInput {
 }
 
 impl AddInput {
-    /// The request that stores `input` under `name`.
+    /// Builds a request to store `input` under `name`.
     pub fn of(name: String, input: Input) -> Self {
         let Input {
             topic,
@@ -186,7 +186,7 @@ impl AddInput {
     }
 }
 
-/// An input.
+/// The input to remove.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveInput {
@@ -197,14 +197,14 @@ pub struct RemoveInput {
     pub sign: bool,
 }
 
-/// A message.
+/// The message to publish.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MqttPublishInput")]
 pub struct PublishInput {
     /// One topic, without wildcards.
     pub topic: String,
-    /// The text of the message, up to 256 KiB. It goes out unchanged.
+    /// The message text, up to 256 KiB. It is sent unchanged.
     pub payload: String,
     /// Whether the broker keeps the message for later subscribers.
     #[serde(default)]
@@ -235,7 +235,7 @@ async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concl
         user,
         credential,
         ca,
-        // Two realms at one broker must not share the topic of their last wills.
+        // Include the realm id, so that realms sharing a broker have distinct last-will topics.
         topic: topic.unwrap_or_else(|| format!("althing/{:.8}", mqtt.node.realm.id().to_string())),
         discovery: discovery.unwrap_or_else(|| "homeassistant".into()),
         lease_s: lease_s.unwrap_or(LEASE_S),

@@ -1,6 +1,6 @@
-//! Makes the retained messages at the broker match the readings of the realm.
+//! Keeps the broker's retained messages in sync with the realm's readings.
 //!
-//! Nothing queues here. After a slow round, the next round sends the newest reading of each series.
+//! There is no queue. After a slow round, only the latest reading of each series is sent.
 
 use crate::{
     NODE,
@@ -16,9 +16,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A feed does not tell of deleted series. So a new feed lists all series this often.
+/// Interval between full listings, which are needed because the feed does not report deleted series.
 const SWEEP_EVERY: Duration = Duration::from_secs(5);
-/// Series that go out, as many as `althing readings list` shows.
+/// Maximum number of published series. Matches the limit of `althing readings list`.
 pub(crate) const SERIES_MAX: usize = 10_000;
 
 /// The hashes of the last state, availability and config of a series.
@@ -27,7 +27,7 @@ type Sent = [Option<Hash>; 3];
 pub(crate) struct Outbox {
     realm: Arc<Realm>,
     feed: Feed,
-    /// None makes the next round a sweep.
+    /// Time of the last full sweep. `None` forces one in the next round.
     swept: Option<Instant>,
     sent: BTreeMap<String, Sent>,
 }
@@ -44,21 +44,21 @@ impl Outbox {
         self.swept = None;
     }
 
-    /// Notes a series that an earlier holder has announced. If the series is gone, the next sweep withdraws it.
+    /// Tracks a series announced by a previous lease holder, so that the next sweep removes it if it was deleted.
     pub(crate) fn inherit(&mut self, series: String) {
         self.sent.entry(series).or_default();
     }
 
-    /// The messages of one round. If one of them fails, the caller must drop `self`.
+    /// Returns the messages to publish this round. If sending any of them fails, the caller must drop `self`.
     pub(crate) async fn round(&mut self, topics: &Topics) -> Result<Vec<Message>> {
         let is_sweep = self.swept.is_none_or(|at| at.elapsed() >= SWEEP_EVERY);
         if is_sweep {
             (self.feed, self.swept) = (Feed::new(self.realm.clone()), Some(Instant::now()));
         }
         let mut readings = self.feed.next().await?.readings;
-        // These values came from the broker. Sent back, they could circle, and Home Assistant would have them twice.
+        // Do not republish values received from the broker: they could loop, and would be duplicated in Home Assistant.
         readings.retain(|reading| reading.node != NODE);
-        // Such a sensor would be unavailable for ever.
+        // Skip imported readings, whose sensors would be permanently unavailable.
         readings.retain(|reading| !reading.is_imported());
         let mut messages = if is_sweep { self.withdraw(topics, &readings) } else { Vec::new() };
         for reading in &readings {
@@ -69,7 +69,7 @@ impl Outbox {
         Ok(messages)
     }
 
-    /// The config comes last, so Home Assistant finds a value when it subscribes.
+    /// Returns a reading's changed messages. The config is last, so that a value exists when Home Assistant subscribes.
     fn changes(&mut self, topics: &Topics, reading: &Reading) -> impl Iterator<Item = Message> {
         let series = &reading.series;
         let has_value = reading.value.is_some() && reading.quality != QualityShown::Bad;
@@ -86,7 +86,7 @@ impl Outbox {
         })
     }
 
-    /// An empty message deletes a retained one.
+    /// Returns empty messages that clear the retained topics of deleted series.
     fn withdraw(&mut self, topics: &Topics, all: &[Reading]) -> Vec<Message> {
         let present: BTreeSet<&str> = all.iter().map(|reading| reading.series.as_str()).collect();
         let gone = self.sent.extract_if(.., |series, _| !present.contains(series.as_str()));

@@ -1,17 +1,17 @@
-//! How often one topic sends, and what follows from that.
+//! Tracks a topic's message rate to detect chatty and flooding devices.
 
 use std::time::{Duration, Instant};
 
-/// A message waits at most this long to be recorded. Floods are measured over the same time.
+/// Maximum delay before a message is recorded. Also the window for flood detection.
 pub(crate) const CYCLE: Duration = Duration::from_secs(5);
-/// A topic may send this many messages in a row before it counts as chatty.
+/// Number of messages allowed in a burst before a topic is considered chatty.
 const BURST: u32 = 16;
-/// A topic that pauses this long between two messages never counts as chatty.
+/// A topic whose messages are at least this far apart is never considered chatty.
 const REST: Duration = Duration::from_secs(30);
 /// A flood is over when its topic has stayed within the limits for this time.
 pub(crate) const FLOOD_END: Duration = Duration::from_secs(60);
 
-/// What one topic may send in one cycle.
+/// Per-topic limits for one cycle.
 #[derive(Clone, Copy)]
 pub(crate) struct Allowance {
     pub(crate) messages: usize,
@@ -19,9 +19,9 @@ pub(crate) struct Allowance {
 }
 
 impl Allowance {
-    /// An hour of so many values still fits into one key of the history.
+    /// The normal limits. An hour of values at this rate fits in one history key.
     pub(crate) const USUAL: Self = Self { messages: 64, bytes: 128 << 10 };
-    /// For the messages that the broker has kept while no node was connected. Mosquitto keeps 1,000.
+    /// Limits for the backlog queued while no node was connected. Mosquitto queues up to 1,000 messages.
     pub(crate) const BACKLOG: Self = Self { messages: 1_024, bytes: 512 << 10 };
 
     pub(crate) fn is_exceeded_by(self, messages: usize, bytes: usize) -> bool {
@@ -30,7 +30,7 @@ impl Allowance {
 }
 
 pub(crate) struct Pace {
-    /// Grows with each message, and shrinks by one for each [`REST`].
+    /// Leaky bucket level: incremented per message, and decremented every [`REST`].
     level: u32,
     rested: Instant,
     cycle_begun: Instant,
@@ -50,7 +50,7 @@ impl Pace {
             self.level = self.level.saturating_sub(u32::try_from(rests).unwrap_or(u32::MAX));
             self.rested = now;
         }
-        // Two above the burst, so that a single rest does not end the chatter.
+        // Cap at two above the burst size, so that a single decrement leaves the topic chatty.
         self.level = (self.level + 1).min(BURST + 2);
 
         if now.duration_since(self.cycle_begun) >= CYCLE {
@@ -63,7 +63,7 @@ impl Pace {
         }
     }
 
-    /// Each write is an entry of the log, so the messages of a chatty topic wait for the next cycle.
+    /// Returns whether to batch the topic's messages until the next cycle, since each write costs a log entry.
     pub(crate) fn is_chatty(&self) -> bool {
         self.level > BURST
     }
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_begins_above_the_allowance_and_ends() {
+    fn flood_is_detected_above_the_limit_and_later_clears() {
         let (steady, now) = after(1_000, Duration::from_millis(100));
         assert!(!steady.is_flood(now));
         let (flood, now) = after(65, Duration::from_millis(10));

@@ -1,23 +1,23 @@
-//! The number in a message.
+//! Extracts numeric values from message payloads.
 
 use althing_context::words::quoted;
 use serde_json::Value;
 use std::{collections::BTreeMap, mem};
 
-/// Messages of sensors have a few hundred bytes.
+/// Maximum payload size. Sensor messages are typically a few hundred bytes.
 pub(crate) const PAYLOAD_BYTES_MAX: usize = 16 << 10;
 const MAP: &str = "use --map to turn a word into a number";
 
-/// Why a message gives no number.
+/// The reason a number could not be extracted.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     /// The message lacks the field. Many devices send only the fields that changed.
     Absent(String),
-    /// The message has something else in the place of the number.
+    /// The message does not hold a valid number.
     Bad(String),
 }
 
-/// The number that `payload` is, or that its `field` has. `map` gives the numbers of words.
+/// Parses a number from `payload` or its JSON `field`, using `map` to convert text values.
 pub(crate) fn number(
     payload: &[u8],
     field: Option<&str>,
@@ -35,13 +35,13 @@ pub(crate) fn number(
     })
 }
 
-/// The text that `payload` is, or that its `field` has.
+/// Extracts the text of `payload` or its JSON `field`.
 pub(crate) fn word(payload: &[u8], field: Option<&str>) -> Result<String, Fault> {
     if payload.len() > PAYLOAD_BYTES_MAX {
         return Err(Fault::Bad(format!("the message has more than {PAYLOAD_BYTES_MAX} bytes")));
     }
     let text = String::from_utf8_lossy(payload);
-    // Firmware in C often sends the end of its string along.
+    // Firmware written in C often includes the NUL terminator.
     let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0').trim();
     let Some(field) = field else { return Ok(text.to_owned()) };
     let json: Value = serde_json::from_str(text)
@@ -58,7 +58,7 @@ pub(crate) fn text_of(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// The empty text is neither a value nor a fault: older versions of Zigbee2MQTT send it after each press of a button.
+/// Converts text to a number. Empty text is ignored, since older Zigbee2MQTT versions send it after each button press.
 fn of_text(text: &str, map: &BTreeMap<String, f64>) -> Result<Option<f64>, ()> {
     let text = text.to_lowercase();
     let mapped = map.iter().find(|(word, _)| word.to_lowercase() == text);
@@ -71,7 +71,7 @@ fn of_text(text: &str, map: &BTreeMap<String, f64>) -> Result<Option<f64>, ()> {
     }))
 }
 
-/// Makes a string of each value that JSON does not allow, such as `nan`, `-Infinity` or `1.#INF`.
+/// Quotes bare values that are invalid in JSON, such as `nan`, `-Infinity` or `1.#INF`.
 fn quote_bare_words(text: &str) -> String {
     let mut json = String::new();
     let mut word = String::new();
@@ -92,7 +92,7 @@ fn quote_bare_words(text: &str) -> String {
     json + &word
 }
 
-/// Dots lead into objects and arrays. A key may have a dot itself, like Tasmota's `PM2.5`.
+/// Looks up a dotted path in nested objects and arrays. Keys may contain dots, like Tasmota's `PM2.5`.
 fn find<'a>(json: &'a Value, path: &str) -> Option<&'a Value> {
     let step = |key: &str| json.get(key).or_else(|| json.get(key.parse::<usize>().ok()?));
     let deeper = |(at, _)| find(step(&path[..at])?, &path[at + 1..]);
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_is_not_finite_spoils_only_its_field() {
+    fn non_finite_number_invalidates_only_its_own_field() {
         let spellings =
             "nan NaN -nan +nan -nan(ind) inf -inf +INF Infinity -Infinity 1.#QNAN 1e999";
         for word in spellings.split(' ') {
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_numbers_in_any_case_and_the_empty_text_is_nothing() {
+    fn words_map_to_numbers_ignoring_case_and_empty_text_is_skipped() {
         let map = [("Single".to_owned(), 1.0), ("GEÖFFNET".into(), 2.0), ("true".into(), 0.0)];
         let read = |text: &str, field| super::number(text.as_bytes(), field, &map.clone().into());
         for (word, expected) in [("OPEN", 1.0), ("Closed", 0.0), ("sINGLE", 1.0), ("geöffnet", 2.0)]
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_found_as_devices_send_them() {
+    fn parses_numbers_in_common_device_formats() {
         for (payload, field, expected) in [
             ("-18.5", None, -18.5),
             ("\u{feff} 1e3\r\n\0", None, 1_000.0),
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_gives_a_reason() {
+    fn non_numeric_payloads_are_rejected_with_a_reason() {
         let deep = "[".repeat(10_000);
         let long = "1".repeat(PAYLOAD_BYTES_MAX + 1);
         for (payload, field, words) in [
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_message_gives_a_finite_number_or_a_short_line() {
+    fn corrupt_message_yields_a_finite_number_or_a_short_error() {
         let mut chance = StdRng::seed_from_u64(1);
         for _ in 0..5_000 {
             let mut payload = TASMOTA.as_bytes().to_vec();

@@ -1,26 +1,26 @@
-//! Tests the way through the broker with messages of our own.
+//! Checks end-to-end delivery by sending probe messages to ourselves through the broker.
 //!
-//! A broker acknowledges a message even if its access list drops it, or its queue is stuck. And since it delivers in
-//! order, the first probe of a connection also marks the end of the backlog.
+//! A broker acknowledges a message even if its ACL drops it or its queue is stuck. Delivery is ordered, so a
+//! connection's first probe also marks the end of the backlog.
 
 use crate::Trouble;
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(10);
-/// A full queue drops the probe too, so it is repeated.
+/// Retry interval for an unanswered probe, since a full queue drops probes too.
 const REPEAT: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Mosquitto's default for `max_queued_messages`.
 const QUEUE_MESSAGES: usize = 1_000;
 const OVERFLOW_SHOWN: Duration = Duration::from_secs(24 * 3_600);
 
-/// The probes of one connection.
+/// Probe state for one connection.
 pub(crate) struct Probe {
-    /// Changes with each answer, so that a late copy proves nothing.
+    /// Regenerated after each response, so that late duplicates are ignored.
     payload: String,
     sent: Option<Instant>,
     unanswered_since: Option<Instant>,
-    /// The messages that have come from the broker's queue. None once it is empty.
+    /// Number of backlog messages received so far, or `None` once the backlog is drained.
     backlog: Option<usize>,
     overflowed: Option<Instant>,
 }
@@ -48,7 +48,7 @@ impl Probe {
         Some(self.payload.clone())
     }
 
-    /// Takes a message at the probes' topic. Returns whether it is the awaited one.
+    /// Handles a message on the probe topic, and returns whether it matches the pending probe.
     pub(crate) fn hear(&mut self, payload: &[u8]) -> bool {
         let is_awaited = payload == self.payload.as_bytes();
         if is_awaited {
@@ -65,7 +65,7 @@ impl Probe {
         if *count == QUEUE_MESSAGES {
             self.overflowed = Some(now);
         }
-        // The probe waits behind a long backlog. A few live messages must not hide that it is lost.
+        // Extend the deadline while a long backlog delays the probe, but do not let a few live messages mask its loss.
         if count.is_multiple_of(100) {
             self.unanswered_since = self.unanswered_since.and(Some(now));
         }
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_probe_that_stays_away_is_reported_and_a_late_copy_of_an_earlier_one_does_not_count() {
+    fn lost_probe_is_reported_and_late_duplicates_are_ignored() {
         let start = Instant::now();
         let mut probe = Probe::new(false);
         let first = probe.next(start).unwrap();

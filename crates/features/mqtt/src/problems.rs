@@ -1,10 +1,10 @@
-//! A connection to the MQTT broker that needs a person.
+//! Reports broker connection problems that need attention.
 
 use crate::{State, Status};
 use althing_context::{Problem, Problems};
 
 pub(crate) const ID: &str = "mqtt";
-/// A broker that restarts is back within this time.
+/// Grace period before an outage is reported, long enough for a broker restart.
 const OUTAGE_US_MAX: u64 = 60_000_000;
 
 pub(crate) fn all(status: &Status, now_us: u64) -> Problems {
@@ -30,7 +30,7 @@ mod tests {
     use crate::Trouble;
 
     #[test]
-    fn a_short_outage_needs_nobody() {
+    fn short_outage_is_not_reported() {
         let failing = |may_pass| {
             let trouble = Trouble { reason: "".into(), remedy: "".into(), command: None, may_pass };
             let state = State::Failing;

@@ -1,11 +1,12 @@
-//! The messages with QoS 1 that the broker may still send again.
+//! Tracks QoS 1 messages that the broker may redeliver.
 //!
 //! ```text
 //!   arrives ──> Waiting ── in the log ──> Recorded ── the broker has the acknowledgement ──> forgotten
 //! ```
 //!
-//! If a holder dies between the last two steps, the broker repeats the message, with the same packet id and marked as a
-//! duplicate. The receipts are written with the readings, so the next holder knows it and only acknowledges it.
+//! If the lease holder dies between the last two steps, the broker redelivers the message with the same packet id and
+//! the duplicate flag. Receipts are stored with the readings, so the next holder acknowledges it without recording it
+//! again.
 
 use althing_protocol::Hash;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Receipt {
     pub(crate) packet: u16,
-    /// Of the topic and the payload. A broker uses each packet id again.
+    /// Hash of the topic and payload, needed because brokers reuse packet ids.
     digest: u32,
 }
 
@@ -30,18 +31,18 @@ impl Receipt {
 enum Stage {
     Waiting,
     Recorded,
-    /// The message need not be kept, so it is acknowledged at once, and no ledger lists it.
+    /// The message is expendable, so it is acknowledged immediately and omitted from the ledger.
     Waived,
 }
 
 struct Delivery {
     receipt: Receipt,
     stage: Stage,
-    /// Its place in the order of arrival, if this connection still owes the acknowledgement.
+    /// Arrival sequence number, if the acknowledgement is still pending on this connection.
     owed: Option<u64>,
 }
 
-/// By packet id, so there are never more than 65,535.
+/// Deliveries keyed by packet id, which bounds them to 65,535.
 #[derive(Default)]
 pub(crate) struct Receipts {
     deliveries: BTreeMap<u16, Delivery>,
@@ -49,7 +50,7 @@ pub(crate) struct Receipts {
 }
 
 impl Receipts {
-    /// Begins with the receipts that an earlier holder has left.
+    /// Restores the receipts from the previous lease holder.
     pub(crate) fn inherited(receipts: &[Receipt]) -> Self {
         let delivery = |&receipt: &Receipt| {
             (receipt.packet, Delivery { receipt, stage: Stage::Recorded, owed: None })
@@ -57,12 +58,12 @@ impl Receipts {
         Self { deliveries: receipts.iter().map(delivery).collect(), arrivals: 0 }
     }
 
-    /// An acknowledgement is only valid on the connection that brought its message.
+    /// Clears pending acknowledgements, which are only valid on the connection that delivered the message.
     pub(crate) fn reconnect(&mut self) {
         self.deliveries.values_mut().for_each(|delivery| delivery.owed = None);
     }
 
-    /// Notes a message, and returns whether it is new.
+    /// Registers a delivery, and returns whether the message is new.
     pub(crate) fn arrive(&mut self, receipt: Receipt, is_duplicate: bool) -> bool {
         self.arrivals += 1;
         let owed = Some(self.arrivals);
@@ -93,13 +94,13 @@ impl Receipts {
         }
     }
 
-    /// The receipts of the messages that are in the log.
+    /// Returns the receipts for committed messages.
     pub(crate) fn recorded(&self) -> Vec<Receipt> {
         let recorded = self.deliveries.values().filter(|it| it.stage == Stage::Recorded);
         recorded.map(|delivery| delivery.receipt).collect()
     }
 
-    /// Takes the packets that can be acknowledged now, in the order of their arrival.
+    /// Takes the packets that are ready to acknowledge, in arrival order.
     pub(crate) fn take_due(&mut self) -> Vec<u16> {
         let mut due = BTreeMap::new();
         for (packet, delivery) in &mut self.deliveries {
@@ -110,7 +111,7 @@ impl Receipts {
         due.into_values().collect()
     }
 
-    /// Forgets the finished deliveries among `packets`. The broker may have used one of these ids again already.
+    /// Removes only the finished deliveries among `packets`, since the broker may already have reused an id.
     pub(crate) fn forget(&mut self, packets: &[u16]) {
         for packet in packets {
             if self.deliveries.get(packet).is_some_and(Delivery::is_finished) {
@@ -119,7 +120,7 @@ impl Receipts {
         }
     }
 
-    /// Forgets the deliveries of earlier connections that the broker has not repeated: it had their acknowledgements.
+    /// Removes deliveries from earlier connections that were not redelivered, and so must have been acknowledged.
     pub(crate) fn forget_unclaimed(&mut self) {
         self.deliveries.retain(|_, delivery| !delivery.is_finished());
     }
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_holder_acknowledges_a_repetition_and_records_all_else() {
+    fn next_lease_holder_acknowledges_duplicates_and_records_new_messages() {
         let mut receipts = Receipts::inherited(&[press(1), press(2), press(3), press(4)]);
         assert!(!receipts.arrive(press(1), true));
         assert!(receipts.arrive(press(2), false), "the broker uses the id for another press");
@@ -164,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_waits_through_a_reconnection_counts_once() {
+    fn message_pending_across_a_reconnect_is_recorded_once() {
         let mut receipts = Receipts::default();
         receipts.arrive(press(1), false);
         receipts.reconnect();

@@ -1,4 +1,4 @@
-//! How well the realm hears its inputs. Whoever acts on a reading needs this beside its value.
+//! Delivery health of MQTT inputs. Code that acts on a reading should check this as well as the value.
 
 use crate::{
     NODE,
@@ -10,7 +10,7 @@ use althing_protocol::Result;
 use althing_realm::View;
 use serde::{Deserialize, Serialize};
 
-/// A renamed device clears its old topics a few seconds before it announces the new ones.
+/// Grace period for renames: a device clears its old topics a few seconds before announcing the new ones.
 const RENAME_US: u64 = 8_000_000;
 
 /// Why the messages of an input may not be arriving.
@@ -21,11 +21,11 @@ pub enum Deafness {
     Undelivered,
     /// The device has cleared its announcement or its availability, as when it is removed or renamed.
     Withdrawn,
-    /// Its availability topic has a word that means neither online nor offline.
+    /// The availability topic has an unrecognised payload.
     UnknownWord,
     /// The broker's queue was full, and the device has not reported since.
     Overflow,
-    /// It sends only changes, the broker has kept none while no node was connected, and it has not reported since.
+    /// The device only reports changes, and has not reported since a disconnection during which nothing was queued.
     Gap,
 }
 
@@ -35,7 +35,7 @@ impl Deafness {
         matches!(self, Self::Undelivered | Self::Withdrawn)
     }
 
-    /// The cause and the remedy. They follow the name of the series.
+    /// Returns the cause and remedy, phrased to follow the series name.
     pub fn explanation(self) -> &'static str {
         match self {
             Self::Undelivered => "is not delivered by the broker; `althing mqtt` says why",
@@ -56,36 +56,36 @@ impl Deafness {
     }
 }
 
-/// The reception at one entry of the log.
+/// Input delivery health as of one log entry.
 pub struct Reception(Ledger);
 
 impl Reception {
-    /// Blocks.
+    /// Reads the delivery health from `view`. Blocks.
     pub fn read(view: &View) -> Result<Self> {
         Ledger::read(view).map(Self)
     }
 
-    /// The last marker that has come through the broker. None if the connected node is too old to record them.
+    /// Returns the last marker received, or `None` if the connected node's release does not record markers.
     pub fn marker(&self) -> Option<u64> {
         self.0.delivery.map(|delivery| delivery.marker)
     }
 
-    /// Presses up to this time had waited too long at the broker.
+    /// Returns the time up to which button presses were stale on arrival.
     pub fn old_press_us(&self) -> u64 {
         self.0.old_press_us
     }
 
-    /// When a node last connected. It may have missed reports before.
+    /// Returns when a node last connected. Earlier messages may have been missed.
     pub fn connected_us(&self) -> u64 {
         self.0.delivery.map_or(0, |delivery| delivery.connected_us)
     }
 
-    /// When the switch `DEVICE/NAME` last said that it is online.
+    /// Returns when the switch `DEVICE/NAME` last reported online.
     pub fn returned_us(&self, switch: &str) -> u64 {
         self.0.returns_us.get(switch).copied().unwrap_or(0)
     }
 
-    /// Why `series` may not be heard. None if it does not come from the broker. Blocks.
+    /// Returns why messages for `series` may not be arriving. Always `None` for non-MQTT series. Blocks.
     pub fn deafness(&self, view: &View, series: &str, now_us: u64) -> Result<Option<Deafness>> {
         let name = short(series);
         if name == series {
@@ -103,7 +103,7 @@ impl Reception {
     }
 }
 
-/// A device that still sends has only stopped announcing itself.
+/// Reports a cleared announcement, unless the device has sent a value since.
 fn withdrawal(view: &View, name: &str) -> Result<Option<Doubt>> {
     let withdrawn_us = LINKS.get(view, name)?.and_then(|link| link.record.ok()?.withdrawn_us);
     let Some(since_us) = withdrawn_us else { return Ok(None) };

@@ -22,30 +22,30 @@ use std::{
 use tokio::time::{Instant, sleep, timeout_at};
 
 const HOLDER: &str = "/.althing/nodes/mqtt/holder";
-/// Each write is an entry of the log, so even urgent ones are this far apart.
+/// Minimum interval between writes, even urgent ones, since each costs a log entry.
 const PAUSE: Duration = Duration::from_millis(100);
-/// In a quiet house, the start of a gap is known only this exactly.
+/// Ledger heartbeat interval. Without traffic, this is the precision of a recorded gap's start time.
 const HEARTBEAT_US: u64 = 60_000_000;
-/// With a button, the next holder must tell a takeover from a longer outage.
+/// Shorter heartbeat for button inputs, so that the next lease holder can distinguish a failover from a longer outage.
 const BUTTON_HEARTBEAT_US: u64 = 15_000_000;
 
 pub(crate) struct Recording {
     recorder: Recorder,
-    /// By the name of the input. It includes the readings that the recorder has not written yet.
+    /// State per input name, including readings that are not written yet.
     tracked: BTreeMap<String, Tracked>,
     /// The last time at which a holder is known to have been listening.
     heard_us: u64,
     old_press_us: u64,
-    /// As the recorder has got it last.
+    /// The ledger most recently passed to the recorder.
     ledger: Ledger,
     /// The measurements that the recorder has not accepted yet.
     measured: Vec<Measurement>,
-    /// The receipts of the messages that are not in the log yet.
+    /// Receipts for messages that are not yet committed.
     unwritten: Vec<Receipt>,
 }
 
 impl Recording {
-    /// Shuts out the last holder, and then reads what it has left.
+    /// Fences off the previous lease holder, then loads its state.
     pub(crate) async fn take_over(mqtt: &Mqtt, lease: &Lease) -> Result<Self> {
         let fence = lease.fence.to_string().into_bytes();
         lease.put(HOLDER, fence.clone()).await?;
@@ -91,7 +91,7 @@ impl Recording {
         Inbox::new(&self.ledger, self.heard_us)
     }
 
-    /// Writes once a cycle, and at once for an urgent message.
+    /// Writes readings once per cycle, or immediately for urgent messages.
     pub(crate) async fn run(mut self, holder: &Holder<'_>) -> Infallible {
         let mut next_cycle = Instant::now();
         let mut was_told = None;
@@ -107,7 +107,7 @@ impl Recording {
             if let Some(error) = told.as_ref().filter(|_| told != was_told) {
                 tracing::warn!(%error, "some messages from the broker could not be recorded");
             }
-            // After an election, a waiting message must not wait for the next cycle too.
+            // Retry promptly, so that a message delayed by an election does not also wait for the next cycle.
             if told.as_ref().is_some_and(|error| error.kind == Kind::Unavailable) {
                 holder.inbox.urgent.notify_one();
             }
@@ -116,7 +116,7 @@ impl Recording {
         }
     }
 
-    /// When the first off delay ends.
+    /// Returns when the earliest off delay expires.
     fn next_off(&self, inputs: &Inputs) -> Option<Instant> {
         let due =
             inputs.iter().filter_map(|(name, input)| self.tracked.get(name)?.off_due_us(input));
@@ -152,7 +152,7 @@ impl Recording {
         }
         self.measure(&inputs, &arrivals);
         self.note_doubts(&inputs, has_overflowed, &refused);
-        // Otherwise the sensor may be saying "on" without being heard.
+        // Only expire off delays when connected and caught up, or we could be missing "on" messages.
         if is_connected && delivery.drained_us >= delivery.connected_us {
             self.end_off_delays(&inputs, time_us);
         }
@@ -172,7 +172,7 @@ impl Recording {
         noted
     }
 
-    /// Forgets what the inputs no longer name.
+    /// Drops tracked state that no longer matches `inputs`.
     fn follow(&mut self, inputs: &Inputs) {
         let latest_us = now_us() + AHEAD_US_MAX;
         if self.old_press_us > latest_us {
@@ -237,7 +237,7 @@ impl Recording {
         }
     }
 
-    /// A measurement comes again, but a leak sensor speaks once.
+    /// Flags state inputs that may have missed a change. Measurements repeat, but a leak sensor reports only once.
     fn doubt_states(
         &mut self,
         inputs: &Inputs,
@@ -253,7 +253,7 @@ impl Recording {
         }
     }
 
-    /// Notes the time without a connection in each series whose messages the broker has not kept.
+    /// Records the disconnection as a gap in each series whose messages the broker did not queue.
     async fn note_gap(&self, Reconnection { time_us, is_resumed }: Reconnection) -> Result<()> {
         let gap = Gap { from_us: self.heard_us + 1, to_us: time_us };
         let mut series = Vec::new();
@@ -271,7 +271,7 @@ impl Recording {
         }
         match self.recorder.add(self.measured.clone()).await {
             Err(error) if error.kind == Kind::Unavailable => return Err(error),
-            // The others are queued, and a second try would not help this one.
+            // The other measurements were queued, and retrying the rejected one would not help.
             Err(error) => tracing::warn!(%error, "a message from the broker cannot be recorded"),
             Ok(()) => {}
         }
@@ -279,7 +279,7 @@ impl Recording {
         Ok(())
     }
 
-    /// The part of the ledger that is about the devices.
+    /// Builds the device-related part of the ledger.
     fn devices(&self, inputs: &Inputs, mut delivery: Delivery) -> Ledger {
         let has_button = inputs.values().any(|input| input.kind == InputKind::Button);
         let heartbeat_us = if has_button { BUTTON_HEARTBEAT_US } else { HEARTBEAT_US };
@@ -333,7 +333,7 @@ fn measurement(name: &str, input: &Input, news: News, time_us: u64) -> Measureme
     }
 }
 
-/// The reading of a removed input would count as a silent sensor for ever. Its history stays.
+/// Deletes readings of removed inputs, which would otherwise show as silent sensors forever. Keeps their history.
 async fn delete_readings_without_input(mqtt: &Mqtt, inputs: &Inputs) -> Result<()> {
     let prefix = format!("/readings/{NODE}/");
     let below = prefix.clone();

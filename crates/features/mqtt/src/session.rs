@@ -1,4 +1,4 @@
-//! The work of the holder on one connection.
+//! The lease holder's send and receive loops for one connection.
 
 use crate::{
     Trouble,
@@ -22,19 +22,19 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// Between two rounds of messages.
+/// Interval between publishing rounds.
 const ROUND: Duration = Duration::from_millis(500);
-/// The most leftover subscriptions that one round ends.
+/// Maximum number of leftover subscriptions removed per round.
 const STRAYS_MAX: usize = 64;
 
-/// The news that the receiving half has for the sending half.
+/// State passed from the receive loop to the send loop.
 #[derive(Default)]
 struct Heard {
-    /// Home Assistant has started, or the last will of an earlier holder came late.
+    /// Whether to republish everything, because Home Assistant started or a previous holder's last will arrived late.
     wants_all: bool,
-    /// The series whose configs the broker had already.
+    /// Series whose configs the broker had already retained.
     announced: BTreeSet<String>,
-    /// Topics that the session still has from inputs that were removed.
+    /// Topics that are still subscribed although their inputs were removed.
     strays: BTreeSet<String>,
 }
 
@@ -46,7 +46,7 @@ struct Session<'a> {
     announcements: Mutex<Announcements>,
 }
 
-/// Connects, and works until the connection fails. After each round, `well` gets the trouble that remains.
+/// Connects and runs until the connection fails. Calls `well` after each round with any remaining problem.
 pub(crate) async fn run(
     holder: &Holder<'_>,
     well: impl Fn(Option<Trouble>),
@@ -54,7 +54,7 @@ pub(crate) async fn run(
     let Holder { mqtt, settings, inbox, .. } = holder;
     let Settings { broker, session: id, .. } = settings.borrow().clone();
     let topics = Topics::new(&mqtt.node.realm.id(), &broker);
-    // All holders have one client id, so the broker itself ends the connection of a holder that hangs.
+    // All lease holders share one client id, so the broker disconnects a hung predecessor.
     let open = || {
         let will = Message { topic: topics.status(), payload: OFFLINE.into() };
         connection::open(mqtt, &broker, &topics.id, Login::Lasting { will })
@@ -76,12 +76,12 @@ pub(crate) async fn run(
         announcements: Mutex::default(),
     };
     let sending = async {
-        // A holder ends a session that the ledger does not name. Messages that a subscription had queued would go with it.
+        // Commit the session before subscribing, or the next holder would discard it along with its queued messages.
         inbox.until_session_recorded(&id).await;
         session.send(&sender, well).await
     };
     let ended = tokio::select! {
-        // If the connection fails, the receiving half knows why.
+        // Poll the receiver first, because its error has the cause of a connection failure.
         biased;
         ended = session.receive(&mut receiver) => ended,
         ended = session.acknowledge(&sender) => ended,
@@ -152,7 +152,7 @@ impl Session<'_> {
         }
     }
 
-    /// Returns the trouble that the probes show.
+    /// Sends a probe if one is due, and returns any delivery problem detected.
     async fn send_probe(&self, sender: &Sender) -> Result<Option<Trouble>, Trouble> {
         let now = Instant::now();
         let payload = self.probe.lock().next(now);
@@ -162,7 +162,7 @@ impl Session<'_> {
         let probe = self.probe.lock();
         let trouble = probe.trouble(&self.topics.probe(), now);
         if let Some(trouble) = trouble.clone().filter(|_| probe.is_overdue(now)) {
-            // A new connection frees a queue that is stuck.
+            // Reconnect once, which can clear a stuck broker queue.
             if !self.holder.has_redialled.swap(true, Ordering::Relaxed) {
                 return Err(trouble);
             }
@@ -200,7 +200,7 @@ impl Session<'_> {
         loop {
             let packets = self.holder.inbox.due_acknowledgements().await;
             sender.acknowledge(&packets).await?;
-            // Nothing answers an acknowledgement. But a broker works in order, so any later answer proves its arrival.
+            // PUBACK has no response, but the broker processes packets in order, so any later round trip confirms it.
             sender.unsubscribe(&self.topics.unused()).await?;
             self.holder.inbox.mark_acknowledged(&packets);
         }
@@ -235,7 +235,7 @@ impl Session<'_> {
                 outbox.repeat();
             }
             let mut messages = outbox.round(&self.topics).await?;
-            // Last, or the old values at the broker would count as available for a moment.
+            // Publish `online` last, or stale retained values would briefly appear available.
             let online = Message { topic: self.topics.status(), payload: ONLINE.into() };
             messages.extend(wants_all.then_some(online));
             sender.send(&messages, true).await?;

@@ -1,4 +1,4 @@
-//! The settings of the broker, as they are stored in the realm.
+//! Broker settings stored in the realm.
 
 use crate::{
     Mqtt,
@@ -16,17 +16,17 @@ use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
 
 pub(crate) const BROKER: &str = "/.althing/mqtt/broker";
-/// The certificates that one broker's settings may have.
+/// Maximum size of the CA certificates in the broker settings.
 pub const CERTIFICATES_BYTES_MAX: usize = 32 << 10;
 const USER_BYTES_MAX: usize = 256;
 const LEASE_S: RangeInclusive<u32> = 3..=3_600;
 
-/// The broker of a realm.
+/// A realm's broker settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Broker {
     /// `mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS.
     pub address: String,
-    /// The name of the user at the broker.
+    /// The user name for the broker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
     /// The credential with the user's password.
@@ -35,9 +35,9 @@ pub struct Broker {
     /// The CA certificates to trust, in PEM. Without them, a node trusts the CAs of its machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
-    /// The base topic: the realm publishes below it.
+    /// The base topic under which the realm publishes.
     pub topic: String,
-    /// The topic below which Home Assistant looks for sensors.
+    /// Home Assistant's discovery prefix.
     pub discovery: String,
     /// If the holder of the lease dies, another node takes over after at most this many seconds.
     pub lease_s: u32,
@@ -73,7 +73,7 @@ impl Broker {
         Err(Error::invalid(format!("broker {address}: {fault}")))
     }
 
-    /// Whether the realm publishes at `topic`. As an input, such a topic would close a loop.
+    /// Returns whether the realm itself publishes to `topic`. Using it as an input would create a loop.
     pub(crate) fn is_own(&self, topic: &str) -> bool {
         is_prefix(self.topic.as_bytes(), topic.as_bytes())
     }
@@ -87,18 +87,18 @@ fn check_base(topic: &str) -> Result<()> {
     Err(Error::invalid(format!("topic {}: must not begin with $ or end with /", quoted(topic))))
 }
 
-/// The entries that wrote the broker and its credential. If either changes, the holder connects anew.
+/// Revisions of the broker settings and credential. The lease holder reconnects if either changes.
 pub(crate) type Revision = [u64; 2];
 
-/// Tells the realm's session at a broker from an abandoned one, whose messages may be weeks old.
+/// Distinguishes the current broker session from an abandoned one, whose messages may be weeks old.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SessionId {
     address: String,
-    /// The entry since which the realm has had a broker without a break.
+    /// Log index since which a broker has been continuously configured.
     since: u64,
 }
 
-/// All that the holder of the lease goes by.
+/// The complete MQTT configuration used by the lease holder.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Settings {
     pub(crate) broker: Broker,
@@ -110,7 +110,7 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// The settings, for a caller that needs a broker.
+    /// Loads the current settings, failing if no broker is configured.
     pub(crate) async fn now(mqtt: &Mqtt) -> Result<Self> {
         let none = || Error::not_found("broker: none is set; run `althing mqtt set mqtt://HOST`");
         Self::load(mqtt, Freshness::Linearizable).await?.ok_or_else(none)
@@ -120,7 +120,7 @@ impl Settings {
         mqtt.node.read(read, Self::read).await
     }
 
-    /// None if no broker is set. Blocks.
+    /// Reads the settings, or returns `None` if no broker is configured. Blocks.
     ///
     /// # Errors
     /// `invalid` when the record is malformed, or was stored by a newer version.

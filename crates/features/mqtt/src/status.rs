@@ -1,4 +1,4 @@
-//! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
+//! Connection status. The lease holder stores a report in the realm, so that all nodes return the same status.
 
 use crate::{
     Broker, Input, Mqtt, input,
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) const LEASE: &str = "althing/mqtt";
 pub(crate) const REPORT: &str = "/.althing/nodes/mqtt";
 
-/// The broker of the realm, and the state of the connection.
+/// The realm's broker settings and connection status.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttStatus")]
 pub struct Status {
@@ -29,12 +29,12 @@ pub struct Status {
     /// The settings, unless the state is `off` or they are damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker: Option<Broker>,
-    /// The topics that become series, by `DEVICE/NAME`.
+    /// The topics recorded as series, keyed by `DEVICE/NAME`.
     pub inputs: BTreeMap<String, Input>,
-    /// The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected.
+    /// The inputs whose last value used QoS 1. The broker queues their messages while no node is connected.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub reliable: BTreeSet<String>,
-    /// The number of the member that has the lease.
+    /// The id of the member that holds the lease.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
     /// When this state began, in microseconds since the Unix epoch.
@@ -58,7 +58,7 @@ pub enum State {
     Failing,
 }
 
-/// A fault between the realm and its broker.
+/// A problem with the broker connection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttTrouble")]
 pub struct Trouble {
@@ -69,7 +69,7 @@ pub struct Trouble {
     /// The command that fixes the fault, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// Whether the fault may end without a person, as when the broker restarts.
+    /// Whether the fault may be transient, such as a broker restart.
     pub may_pass: bool,
 }
 
@@ -103,11 +103,11 @@ impl From<Error> for Trouble {
     }
 }
 
-/// The value of the key [`REPORT`].
+/// The connection status stored at [`REPORT`].
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Report {
     pub(crate) member: u64,
-    /// The settings that the report is about.
+    /// The settings revision that this report applies to.
     pub(crate) revision: Revision,
     pub(crate) is_connected: bool,
     pub(crate) trouble: Option<Trouble>,
@@ -120,7 +120,7 @@ impl Record for Report {
 }
 
 impl Report {
-    /// Takes the place of `last`. Gives whether the report is news. A failure keeps its beginning if its reason changes.
+    /// Replaces `last` and returns whether it changed. A failure keeps its start time even if its reason changes.
     pub(crate) fn replace(mut self, last: &mut Option<Self>) -> bool {
         let is_same =
             |last: &&Self| (last.revision, last.is_connected) == (self.revision, self.is_connected);
@@ -140,7 +140,7 @@ impl Report {
 }
 
 impl Mqtt {
-    /// Why no node can take the lease and report, if the realm itself is the cause.
+    /// Returns any problem in the realm that prevents nodes from acquiring the lease or writing reports.
     pub(crate) async fn obstacle(&self, view: &View) -> Option<Trouble> {
         let NodeContext { realm, key, .. } = &self.node;
         if let Err(error) = realm.check_switched("leases", view).await {
@@ -151,10 +151,10 @@ impl Mqtt {
         Trouble::of_grants("hold the lease on the broker", &commands)
     }
 
-    /// The broker and the state of the connection, whichever node has the lease.
+    /// Returns the broker settings and connection status, regardless of which node holds the lease.
     ///
     /// # Errors
-    /// `unavailable` when the state cannot be as fresh as `read`.
+    /// Returns `unavailable` if the freshness in `read` cannot be met.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
         let NodeContext { realm, key, .. } = &self.node;
         let view = realm.view(read).await?;

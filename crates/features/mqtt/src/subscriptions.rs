@@ -1,4 +1,4 @@
-//! Makes the subscriptions of a connection match the inputs.
+//! Keeps a connection's subscriptions in sync with the inputs.
 
 use crate::{
     Inputs, Trouble,
@@ -8,13 +8,13 @@ use crate::{
 use rumqttc::QoS;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// If a part of this changes, the topic is subscribed again, and the broker repeats its retained message.
+/// A topic subscription. Changing any field resubscribes, which makes the broker resend the retained message.
 #[derive(PartialEq)]
 struct Subscription {
     qos: QoS,
-    /// The inputs that listen to the topic. A new one needs the retained message.
+    /// The inputs that use the topic. Adding one resubscribes to fetch the retained message.
     inputs: BTreeSet<String>,
-    /// These come first, so that the retained state of a dead device does not count as new.
+    /// Availability topics are subscribed first, so that an offline device's retained state is not treated as new.
     is_of_availability: bool,
 }
 
@@ -25,7 +25,8 @@ pub(crate) struct Subscriptions {
 }
 
 impl Subscriptions {
-    /// Returns the trouble of a refused subscription. `strays` are topics that an earlier holder may have left subscribed.
+    /// Syncs the subscriptions and reports any rejection. `strays` are topics left subscribed by a previous lease
+    /// holder.
     pub(crate) async fn update(
         &mut self,
         sender: &Sender,
@@ -54,11 +55,12 @@ impl Subscriptions {
     }
 }
 
-/// The subscriptions that the holder should have.
+/// The desired set of subscriptions.
 pub(crate) struct Wanted(BTreeMap<String, Subscription>);
 
 impl Wanted {
-    /// A `flooded` topic gets QoS 0, or its messages would push those of other devices out of the broker's queue.
+    /// Computes the subscriptions. `flooded` topics use QoS 0, so that they cannot crowd others out of the broker's
+    /// queue.
     pub(crate) fn new(own: &Topics, inputs: &Inputs, flooded: &BTreeSet<String>) -> Self {
         let unused = |qos| Subscription { qos, inputs: BTreeSet::new(), is_of_availability: false };
         let mut wanted = BTreeMap::new();

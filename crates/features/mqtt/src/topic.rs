@@ -1,11 +1,11 @@
-//! The names of topics.
+//! Topic name validation.
 
 use althing_context::words::quoted;
 use althing_protocol::{Error, Result};
 
 const TOPIC_BYTES_MAX: usize = 256;
 
-/// Checks that `topic` names one topic. A broker closes the connection of a client that sends a bad one.
+/// Checks that `topic` is valid and has no wildcards. Brokers disconnect clients that send an invalid topic.
 pub(crate) fn check_topic(topic: &str) -> Result<()> {
     let is_no_character =
         |c: char| matches!(c, '\u{fdd0}'..='\u{fdef}') || c as u32 & 0xfffe == 0xfffe;
@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_is_one_topic_of_plain_text() {
+    fn topic_must_be_plain_text_without_wildcards() {
         check_topic("zigbee2mqtt/Küche oben").unwrap();
         for topic in ["", "a/+", "#", "a\n", "a\u{ffff}", &"a".repeat(TOPIC_BYTES_MAX + 1)] {
             assert!(check_topic(topic).is_err(), "{topic}");

@@ -1,4 +1,4 @@
-//! The announcements that one connection has received.
+//! Collects the device announcements received on a connection.
 
 use super::{climate, tasmota};
 use crate::Broker;
@@ -6,18 +6,18 @@ use rumqttc::Publish;
 use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// An announcement has about 1 KiB for each entity.
+/// Maximum announcement size. Each entity takes about 1 KiB.
 const MESSAGE_BYTES_MAX: usize = 128 << 10;
 const ALL_BYTES_MAX: usize = 8 << 20;
 const MESSAGES_MAX: usize = 16_384;
 const TASMOTAS_MAX: usize = 512;
 
-/// The last message at each topic.
+/// The latest announcement on each topic.
 #[derive(Clone, Default)]
 pub(crate) struct Announcements {
     payloads: BTreeMap<String, Arc<[u8]>>,
     bytes: usize,
-    /// Grows with each change.
+    /// Incremented on every change.
     pub(super) version: u64,
 }
 
@@ -41,7 +41,7 @@ impl Announcements {
     }
 }
 
-/// Adds Tasmota's devices and the parts of thermostats, as plain entities in Home Assistant's format.
+/// Translates Tasmota devices and thermostats into plain Home Assistant entities, and adds them to `messages`.
 pub(super) fn translated(
     broker: &Broker,
     mut messages: BTreeMap<String, Value>,

@@ -1,18 +1,18 @@
-//! A thermostat is one entity with many topics. It becomes two series and a switch.
+//! Splits a thermostat, which is one entity with many topics, into two series and a switch.
 
 use super::config::Config;
 use crate::Broker;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// Not keys of Home Assistant: this one marks the translated parts, and the next lists further words for "on".
+/// Althing-specific keys. `PART` marks translated entities, and `ALSO_ON` lists extra payloads that mean "on".
 pub(super) const PART: &str = "althing_part";
 pub(super) const ALSO_ON: &str = "althing_also_on";
 const THERMOSTATS_MAX: usize = 128;
-/// Switching on selects the first of these that the thermostat has.
+/// Modes in order of preference. Switching on selects the first one that the thermostat supports.
 const MODES: [&str; 6] = ["heat", "auto", "heat_cool", "cool", "dry", "fan_only"];
 
-/// Each thermostat as a topic and the message of a device.
+/// Converts each thermostat to a device announcement, as a topic and message.
 pub(super) fn translate<'a>(
     broker: &'a Broker,
     messages: &'a BTreeMap<String, Value>,

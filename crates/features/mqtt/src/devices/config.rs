@@ -1,4 +1,4 @@
-//! One entity in Home Assistant's format of discovery.
+//! Parses an entity in Home Assistant's discovery format.
 
 use super::template::{Choice, field};
 use crate::{
@@ -11,25 +11,25 @@ use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// Not a key of Home Assistant: the translation of a Tasmota device lists the other sources of a value here.
+/// Althing-specific key under which translated Tasmota devices list additional sources for a value.
 pub(super) const ALSO: &str = "althing_also";
 
 pub(super) struct Config<'a> {
-    /// The levels of the topic: kind, node and object. Without a node, the object stands for it.
+    /// Topic levels: kind, node and object. The node defaults to the object.
     pub(super) levels: [&'a str; 3],
     own: &'a Value,
-    /// The whole message. The components of a device inherit from it.
+    /// The entire message, from which a device's components inherit settings.
     root: &'a Value,
 }
 
 pub(super) struct Device<'a> {
     pub(super) id: &'a str,
-    /// Its name, in any script.
+    /// The device's display name, which may be non-ASCII.
     pub(super) title: Option<&'a str>,
 }
 
 impl<'a> Config<'a> {
-    /// The entities that the message `root` announces.
+    /// Returns the entities announced in `root`.
     pub(super) fn all(broker: &Broker, topic: &'a str, root: &'a Value) -> Vec<Self> {
         let path = topic.strip_prefix(&format!("{}/", broker.discovery)).unwrap_or(topic);
         let levels @ [kind, node, _] = match path.split('/').collect::<Vec<_>>()[..] {
@@ -46,7 +46,7 @@ impl<'a> Config<'a> {
             .collect::<Vec<_>>()
     }
 
-    /// The value of the first of `keys` that is there. Most keys have an abbreviation.
+    /// Returns the value for the first of `keys` that is present. Most keys also have an abbreviated form.
     pub(super) fn get(&self, keys: &[&str]) -> Option<&'a Value> {
         let within = |json: &'a Value| keys.iter().find_map(|key| json.get(*key));
         within(self.own).or(within(self.root))
@@ -60,7 +60,7 @@ impl<'a> Config<'a> {
         self.whole_topic(self.text(keys)?)
     }
 
-    /// A `~` at either end stands for the base topic.
+    /// Expands a leading or trailing `~` to the base topic.
     fn whole_topic(&self, topic: &str) -> Option<String> {
         let base = self.text(&["~"]).unwrap_or("~");
         let topic = match (topic.strip_prefix('~'), topic.strip_suffix('~')) {
@@ -71,19 +71,19 @@ impl<'a> Config<'a> {
         crate::topic::check_topic(&topic).is_ok().then_some(topic)
     }
 
-    /// Its platform in Home Assistant, like `sensor`.
+    /// Returns the entity's Home Assistant platform, such as `sensor`.
     pub(super) fn kind(&self) -> &'a str {
         self.text(&["platform", "p"])
             .filter(|_| self.levels[0] == "device")
             .unwrap_or(self.levels[0])
     }
 
-    /// Whether it is one way of pressing a button, such as a double click.
+    /// Returns whether the entity is a button trigger, such as a double click.
     pub(super) fn is_trigger(&self) -> bool {
         self.kind() == "device_automation"
     }
 
-    /// The topic at which the device reports.
+    /// Returns the topic on which the device publishes its state.
     pub(super) fn state_topic(&self) -> Option<String> {
         self.topic(if self.is_trigger() { &["topic", "t"] } else { &["state_topic", "stat_t"] })
     }
@@ -95,7 +95,8 @@ impl<'a> Config<'a> {
         Device { id, title: device["name"].as_str() }
     }
 
-    /// Stays the same when a person renames the device. Some firmware repeats a `unique_id` on each of its devices.
+    /// Returns an id that is stable across renames. `unique_id` is not enough, as some firmware reuses it across
+    /// devices.
     pub(super) fn id(&self) -> String {
         let own = self
             .text(&["unique_id", "uniq_id"])
@@ -103,7 +104,7 @@ impl<'a> Config<'a> {
         format!("{:.128} {own:.256}", self.device().id)
     }
 
-    /// Its device and its availability.
+    /// Returns the entity's device and availability settings.
     pub(super) fn shared(&self) -> Map<String, Value> {
         let is_shared = |key: &str| {
             ["~", "dev", "device"].contains(&key)
@@ -116,18 +117,18 @@ impl<'a> Config<'a> {
             .collect()
     }
 
-    /// The name that the device gives it, in any script.
+    /// Returns the entity's announced display name, which may be non-ASCII.
     pub(super) fn title(&self) -> Option<&'a str> {
         self.own["name"].as_str()
     }
 
-    /// The name from which its id is made.
+    /// Returns the name from which the input's id is derived.
     pub(super) fn name(&self) -> &'a str {
         let name = self.title().filter(is_legible);
         name.or(self.text(&["device_class", "dev_cla"])).unwrap_or(self.levels[2])
     }
 
-    /// The input that records the state at `topic`, or the reason for which there is none.
+    /// Builds an input for the state at `topic`, or returns why the entity is unsupported.
     pub(super) fn input(&self, topic: String) -> Result<Input, String> {
         let is_text = |class: &&str| ["enum", "date", "timestamp"].contains(class);
         let class = self.text(&["device_class", "dev_cla"]).filter(is_text);
@@ -175,7 +176,7 @@ impl<'a> Config<'a> {
         self.own["schema"] == "json"
     }
 
-    /// A reading is stale after three intervals.
+    /// Derives the reporting interval from `expire_after`, given that a reading is stale after three intervals.
     fn interval_s(&self, kind: InputKind) -> u32 {
         match self.seconds(&["expire_after", "exp_aft"]) {
             Some(seconds @ 1..) => {
@@ -201,7 +202,7 @@ impl<'a> Config<'a> {
             let [on, off] = ["ON", "OFF"].map(|state| json!({"state": state}).to_string());
             return Some(Command { topic, on, off });
         }
-        // Nobody but Home Assistant knows what a template would send.
+        // Command templates are unsupported, because only Home Assistant can evaluate them.
         if self.get(&["command_template", "cmd_tpl"]).is_some() {
             return None;
         }
@@ -216,7 +217,7 @@ impl<'a> Config<'a> {
             return Vec::from_iter(self.one_availability(topic, template, self));
         };
         let list = list.as_array().map_or(std::slice::from_ref(list), Vec::as_slice);
-        // An input is offline as soon as one topic says so, which is wrong for a device that needs only one of them.
+        // Mode `any` cannot be represented, because an input goes offline as soon as one topic reports offline.
         if list.len() > 1 && self.text(&["availability_mode", "avty_mode"]) == Some("any") {
             return Vec::new();
         }
@@ -245,7 +246,7 @@ impl<'a> Config<'a> {
     }
 }
 
-/// Whether something of `name` would remain in the name of a series.
+/// Returns whether `name` would be non-empty after conversion to a series name.
 pub(super) fn is_legible(name: &&str) -> bool {
     name.contains(|sign: char| sign.is_ascii_alphanumeric())
 }

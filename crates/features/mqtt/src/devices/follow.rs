@@ -1,7 +1,7 @@
 //! Moves an input to its new topics when its device is renamed.
 //!
-//! Only people may write an input. So the node keeps a link beside it, which counts until the input is written again.
-//! An input finds its announcement by its topic, also if it was typed by hand or stored by an older release.
+//! Only users may write inputs, so the node stores a separate link that applies until the input is rewritten. Inputs
+//! are matched to announcements by topic, which also works for those added manually or by an older release.
 
 use super::{Announcements, announcements::translated, configs};
 use crate::{
@@ -23,12 +23,12 @@ pub(crate) const LINKS: Folder<Link> = Folder::new("/.althing/nodes/mqtt/links/"
 /// Ties an input to an announced entity.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Link {
-    /// The entry that wrote the input.
+    /// The input revision that this link applies to.
     pub(crate) revision: u64,
     id: String,
-    /// What the entity announced last.
+    /// The entity's latest announcement.
     announced: Input,
-    /// The input with the present topics.
+    /// The input, updated with the current topics.
     pub(crate) input: Input,
     /// When the announcement was cleared.
     pub(crate) withdrawn_us: Option<u64>,
@@ -42,7 +42,7 @@ impl Record for Link {
 /// The announced inputs by id. There are several if a renamed device has left its old announcement behind.
 type Entities = BTreeMap<String, Vec<Input>>;
 
-/// What one connection has acted on so far.
+/// Tracks the announcements and inputs already processed on a connection.
 #[derive(Default)]
 pub(crate) struct Follower {
     version: u64,
@@ -51,7 +51,7 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// Does nothing unless an announcement or an input has changed.
+    /// Updates the links if an announcement or input has changed.
     pub(crate) async fn update(
         &mut self,
         mqtt: &Mqtt,
@@ -88,7 +88,7 @@ fn entities(broker: &Broker, announcements: Announcements) -> Entities {
     entities
 }
 
-/// Blocks.
+/// Computes the changes to the stored links. Blocks.
 fn changes(view: &View, before: &Entities, now: &Entities) -> Result<Vec<Change>> {
     let mut stored: BTreeMap<_, _> = LINKS.list(view, 2 * INPUTS_MAX)?.into_iter().collect();
     let mut changes = Vec::new();
@@ -126,15 +126,15 @@ impl Link {
 
     fn followed(mut self, before: &Entities, now: &Entities) -> Self {
         let Some(all) = now.get(&self.id) else {
-            // A broker that has lost its retained messages withdraws nothing.
+            // Only treat it as withdrawn if we saw it before: the broker may just have lost its retained messages.
             if before.contains_key(&self.id) {
                 self.withdrawn_us = Some(now_us());
             }
-            // A spare device may have taken over the name.
+            // A replacement device may have taken over the name.
             return Self::find(&self.input, self.revision, now).unwrap_or(self);
         };
         let is_new = |it: &Input| before.get(&self.id).is_some_and(|known| !known.contains(it));
-        // Two entities of one device can share an id, but then not their field.
+        // Entities on one device can share an id, so disambiguate by field.
         let rank =
             |it: &&Input| (it.field == self.announced.field, is_new(it), **it == self.announced);
         if let Some(announced) = all.iter().max_by_key(rank) {
@@ -145,7 +145,7 @@ impl Link {
     }
 }
 
-/// Whatever a person has set differently from the `old` announcement stays.
+/// Applies the `new` topics, preserving settings that the user changed from the `old` announcement.
 fn move_topics(input: &mut Input, old: &Input, new: &Input) {
     input.topic.clone_from(&new.topic);
     input.field.clone_from(&new.field);

@@ -1,4 +1,4 @@
-//! Finds the devices that announce themselves at the broker, and gives their entities the names of inputs.
+//! Discovers devices announced on the broker, and assigns input names to their entities.
 
 mod announcements;
 mod climate;
@@ -24,15 +24,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
 
-/// MQTT does not mark the end of the retained messages. A broker has queued them within this time.
+/// Time allowed for the broker to queue retained messages, since MQTT has no end marker for them.
 const LISTEN: Duration = Duration::from_secs(1);
 const ENTITIES_MAX: usize = 4_096;
 
-/// The devices that announce themselves.
+/// The discovered devices.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttDevices")]
 pub struct Devices {
-    /// Their sensors, switches and buttons, by `DEVICE/NAME`.
+    /// The sensors, switches and buttons, keyed by `DEVICE/NAME`.
     pub entities: BTreeMap<String, Entity>,
 }
 
@@ -40,16 +40,16 @@ pub struct Devices {
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MqttEntity")]
 pub struct Entity {
-    /// The input that records it, if the node understands the announcement.
+    /// An input that would record this entity, if its announcement is supported.
     pub input: Option<Input>,
     /// Why there is no input.
     pub reason: Option<String>,
-    /// The topic that takes its commands.
+    /// The entity's command topic.
     pub command_topic: Option<String>,
-    /// Its name as the device announces it, in any script.
+    /// The entity's announced display name, which may be non-ASCII.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// The same for its device.
+    /// The device's announced display name, which may be non-ASCII.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_title: Option<String>,
 }
@@ -66,7 +66,7 @@ pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
             }
         }
         tokio::time::sleep(LISTEN).await;
-        // The answer comes behind the messages that the broker has queued.
+        // Use the unsubscribe as a barrier: its response arrives after all queued messages.
         sender.unsubscribe(&filters[0]).await
     };
     let mut announcements = Announcements::default();
@@ -74,7 +74,7 @@ pub(crate) async fn discover(mqtt: &Mqtt) -> Result<Devices> {
     althing_realm::blocking(move || Ok(devices(&broker, announcements.into_json()))).await
 }
 
-/// The entities of other systems, each with the topic of its state.
+/// Returns the entities announced by other systems, each with its state topic.
 fn configs<'a>(
     broker: &Broker,
     messages: &'a BTreeMap<String, Value>,
@@ -87,10 +87,10 @@ fn configs<'a>(
 fn devices(broker: &Broker, messages: BTreeMap<String, Value>) -> Devices {
     let messages = announcements::translated(broker, messages);
     let mut configs = configs(broker, &messages);
-    // Some releases list no triggers or thermostats, so these must not take the name of another entity.
+    // Name triggers and thermostats last, so that other names match those in releases that omit them.
     configs
         .sort_by_key(|(_, config)| (config.get(&[climate::PART]).is_some(), config.is_trigger()));
-    // Only one config of a device needs to have its name.
+    // A device's name may appear in only one of its configs.
     let devices = configs.iter().map(|(_, config)| config.device());
     let titles = BTreeMap::from_iter(devices.filter_map(|Device { id, title }| Some((id, title?))));
     let legible = titles.iter().filter(|(_, title)| is_legible(title));
@@ -103,7 +103,7 @@ fn devices(broker: &Broker, messages: BTreeMap<String, Value>) -> Devices {
             Some(name) => plain(&format!("{name:.24}-{id}")),
             None => plain(id),
         };
-        // Home Assistant's older convention begins each name with that of the device.
+        // Home Assistant's older convention prefixes entity names with the device name.
         let own = plain(config.name());
         let own = own.strip_prefix(&format!("{device}-")).unwrap_or(&own);
         let first = format!("{device}/{own}");

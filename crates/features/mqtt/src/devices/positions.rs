@@ -1,13 +1,13 @@
-//! The words in which each kind of device reports its position and takes commands. Open and locked count as on.
+//! State and command payloads for each kind of device. Open and locked are treated as on.
 
 use super::{climate::ALSO_ON, config::Config};
 use crate::{MOVING, payload::text_of};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// A setting of an announcement.
+/// A payload that an announcement can configure.
 struct Word {
-    /// Its key, and the abbreviation.
+    /// The setting's full and abbreviated keys.
     keys: [&'static str; 2],
     default: &'static str,
 }
@@ -51,7 +51,7 @@ impl Config<'_> {
         Some([self.word(&on)?, self.word(&off)?])
     }
 
-    /// The value of each word that the device reports.
+    /// Maps the device's state payloads to numeric values.
     pub(super) fn states(&self) -> BTreeMap<String, f64> {
         let known = match self.kind() {
             "valve" | "cover" => MOTOR_STATES,
@@ -77,7 +77,7 @@ impl Config<'_> {
         self.get(&["reports_position", "pos"]) == Some(&Value::Bool(true))
     }
 
-    /// An announcement turns a word off with `null`.
+    /// Returns the configured or default payload, or `None` if the announcement disables it with `null`.
     fn word(&self, word: &Word) -> Option<String> {
         match self.get(&word.keys) {
             None => Some(word.default.to_owned()),

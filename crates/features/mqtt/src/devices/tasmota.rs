@@ -1,4 +1,4 @@
-//! Tasmota's own format of discovery: the settings of a device, and a sample of its sensors' message.
+//! Translates Tasmota's discovery format, which consists of device settings and a sample sensor message.
 
 use super::config::ALSO;
 use althing_readings::PLUGIN_SERIES_MAX;
@@ -6,10 +6,10 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 pub(super) const DISCOVERY: &str = "tasmota/discovery/";
-/// The most keys that lead to a value, as in `TX23.Speed.Act`.
+/// Maximum nesting depth of a sensor value, as in `TX23.Speed.Act`.
 const DEPTH_MAX: usize = 3;
 
-/// The topics and words of one device.
+/// A Tasmota device's topics and payloads.
 struct Tasmota<'a> {
     command: String,
     state: String,
@@ -18,11 +18,11 @@ struct Tasmota<'a> {
     off: &'a str,
 }
 
-/// The device whose settings lie at `topic`, as a topic and a message in Home Assistant's format.
+/// Converts the device settings at `topic` to a Home Assistant discovery topic and message.
 pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(String, Value)> {
     let mac = topic.strip_prefix(DISCOVERY)?.strip_suffix("/config")?;
     let settings = all.get(topic)?;
-    // The bound keeps the replacements small.
+    // Limit the length so that placeholder expansion stays small.
     let text = |pointer: &str| settings.pointer(pointer)?.as_str().filter(|it| it.len() <= 128);
     let full = text("/ft")?.trim_end_matches('/').replace("%topic%", text("/t")?);
     let full = full.replace("%hostname%", text("/hn").unwrap_or_default());
@@ -51,7 +51,7 @@ pub(super) fn translate(topic: &str, all: &BTreeMap<String, Value>) -> Option<(S
             components.insert(sensor.clone(), tasmota.contact(sensor));
         }
     }
-    // In deep sleep, a healthy device says that it is offline after each reading.
+    // A healthy device in deep sleep mode reports offline after every reading.
     let sleeps = settings["dslp"] == 1;
     let device = json!({
         "dev": {"ids": mac, "name": settings["dn"]},
@@ -82,7 +82,7 @@ impl Tasmota<'_> {
         })
     }
 
-    /// With `SetOption114`, a contact reports each change as a result.
+    /// Builds a contact's config. With `SetOption114`, changes are published on the `RESULT` topic.
     fn contact(&self, key: &str) -> Value {
         json!({
             "p": "binary_sensor",
@@ -94,9 +94,9 @@ impl Tasmota<'_> {
     }
 }
 
-/// Adds a sensor for each number in `value`, which lies at `path` of the `sample`.
+/// Adds a sensor for each number in `value`, the subtree of `sample` at `path`.
 fn add_numbers(components: &mut Map<String, Value>, path: &[&str], value: &Value, sample: &Value) {
-    // A meter with several channels has a list.
+    // Multi-channel meters report an array.
     let indices = match value {
         Value::Object(fields) if path.len() < DEPTH_MAX => {
             for (field, value) in fields {
@@ -118,7 +118,7 @@ fn add_numbers(components: &mut Map<String, Value>, path: &[&str], value: &Value
     }
 }
 
-/// Tasmota sends no units but those of temperature and pressure.
+/// Infers a field's unit. Tasmota only sends units for temperature and pressure.
 fn unit(field: &str, sample: &Value) -> Option<String> {
     let unit = match field {
         "Temperature" | "DewPoint" => return Some(format!("°{:.1}", sample["TempUnit"].as_str()?)),

@@ -1,9 +1,9 @@
-//! The few forms of Home Assistant's templates that an input can stand in for.
+//! Parses the small subset of Home Assistant templates that an input can represent.
 
 use crate::payload;
 use std::collections::BTreeMap;
 
-/// The filters of a template that at most round its value, without their digits.
+/// Template filters that can be ignored because they at most round the value. Matched with digits removed.
 const FILTERS: [&str; 8] =
     ["float", "float()", "int", "int()", "round", "round()", "is_defined", "default('')"];
 
@@ -25,7 +25,7 @@ impl<'a> Choice<'a> {
         Some(Self { field, if_true, if_false })
     }
 
-    /// The values of the field itself, given those of the template's two words.
+    /// Maps raw field values to numbers, using the values in `words` for the template's two branches.
     pub(super) fn states(&self, words: &BTreeMap<String, f64>) -> Option<BTreeMap<String, f64>> {
         let value = |word: &str| payload::number(word.as_bytes(), None, words).ok().flatten();
         let if_true = value(self.if_true)?;
@@ -35,13 +35,13 @@ impl<'a> Choice<'a> {
     }
 }
 
-/// The field of an input that picks the same value as `template`. None if there is no such input.
+/// Returns the input field equivalent to `template`, or `None` if the template is unsupported.
 pub(super) fn field(template: &str) -> Option<Option<String>> {
     let keys = keys(template)?;
     Some((!keys.is_empty()).then(|| keys.join(".")))
 }
 
-/// The keys that lead to the value of `template`. None if the template does more than to pick a value.
+/// Returns the key path that `template` selects, or `None` if it does more than select a value.
 pub(super) fn keys(template: &str) -> Option<Vec<&str>> {
     let mut parts =
         template.trim().strip_prefix("{{")?.strip_suffix("}}")?.split('|').map(str::trim);

@@ -1,4 +1,4 @@
-//! Announcements in the layouts of Zigbee2MQTT, Tasmota and ESPHome. The values are made up.
+//! Tests announcements in the Zigbee2MQTT, Tasmota and ESPHome formats. The values are made up.
 
 use super::*;
 use serde_json::json;
@@ -9,7 +9,7 @@ fn entities(messages: Value) -> BTreeMap<String, Entity> {
     devices(&serde_json::from_value(broker).unwrap(), messages).entities
 }
 
-/// A line for each entity: name, then topic, field, unit, map and command topic, or the reason.
+/// Formats one line per entity: its name, then topic, field, unit, map and command topic, or why it is unsupported.
 fn found(messages: Value) -> Vec<String> {
     let line = |(name, entity): (String, Entity)| {
         let Some(Input { topic, field, unit, map, .. }) = entity.input else {
@@ -24,7 +24,7 @@ fn found(messages: Value) -> Vec<String> {
 }
 
 #[test]
-fn long_and_short_keys_and_whole_devices_are_read() {
+fn parses_full_keys_abbreviated_keys_and_device_announcements() {
     let door = json!({"identifiers": ["zigbee2mqtt_0x01"], "name": "Front Door"});
     let lines = found(json!({
         "ha/binary_sensor/0x01/contact/config": {"device": door, "name": null, "device_class": "door",
@@ -59,7 +59,7 @@ fn long_and_short_keys_and_whole_devices_are_read() {
 }
 
 #[test]
-fn two_tasmotas_with_one_name_stay_apart() {
+fn tasmota_devices_with_the_same_name_are_distinct() {
     let settings = |topic, relays| json!({"dn": "Tasmota", "t": topic, "ft": "%prefix%/%topic%/", "tp": ["cmnd", "stat", "tele"], "rl": relays});
     let lines = found(json!({
         "tasmota/discovery/A1/config": settings("plug", [1, 0]),
@@ -81,7 +81,7 @@ fn two_tasmotas_with_one_name_stay_apart() {
 }
 
 #[test]
-fn availability_and_expiry_are_read_in_both_layouts() {
+fn parses_availability_and_expiry_in_both_formats() {
     let found = entities(json!({
         "ha/sensor/boiler/temp/config": {"~": "boiler", "stat_t": "~/temp", "avty_t": "~/status", "exp_aft": 120},
         "ha/binary_sensor/leak/wet/config": {"state_topic": "z/leak", "availability_mode": "all", "availability": [
@@ -124,7 +124,7 @@ fn buttons_and_lights_are_found_and_keep_their_names() {
 }
 
 #[test]
-fn a_tasmota_has_its_contacts_its_nested_numbers_and_its_last_will() {
+fn discovers_tasmota_contacts_nested_values_and_last_will() {
     let found = entities(json!({
         "tasmota/discovery/A1/config": {"dn": "Shed", "t": "shed", "ft": "%prefix%/%topic%/",
             "tp": ["cmnd", "stat", "tele"], "rl": [1, 0], "onln": "Online", "ofln": "Offline"},
@@ -151,7 +151,7 @@ fn a_tasmota_has_its_contacts_its_nested_numbers_and_its_last_will() {
 }
 
 #[test]
-fn only_a_template_that_picks_a_value_is_understood() {
+fn only_value_selecting_templates_are_supported() {
     let field =
         |inner: &str| template::keys(&format!("{{{{{inner}}}}}")).map(|keys| keys.join("."));
     for (inner, expected) in [
@@ -177,7 +177,7 @@ fn only_a_template_that_picks_a_value_is_understood() {
 }
 
 #[test]
-fn valves_covers_locks_fans_and_thermostats_have_their_own_words() {
+fn valves_covers_locks_fans_and_thermostats_use_their_own_payloads() {
     let plain = json!({"stat_t": "state", "cmd_t": "set"});
     let all = entities(json!({
         "ha/valve/d/valve/config": plain,
@@ -214,7 +214,7 @@ fn valves_covers_locks_fans_and_thermostats_have_their_own_words() {
 }
 
 #[test]
-fn an_off_delay_is_kept_and_a_sleeping_device_has_no_last_will() {
+fn off_delay_is_kept_and_last_will_is_ignored_for_sleeping_devices() {
     let all = entities(json!({
         "ha/binary_sensor/hall/motion/config": {"stat_t": "motion", "off_dly": 30},
         "tasmota/discovery/A1/config": {"dn": "Shed", "t": "t", "ft": "%prefix%/%topic%/", "tp": ["c", "s", "t"], "dslp": 1},

@@ -1,4 +1,4 @@
-//! The broker's password goes only to its receiver.
+//! Tests that the broker password is only sent to its authorised address.
 
 use crate::node::Node;
 use althing_protocol::{Kind, sys, v1};
@@ -11,7 +11,7 @@ const LIST: &str = "query:credentials.list.v1";
 const SET: &str = "action:mqtt.set.v1";
 
 #[tokio::test]
-async fn the_grant_for_the_brokers_settings_does_not_move_the_password() {
+async fn changing_broker_settings_cannot_redirect_the_password() {
     let node = Node::new().await;
     let guest = 2;
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -35,7 +35,7 @@ async fn the_grant_for_the_brokers_settings_does_not_move_the_password() {
         "topic": "a", "discovery": "b", "lease_s": 90});
     let error = node.call_as(guest, SET, broker.clone()).await.unwrap_err();
     assert!(error.message.contains("may only be sent to mqtts://"), "{error}");
-    // The grant also allows a write of the key itself.
+    // The grant also allows writing the settings key directly.
     node.submit(sys::put("/.althing/mqtt/broker", broker.to_string())).await;
     node.troubled("may only be sent to mqtts://").await;
     listener.set_nonblocking(true).unwrap();

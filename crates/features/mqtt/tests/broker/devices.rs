@@ -1,10 +1,10 @@
-//! A device that announces itself.
+//! Tests device discovery.
 
 use crate::{inputs::reading, mosquitto::Mosquitto, node::Node, until};
 use serde_json::json;
 
 #[tokio::test]
-async fn a_plug_announces_itself_and_is_found_recorded_and_switched() {
+async fn smart_plug_is_discovered_recorded_and_switched() {
     let mut node = Node::new().await;
     let broker = Mosquitto::open().await;
     let plug = broker.witness().await;

@@ -1,4 +1,4 @@
-//! Topics become series.
+//! Tests recording topics as series.
 
 use crate::{mosquitto::Mosquitto, node::Node, until};
 use althing_realm::now_us;
@@ -25,7 +25,7 @@ pub(crate) async fn reading(node: &Node, name: &str) -> Option<Value> {
 }
 
 #[tokio::test]
-async fn messages_become_readings_with_history_and_do_not_go_out_again() {
+async fn messages_are_recorded_with_history_and_not_republished() {
     let broker = Mosquitto::open().await;
     broker.publish("old", &["-r", "-m", "1"]).await;
     let inputs = [
@@ -61,7 +61,7 @@ async fn messages_become_readings_with_history_and_do_not_go_out_again() {
     assert_eq!(broker.logins(), 1, "other inputs need no other connection");
 }
 
-/// The values of the last minute. Those within 12 ms share a row.
+/// Returns the last minute's values. Values within 12 ms are merged into one row.
 pub(crate) async fn history(node: &Node, name: &str) -> Vec<f64> {
     let range = json!({"series": format!("mqtt-in/{name}"), "from_us": now_us() - 60_000_000, "points": 5_000});
     let history = node.call("query:readings.history.v1", range).await;
@@ -69,7 +69,7 @@ pub(crate) async fn history(node: &Node, name: &str) -> Vec<f64> {
 }
 
 #[tokio::test]
-async fn each_change_is_kept_and_a_flood_is_named_and_holds_up_no_other_device() {
+async fn changes_are_recorded_and_floods_are_reported_without_delaying_others() {
     let broker = Mosquitto::open().await;
     let inputs = [
         json!({"name": "door/state", "topic": "door", "field": "state", "map": {"ajar": 0.5}}),
@@ -93,10 +93,10 @@ async fn each_change_is_kept_and_a_flood_is_named_and_holds_up_no_other_device()
 }
 
 #[tokio::test]
-async fn a_flood_makes_few_entries() {
+async fn flood_writes_few_log_entries() {
     let broker = Mosquitto::open().await;
     let node = subscribed(&broker, &[json!({"name": "meter/power", "topic": "power"})]).await;
-    // Its first messages are written one by one, like those of any device.
+    // Trigger flood detection first, since the initial messages are written individually.
     broker.publish("power", &["-m", "0", "--repeat", "500"]).await;
     node.troubled("sends too much").await;
     let (before, begun) = (*node.realm.applied().borrow(), std::time::Instant::now());
@@ -111,7 +111,7 @@ async fn a_flood_makes_few_entries() {
 }
 
 #[tokio::test]
-async fn a_huge_message_is_named_and_the_node_connects_again() {
+async fn oversized_message_is_reported_and_the_node_reconnects() {
     let broker = Mosquitto::open().await;
     let node = subscribed(&broker, &[json!({"name": "camera/picture", "topic": "camera"})]).await;
     fs::write(broker.path("huge"), vec![b'1'; 2 << 20]).unwrap();
@@ -122,7 +122,7 @@ async fn a_huge_message_is_named_and_the_node_connects_again() {
 }
 
 #[tokio::test]
-async fn a_wrong_input_is_refused() {
+async fn invalid_input_is_rejected() {
     let node = Node::new().await;
     let broker = Mosquitto::open().await;
     node.refuses(ADD, json!({"name": "a/b", "topic": "t"}), "althing mqtt set").await;

@@ -1,4 +1,4 @@
-//! One node at a time has the broker.
+//! Tests that only one node at a time connects to the broker.
 
 use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until};
 use althing_mqtt::State;
@@ -6,7 +6,7 @@ use althing_realm::Freshness;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_node_takes_over_and_a_node_without_a_majority_falls_silent() {
+async fn lease_fails_over_and_a_node_without_quorum_disconnects() {
     let first = Node::new().await;
     let broker = Mosquitto::open().await;
     let mut nodes = vec![first.invite(2).await, first.invite(3).await, first];
@@ -26,7 +26,7 @@ async fn another_node_takes_over_and_a_node_without_a_majority_falls_silent() {
     witness.sees("house/status", "online").await;
     let configs = witness.last("/config");
 
-    // Without its realm, the holder cannot release the lease, as after a crash.
+    // Simulate a crash: with its realm shut down, the holder cannot release the lease.
     let dead = nodes.remove(nodes.iter().position(|node| Some(node.realm.me()) == holder).unwrap());
     dead.realm.shutdown().await.unwrap();
     let next = nodes[0]

@@ -1,4 +1,4 @@
-//! MQTT, with realms in this process and Debian's mosquitto on loopback.
+//! MQTT integration tests, using in-process realms and Debian's Mosquitto on loopback.
 #![allow(dead_code, reason = "the tests of the command line use more of the broker")]
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 

@@ -1,4 +1,4 @@
-//! A mosquitto on loopback, and its own clients as witnesses.
+//! Runs Mosquitto on loopback, and observes traffic with its command-line clients.
 
 use crate::until;
 use rustix::process::{Pid, Signal, kill_process};
@@ -31,14 +31,14 @@ pub(crate) struct Witness {
 }
 
 impl Mosquitto {
-    /// A broker that lets everybody in.
+    /// Starts a broker that allows anonymous clients.
     pub(crate) async fn open() -> Self {
         let mut broker = Self::configured("mqtt", "allow_anonymous true");
         broker.start().await;
         broker
     }
 
-    /// A broker that lets everybody in, and keeps its sessions across a [`Self::stop`].
+    /// Starts a broker that allows anonymous clients and persists sessions across [`Self::stop`].
     pub(crate) async fn persistent() -> Self {
         let settings = "allow_anonymous true\npersistence true\npersistence_location DIR/";
         let mut broker = Self::configured("mqtt", settings);
@@ -46,16 +46,16 @@ impl Mosquitto {
         broker
     }
 
-    /// A broker that does not run yet. In `settings`, `DIR` stands for its folder.
+    /// Configures a broker without starting it. `DIR` in `settings` expands to its directory.
     pub(crate) fn configured(scheme: &'static str, settings: &str) -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         Self::configured_at(port, scheme, settings)
     }
 
-    /// As [`Self::configured`], on a given port.
+    /// Like [`Self::configured`], but on a given port.
     pub(crate) fn configured_at(port: u16, scheme: &'static str, settings: &str) -> Self {
         let broker = Self { dir: TempDir::new().unwrap(), port, scheme, child: None };
-        // Started as root, the broker would become a user that cannot read the folder.
+        // If started as root, the broker would otherwise switch to a user that cannot read the directory.
         let config =
             format!("user root\nlog_dest file DIR/log\nlistener {port} 127.0.0.1\n{settings}\n");
         fs::write(broker.path("conf"), config.replace("DIR", broker.dir.path().to_str().unwrap()))
@@ -80,12 +80,12 @@ impl Mosquitto {
         until("mosquitto", async || TcpStream::connect(("127.0.0.1", self.port)).ok()).await;
     }
 
-    /// Kills the broker, which forgets its retained messages.
+    /// Kills the broker, losing its retained messages.
     pub(crate) async fn kill(&mut self) {
         self.child.take().unwrap().kill().await.unwrap();
     }
 
-    /// Ends the broker as systemd does.
+    /// Stops the broker with SIGTERM, as systemd does.
     pub(crate) async fn stop(&mut self) {
         self.signal(Signal::TERM);
         self.child.take().unwrap().wait().await.unwrap();
@@ -96,7 +96,7 @@ impl Mosquitto {
         kill_process(Pid::from_raw(pid.cast_signed()).unwrap(), signal).unwrap();
     }
 
-    /// How often a node of the realm has logged in.
+    /// Counts the logins by the realm's nodes.
     pub(crate) fn logins(&self) -> usize {
         fs::read_to_string(self.path("log")).unwrap().matches(" as althing").count()
     }
@@ -107,19 +107,19 @@ impl Mosquitto {
         command
     }
 
-    /// Runs `mosquitto_pub` until the broker has the messages.
+    /// Runs `mosquitto_pub` and waits for the broker's acknowledgement.
     pub(crate) async fn publish(&self, topic: &str, args: &[&str]) {
         let ended =
             self.client("mosquitto_pub").args(["-q", "1", "-t", topic]).args(args).status().await;
         assert!(ended.unwrap().success());
     }
 
-    /// The witness gets the retained messages first.
+    /// Subscribes to all topics. Retained messages are delivered first.
     pub(crate) async fn witness(&self) -> Witness {
         self.witness_with(&[]).await
     }
 
-    /// A witness that misses nothing while a persistent broker restarts.
+    /// Subscribes with a persistent session, so that no messages are lost when a persistent broker restarts.
     pub(crate) async fn lasting_witness(&self) -> Witness {
         self.witness_with(&["-c", "-i", "witness", "-q", "1"]).await
     }
@@ -148,7 +148,7 @@ impl Mosquitto {
 }
 
 impl Witness {
-    /// The last payload of each topic that has one, among the topics that contain `part`.
+    /// Returns the latest payload for each topic containing `part`, omitting empty payloads.
     pub(crate) fn last(&self, part: &str) -> BTreeMap<String, String> {
         let mut last = BTreeMap::from_iter(self.heard.lock().unwrap().clone());
         last.retain(|topic, payload| topic.contains(part) && !payload.is_empty());
@@ -163,7 +163,7 @@ impl Witness {
         until(&format!("{text} at {topic}"), has).await;
     }
 
-    /// The payloads of all messages at `topic`, the oldest first.
+    /// Returns all payloads received on `topic`, oldest first.
     pub(crate) fn all(&self, topic: &str) -> Vec<String> {
         let heard = self.heard.lock().unwrap();
         heard.iter().filter(|(at, _)| at == topic).map(|(_, payload)| payload.clone()).collect()

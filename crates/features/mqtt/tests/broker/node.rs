@@ -25,7 +25,7 @@ impl Deref for Node {
 }
 
 impl Node {
-    /// The only node of a realm as `althing init` makes it.
+    /// Creates a single-node realm with the same setup as `althing init`.
     pub(crate) async fn new() -> Self {
         let grants = [althing_readings::grants(), althing_context::lease::grants()].concat();
         Self::found(grants, SEMANTICS).await
@@ -35,7 +35,7 @@ impl Node {
         Self::of(TestHost { semantics, ..TestHost::new(grants) }.with_capsules().node().await)
     }
 
-    /// Another voter.
+    /// Adds another voter to the realm.
     pub(crate) async fn invite(&self, n: u8) -> Self {
         Self::of(self.node.invite(n).await)
     }
@@ -48,12 +48,12 @@ impl Node {
         Self { node, outbound, mqtt }
     }
 
-    /// Starts MQTT again, after it was stopped.
+    /// Restarts the stopped MQTT service.
     pub(crate) fn resume(&mut self) {
         self.mqtt = self.node.add(|context| Mqtt::new(context, &self.node.capsules()));
     }
 
-    /// Writes a temperature. Without a value, the reading is bad.
+    /// Records a temperature. `None` records a bad-quality reading.
     pub(crate) async fn measure(&self, series: &str, value: Option<f64>, interval_s: u64) {
         let quality = if value.is_some() { "good" } else { "bad" };
         let reading = json!({"value": value, "unit": "°C", "quality": quality, "time_us": now_us(),
@@ -71,7 +71,7 @@ impl Node {
         self.status("a connection", |status| status.state == State::Connected).await
     }
 
-    /// Waits for a trouble with `words` in its reason.
+    /// Waits until the status reports a problem whose reason contains `words`.
     pub(crate) async fn troubled(&self, words: &str) -> Trouble {
         let has =
             |status: &Status| status.trouble.as_ref().is_some_and(|it| it.reason.contains(words));

@@ -1,4 +1,4 @@
-//! Readings go out, and Home Assistant can find them.
+//! Tests publishing readings and Home Assistant discovery.
 
 use crate::{mosquitto::Mosquitto, node::Node, until};
 use althing_protocol::{Kind, sys};
@@ -9,7 +9,7 @@ const STATE: &str = "house/readings/kitchen/bme680/temperature";
 const AVAILABILITY: &str = "house/readings/kitchen/bme680/temperature/availability";
 
 #[tokio::test]
-async fn a_reading_is_announced_goes_bad_and_stale_and_is_withdrawn() {
+async fn new_bad_stale_and_deleted_readings_update_the_broker() {
     let node = Node::new().await;
     let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
@@ -40,7 +40,7 @@ async fn a_reading_is_announced_goes_bad_and_stale_and_is_withdrawn() {
 }
 
 #[tokio::test]
-async fn all_is_sent_again_when_home_assistant_or_the_broker_comes_back() {
+async fn everything_is_republished_after_home_assistant_or_broker_restarts() {
     let node = Node::new().await;
     let mut broker = Mosquitto::open().await;
     let witness = broker.witness().await;
@@ -52,7 +52,7 @@ async fn all_is_sent_again_when_home_assistant_or_the_broker_comes_back() {
     broker.publish("homeassistant/status", &["-m", "online"]).await;
     until("the repetition", async || (witness.count("house/status") == 2).then_some(())).await;
     assert_eq!([witness.count("/config"), witness.count(AVAILABILITY)], [2, 2]);
-    // The last will of an earlier holder.
+    // Simulate a late last will from a previous lease holder.
     broker.publish("house/status", &["-r", "-m", "offline"]).await;
     until("the correction", async || (witness.count("house/status") == 4).then_some(())).await;
 
@@ -64,7 +64,7 @@ async fn all_is_sent_again_when_home_assistant_or_the_broker_comes_back() {
 }
 
 #[tokio::test]
-async fn a_series_that_was_deleted_while_no_node_was_connected_is_withdrawn() {
+async fn series_deleted_while_disconnected_is_removed_from_the_broker() {
     let mut node = Node::new().await;
     let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
@@ -82,7 +82,7 @@ async fn a_series_that_was_deleted_while_no_node_was_connected_is_withdrawn() {
 }
 
 #[tokio::test]
-async fn a_message_needs_no_lease() {
+async fn publishing_does_not_require_the_lease() {
     let node = Node::new().await;
     let mut broker = Mosquitto::open().await;
     let publish = async |topic| node.mqtt.publish(topic, &json!({"id": 7})).await;
@@ -98,7 +98,7 @@ async fn a_message_needs_no_lease() {
 }
 
 #[tokio::test]
-async fn a_message_goes_out_once_and_unchanged_with_a_grant_for_its_topic() {
+async fn publish_requires_a_topic_grant_and_sends_the_payload_once_unchanged() {
     const PUBLISH: &str = "action:mqtt.publish.v1";
     let node = Node::new().await;
     let broker = Mosquitto::open().await;

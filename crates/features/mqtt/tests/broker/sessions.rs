@@ -1,4 +1,4 @@
-//! No message is lost or doubled between two holders, and a dead device is known as dead.
+//! Tests that failover neither loses nor duplicates messages, and that offline devices remain offline.
 
 use crate::{
     inputs::{history, reading, subscribed},
@@ -33,7 +33,7 @@ async fn gaps(node: &Node, name: &str) -> usize {
 }
 
 #[tokio::test]
-async fn the_broker_keeps_qos_1_and_retained_states_and_all_else_shows_a_gap() {
+async fn qos_1_and_retained_states_survive_a_disconnect_and_others_show_a_gap() {
     let broker = Mosquitto::open().await;
     let state = |name: &str| json!({"name": name, "topic": name, "kind": "state"});
     let mut node =
@@ -71,7 +71,7 @@ async fn a_long_backlog_is_not_a_flood() {
     assert_eq!(values(&node, "meter/power").await.len(), 300);
 }
 
-/// Each value, also of those that came within a microsecond.
+/// Returns all raw values, even those only a microsecond apart.
 async fn values(node: &Node, name: &str) -> Vec<f64> {
     let view = node.realm.view(althing_realm::Freshness::Linearizable).await.unwrap();
     let series = format!("mqtt-in/{name}").parse().unwrap();
@@ -79,7 +79,7 @@ async fn values(node: &Node, name: &str) -> Vec<f64> {
     newest.values_since(&view, 0).unwrap().iter().filter_map(|reading| reading.value).collect()
 }
 
-/// Stands between a node and the broker. While it is deaf, nothing that the node sends arrives.
+/// A proxy between a node and the broker that can drop everything the node sends.
 struct Relay {
     address: String,
     is_deaf: Arc<AtomicBool>,
@@ -122,7 +122,7 @@ impl Relay {
 }
 
 #[tokio::test]
-async fn a_message_whose_acknowledgement_is_lost_counts_once() {
+async fn message_is_recorded_once_when_its_acknowledgement_is_lost() {
     let broker = Mosquitto::open().await;
     let mut node = Node::new().await;
     let relay = Relay::to(&broker).await;
@@ -146,10 +146,10 @@ async fn a_message_whose_acknowledgement_is_lost_counts_once() {
 }
 
 #[tokio::test]
-async fn a_message_from_the_time_without_a_broker_never_comes() {
+async fn messages_sent_while_mqtt_was_off_are_never_recorded() {
     let broker = Mosquitto::open().await;
     let mut node = subscribed(&broker, &[leak()]).await;
-    // No holder is there to end the session.
+    // Stop MQTT first, so that no lease holder cleans up the session.
     node.stop(&node.mqtt).await;
     node.call("action:mqtt.off.v1", json!({})).await;
     broker.publish("boiler/leak", &["-m", "ON"]).await;
@@ -162,7 +162,7 @@ async fn a_message_from_the_time_without_a_broker_never_comes() {
 }
 
 #[tokio::test]
-async fn a_device_stays_offline_across_a_takeover_and_gets_its_state_back() {
+async fn device_stays_offline_across_failover_and_later_recovers_its_state() {
     let broker = Mosquitto::open().await;
     let mut input = leak();
     input["availability"] =

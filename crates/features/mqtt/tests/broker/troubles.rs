@@ -1,4 +1,4 @@
-//! A broker that is down, slow or strict, and a realm that is too old.
+//! Tests error reporting for unreachable, slow or restrictive brokers, and for outdated realms.
 
 use crate::{credentials::STORE, mosquitto::Mosquitto, node::Node, until};
 use althing_protocol::{SEMANTICS, sys};
@@ -8,7 +8,7 @@ use serde_json::json;
 use std::{fs, process::Command, time::Instant};
 
 #[tokio::test]
-async fn a_broker_that_is_down_is_named_and_found_when_it_comes() {
+async fn unreachable_broker_is_reported_and_connected_once_it_starts() {
     let node = Node::new().await;
     let mut broker = Mosquitto::configured("mqtt", "allow_anonymous true");
     node.set(&broker, json!({})).await;
@@ -18,7 +18,7 @@ async fn a_broker_that_is_down_is_named_and_found_when_it_comes() {
 }
 
 #[tokio::test]
-async fn a_server_that_hangs_up_is_asked_less_and_less_often() {
+async fn reconnects_back_off_when_the_server_keeps_disconnecting() {
     let node = Node::new().await;
     let server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("mqtt://{}", server.local_addr().unwrap());
@@ -31,7 +31,7 @@ async fn a_server_that_hangs_up_is_asked_less_and_less_often() {
 }
 
 #[tokio::test]
-async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
+async fn hung_broker_and_webhook_time_out_without_queueing_values() {
     let node = Node::new().await;
     let broker = Mosquitto::open().await;
     let witness = broker.witness().await;
@@ -41,7 +41,7 @@ async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
     for value in 0..=50 {
         node.measure("a/b/c", Some(value.into()), 3_600).await;
     }
-    // A webhook that hangs takes as long, so both waits run at once.
+    // Test a hung webhook concurrently, since its timeout is just as long.
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let hook = format!("http://{}/", silent.local_addr().unwrap());
     node.call(STORE, json!({"name": "hook", "secret": hook})).await;
@@ -56,7 +56,7 @@ async fn neighbours_that_hang_are_given_up_and_no_value_queues() {
 }
 
 #[tokio::test]
-async fn a_wrong_password_is_named_and_the_right_one_is_used_at_once() {
+async fn wrong_password_is_reported_and_a_correction_applies_immediately() {
     let node = Node::new().await;
     let mut broker = Mosquitto::configured("mqtt", "password_file DIR/users");
     let mut passwd = Command::new("mosquitto_passwd");
@@ -86,7 +86,7 @@ async fn a_wrong_password_is_named_and_the_right_one_is_used_at_once() {
 }
 
 #[tokio::test]
-async fn tls_trusts_only_the_named_issuer() {
+async fn tls_trusts_only_the_configured_ca() {
     let settings = "allow_anonymous true\ncertfile DIR/crt\nkeyfile DIR/key";
     let node = Node::new().await;
     let mut broker = Mosquitto::configured("mqtts", settings);
@@ -110,7 +110,7 @@ async fn tls_trusts_only_the_named_issuer() {
 }
 
 #[tokio::test]
-async fn wrong_settings_are_refused_or_named() {
+async fn invalid_settings_are_rejected_or_reported() {
     let node = Node::new().await;
     let broker = Mosquitto::configured("mqtts", "");
     for (field, value, words) in [
@@ -135,7 +135,7 @@ async fn wrong_settings_are_refused_or_named() {
 }
 
 #[tokio::test]
-async fn an_older_realm_is_told_each_command() {
+async fn outdated_realm_reports_each_required_upgrade_command() {
     let node = Node::found(Vec::new(), 1).await;
     let broker = Mosquitto::open().await;
     node.set(&broker, json!({})).await;
@@ -150,7 +150,7 @@ async fn an_older_realm_is_told_each_command() {
 }
 
 #[tokio::test]
-async fn an_input_that_cannot_be_read_is_named_until_it_is_removed() {
+async fn corrupt_input_is_reported_until_it_is_removed() {
     let node = Node::new().await;
     let broker = Mosquitto::open().await;
     node.set(&broker, json!({})).await;

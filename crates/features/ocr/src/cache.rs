@@ -1,4 +1,4 @@
-//! Recent results. They stay in memory, because the text of a private file must not reach the disk.
+//! Caches recent results in memory only, because text from private files must not be written to disk.
 
 use althing_operations::{memory, task::spawn};
 use althing_protocol::{Error, Result};
@@ -14,14 +14,14 @@ use tokio::sync::Mutex;
 /// The per-result overhead for its key and collection entries.
 const OVERHEAD_BYTES: usize = 256;
 
-/// The results of one kind of work.
+/// A result cache for one kind of work, such as OCR.
 pub struct Cache<K> {
     work: &'static str,
     kept: Arc<Mutex<Entries<K>>>,
 }
 
 impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
-    /// Errors name the `work`. On a small machine, the cache has a share of `bytes_max`.
+    /// Creates a cache, scaling `bytes_max` down on low-memory machines. `work` labels error messages.
     pub fn new(work: &'static str, bytes_max: usize) -> Self {
         Self { work, kept: Arc::new(Mutex::new(Entries::new(memory::share(bytes_max)))) }
     }
@@ -38,11 +38,11 @@ impl<K: Copy + Eq + Hash + Send + 'static> Cache<K> {
         }
         let kept = Arc::clone(&self.kept);
         let mut turn = turn.await?;
-        // A call further ahead in the queue may have had the same key.
+        // Check again: an earlier call may have computed this key while we waited.
         if let Some(result) = kept.lock().await.get(&key) {
             return Ok(result);
         }
-        // The task outlives a caller that gives up. So each new try gets further than the last.
+        // Spawn so that the result is cached even if the caller cancels, letting each retry make progress.
         let task = spawn(async move {
             let result = make(&mut turn).await?;
             kept.lock().await.insert(key, result.clone());
@@ -71,7 +71,7 @@ impl<K: Copy + Eq + Hash> Entries<K> {
         self.results.get(key).cloned()
     }
 
-    /// Adds a result, unless `key` has one.
+    /// Inserts a result, unless `key` is already cached.
     fn insert(&mut self, key: K, result: Bytes) {
         if self.results.contains_key(&key) {
             return;

@@ -1,8 +1,8 @@
-//! Finds a member that runs a model, for a node that does not.
+//! Delegates model work to another member when this node cannot run it.
 //!
-//! An empty request asks a peer service for its offer. A member that does not do the work answers `null`, and one that
-//! should but cannot answers `conflict`. So a text or file is sent only to a member that has said it can use it. Offers
-//! and answers are JSON.
+//! An empty request queries a peer's offer. The peer returns `null` if it does not do this work, or `conflict` if it is
+//! configured to but cannot. Texts and files are therefore only sent to members that can process them. Offers and
+//! responses are JSON.
 
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::Realm;
@@ -11,14 +11,14 @@ use futures::{StreamExt, stream::FuturesUnordered};
 use serde::{Serialize, de::DeserializeOwned};
 use std::time::Duration;
 
-/// The timeout for a member's offer.
+/// Timeout for asking a member whether it offers the service.
 const OFFER_WAIT: Duration = Duration::from_secs(5);
 /// The first semantics version whose binaries have peer services.
 const SERVICES_SINCE: u32 = 2;
 
-/// Finds and calls the members that do one kind of work.
+/// A client for a peer service offered by other members.
 pub struct Others {
-    /// The topic of their peer services.
+    /// The peer service's topic.
     pub topic: &'static str,
     /// The error message if no member does the work, including the fix.
     pub lack: &'static str,
@@ -29,7 +29,7 @@ impl Others {
     /// offer.
     ///
     /// # Errors
-    /// `conflict` when no member does the work; `unavailable` when a member that might do it is silent.
+    /// Returns `conflict` if no member offers the service, or `unavailable` if a possible provider does not respond.
     pub async fn find<T: DeserializeOwned>(
         &self,
         realm: &Realm,
@@ -75,10 +75,10 @@ impl Others {
         })
     }
 
-    /// The answer of `member`.
+    /// Sends a request to `member` and decodes the response.
     ///
     /// # Errors
-    /// The errors of that member's peer service; `unavailable` when no answer comes `within` the time.
+    /// Returns the peer service's error, or `unavailable` if the `within` timeout expires.
     pub async fn ask<T: DeserializeOwned>(
         &self,
         realm: &Realm,
@@ -90,19 +90,19 @@ impl Others {
     }
 }
 
-/// A question, an offer or an answer as bytes.
+/// Encodes a peer message as JSON.
 ///
 /// # Errors
-/// `internal` for a value that JSON cannot hold.
+/// Returns `internal` if the value cannot be represented in JSON.
 pub fn encode(value: &impl Serialize) -> Result<Bytes> {
     let failed = |error| Error::internal(format!("message for a member: {error}"));
     serde_json::to_vec(value).map(Bytes::from).map_err(failed)
 }
 
-/// The value that another member has encoded.
+/// Decodes a JSON message from another member.
 ///
 /// # Errors
-/// `conflict` when the bytes have another shape.
+/// Returns `conflict` if the message does not deserialise as `T`.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     serde_json::from_slice(bytes).map_err(|error| {
         Error::conflict(format!(

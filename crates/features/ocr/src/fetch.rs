@@ -1,4 +1,4 @@
-//! Gets the files of a model, on the user's machine. A node never downloads anything.
+//! Fetches model files on the user's machine. Nodes never download anything.
 
 use crate::model::{File, Model};
 use althing_protocol::{Error, Result};
@@ -9,25 +9,25 @@ use std::{
 };
 use tokio::io::AsyncReadExt;
 
-/// A server may be silent for this long.
+/// Idle timeout for downloads.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// A place that has the files of the model.
+/// A source of model files.
 #[derive(Debug)]
 pub enum Origin {
     /// The model hub.
     Hub,
     /// The address of a folder on a web server.
     Mirror(String),
-    /// A folder of this machine.
+    /// A local folder.
     Folder(PathBuf),
 }
 
 impl Origin {
-    /// Takes the address or path of a folder, or of one of the model's files in that folder.
+    /// Parses the URL or path of a folder, or of a model file in that folder.
     ///
     /// # Errors
-    /// `invalid` for any other file.
+    /// Returns `invalid` for a file that is not part of the model.
     pub fn parse(model: &Model, from: &str) -> Result<Self> {
         let folder =
             model.files.iter().find_map(|file| from.strip_suffix(file.name)).unwrap_or(from);
@@ -52,10 +52,10 @@ impl Origin {
         }
     }
 
-    /// The bytes of `file`. `progress` gets the size of each piece that a server sends.
+    /// Reads or downloads `file`, calling `progress` with the size of each downloaded chunk.
     ///
     /// # Errors
-    /// `not-found` for a folder, `unavailable` for a server; `invalid` for a hash mismatch.
+    /// Returns `not-found` if a local read fails, `unavailable` if a download fails, or `invalid` on a hash mismatch.
     pub async fn fetch(
         &self,
         model: &Model,
@@ -80,16 +80,16 @@ impl Origin {
     }
 }
 
-/// Stops after `size` is passed, because the hash cannot match then.
+/// Reads a file, stopping once it exceeds `size`, since the hash could no longer match.
 async fn read(path: &str, size: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     tokio::fs::File::open(path).await?.take(size + 1).read_to_end(&mut bytes).await?;
     Ok(bytes)
 }
 
-/// Stops like [`read`].
+/// Downloads a file, with the same size cut-off as [`read`].
 async fn download(url: &str, size: u64, progress: impl Fn(u64)) -> reqwest::Result<Vec<u8>> {
-    // This fails only if the process has a provider already.
+    // This only fails if a crypto provider is already installed.
     #[expect(deprecated, reason = "the other provider needs cmake")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder()

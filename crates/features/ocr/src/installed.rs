@@ -1,4 +1,4 @@
-//! A model in the realm: a capsule for each of its files.
+//! Access to installed models, which are stored as one capsule per file.
 
 use crate::{model::Model, reader::interrupted};
 use althing_capsules::{Capsules, collect};
@@ -9,10 +9,10 @@ use bytes::Bytes;
 use std::sync::Arc;
 
 impl Model {
-    /// Whether the realm has all files.
+    /// Returns whether all the model's files are stored in the realm.
     ///
     /// # Errors
-    /// `unavailable` when the state cannot be as fresh as `read`.
+    /// Returns `unavailable` if the freshness in `read` cannot be met.
     pub async fn is_installed(
         &'static self,
         capsules: &Arc<Capsules>,
@@ -25,10 +25,10 @@ impl Model {
         look.await
     }
 
-    /// The bytes of the files, in their order. If this node lacks chunks, other members send them.
+    /// Loads the model's files in order, fetching missing chunks from other members.
     ///
     /// # Errors
-    /// `conflict` when the model is not installed, `invalid` for a file with another hash, and the errors of a read.
+    /// Returns `conflict` if the model is not installed, `invalid` on a hash mismatch, or any read error.
     pub(crate) async fn load(&'static self, capsules: &Arc<Capsules>) -> Result<Vec<Bytes>> {
         let mut files = Vec::new();
         for file in &self.files {

@@ -1,6 +1,6 @@
-//! OCR: the text of pictures and PDFs, in rows as printed.
+//! OCR: extracts text from pictures and PDFs, preserving the printed rows.
 //!
-//! The node never parses a file. A worker does, which is a process of the program `althing-models`.
+//! Files are parsed in an `althing-models` worker process, never in the node.
 //!
 //! ```text
 //!   operations/ ─> service ─> reader, queue, cache ─> worker/ ─> althing-models
@@ -9,9 +9,9 @@
 //!   model: the pinned files    fetch: gets them for the command line    installed: in the realm
 //! ```
 //!
-//! The crate `ai` shares the models, the cache, the runner and the workers. `media` shares the last two.
+//! The `ai` crate reuses the models, cache, runner and workers. `media` reuses the runner and workers.
 //!
-//! Does not know: receipts, extensions, tokens.
+//! Out of scope: receipts, extensions and tokens.
 
 pub mod api;
 mod cache;

@@ -1,21 +1,21 @@
-//! The limits of OCR. None of them decides the outcome of an instruction.
+//! OCR limits. None of them affects instruction outcomes.
 
 pub use althing_models_wire::limits::*;
 use std::time::Duration;
 
-/// Bytes of a picture or PDF.
+/// Maximum size of a picture or PDF.
 pub const FILE_BYTES_MAX: usize = 64 << 20;
-/// Bytes of a file that a node without models sends to another member, in one message.
+/// Maximum size of a file forwarded to another member by a node without models. It must fit in one message.
 pub const SENT_BYTES_MAX: usize = 15 << 20;
-/// Pages that one call reads.
+/// Maximum pages per call.
 pub const CALL_PAGES_MAX: u32 = 50;
-/// Bytes of all pages and attachments of one call, as JSON.
+/// Maximum JSON size of all pages and attachments in one call.
 pub const OUTPUT_BYTES_MAX: usize = 16 << 20;
-/// Calls that run or wait on one node.
+/// Maximum number of running and queued calls per node.
 pub const QUEUE_CALLS_MAX: usize = 16;
-/// Bytes of the files that these calls hold.
+/// Maximum total file size across running and queued calls.
 pub const QUEUE_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
-/// Bytes of the results that a node keeps in memory.
+/// Capacity of a node's in-memory result cache.
 pub const CACHE_BYTES_MAX: usize = 32 << 20;
 /// The wall-clock limit for one page. A busy machine gives the worker very little CPU time.
 pub const PAGE_WAIT_MAX: Duration = Duration::from_secs(1800);

@@ -1,27 +1,27 @@
-//! The models that this version runs. Their hashes are pinned, so any source of the files will do.
+//! The supported models. File hashes are pinned, so the files can come from any source.
 
 use althing_capsules::path::MODELS;
 use althing_protocol::{Error, Kind, Result};
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
-/// The licence of all models, as an identifier of SPDX.
+/// SPDX licence identifier for all models.
 pub const LICENCE: &str = "Apache-2.0";
-/// The text of the licence.
+/// URL of the licence text.
 pub const LICENCE_URL: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 
-/// A model, and the place where its makers publish it.
+/// A model and its download location.
 #[derive(Debug)]
 pub struct Model {
     /// The name in commands and operations.
     pub name: &'static str,
-    /// The name that the makers gave the model.
+    /// The model's upstream name.
     pub title: &'static str,
-    /// The makers.
+    /// The model's authors.
     pub makers: &'static str,
-    /// The files, in the order in which a node loads them.
+    /// The model's files, in load order.
     pub files: [File; 2],
-    /// The name in sentences.
+    /// How messages refer to the model.
     noun: &'static str,
     hub: &'static str,
 }
@@ -29,7 +29,7 @@ pub struct Model {
 /// One file of a model.
 #[derive(Debug)]
 pub struct File {
-    /// The name at the hub, in a mirror and in a folder.
+    /// The file name, which is the same on the hub, on mirrors and in local folders.
     pub name: &'static str,
     /// The number of bytes.
     pub size: u64,
@@ -40,7 +40,7 @@ pub struct File {
 /// All models.
 pub static ALL: [&Model; 2] = [&OCR, &EMBEDDINGS];
 
-/// The detector, which finds lines, and the recogniser, which reads them.
+/// The OCR model: a line detector and a text recogniser.
 pub static OCR: Model = Model {
     name: "ocr",
     title: "PP-OCRv6 small",
@@ -63,7 +63,7 @@ pub static OCR: Model = Model {
     ],
 };
 
-/// The network that turns a text into a vector, with weights of 8 bits, and its tokenizer.
+/// The text embedding model: a network with 8-bit weights, and its tokenizer.
 pub static EMBEDDINGS: Model = Model {
     name: "embeddings",
     title: "all-MiniLM-L6-v2",
@@ -86,10 +86,10 @@ pub static EMBEDDINGS: Model = Model {
     ],
 };
 
-/// The model of this name.
+/// Looks up a model by name.
 ///
 /// # Errors
-/// `not-found`, with the names of all models.
+/// Returns `not-found`, listing the available models.
 pub fn named(name: &str) -> Result<&'static Model> {
     ALL.into_iter().find(|model| model.name == name).ok_or_else(|| {
         let names = ALL.map(|model| model.name).join(" and ");
@@ -103,7 +103,7 @@ impl Model {
         format!("{}/{}{}", self.hub, file.hub_folder, file.name)
     }
 
-    /// The path of the capsule of `file` in the realm.
+    /// Returns the realm path at which `file` is stored.
     pub fn path(&self, file: &File) -> String {
         format!("{MODELS}/{}/{}", self.name, file.name)
     }
@@ -111,7 +111,7 @@ impl Model {
     /// Compares `bytes` with the pinned hash of `file`.
     ///
     /// # Errors
-    /// `invalid`, with both hashes.
+    /// Returns `invalid` on a mismatch, quoting both hashes.
     pub fn check(&self, file: &File, bytes: &[u8]) -> Result<()> {
         let found = HEXLOWER.encode(&Sha256::digest(bytes));
         if found == file.sha256 {
@@ -125,7 +125,7 @@ impl Model {
         )))
     }
 
-    /// The error of work that needs this model while the realm lacks it.
+    /// Returns the error to report when this model is not installed.
     pub fn missing(&self) -> Error {
         let Self { noun, name, .. } = self;
         Error::conflict(format!(
@@ -133,7 +133,7 @@ impl Model {
         ))
     }
 
-    /// The error of a load that failed. `invalid` would tell the caller that the caller's input is at fault.
+    /// Wraps a model load error. Maps `invalid` to `conflict`, since the caller's input is not at fault.
     pub fn broken(&self, error: Error) -> Error {
         let Self { noun, name, .. } = self;
         let kind = if error.kind == Kind::Invalid { Kind::Conflict } else { error.kind };

@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 /// The text of a picture or PDF.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct OcrOutput {
-    /// The rows as printed. One space joins the lines of a row. An empty row separates two pages.
+    /// The text, row by row as printed. Segments in a row are joined by a space, and pages are separated by a blank
+    /// line.
     pub text: String,
-    /// The pieces of the rows, in the order of `text`.
+    /// The individual text segments, in the same order as in `text`.
     pub lines: Vec<OcrLine>,
     /// The pages that were read.
     pub pages: Vec<OcrPage>,
@@ -18,9 +19,9 @@ pub struct OcrOutput {
     pub page_count: u32,
     /// `local`: the node read the file itself.
     pub provider: String,
-    /// The model that read the pixels, or `none` if all text comes from a text layer.
+    /// The OCR model used, or `none` if all text comes from a text layer.
     pub model: String,
-    /// The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X.
+    /// XML files embedded in a PDF, such as ZUGFeRD or Factur-X invoices.
     pub attachments: Vec<OcrAttachment>,
 }
 

@@ -1,11 +1,11 @@
-//! Bounds the calls that wait for the worker, and the bytes that these calls hold.
+//! Limits the number and total size of queued OCR calls.
 
 use crate::limits::{FILE_BYTES_MAX, QUEUE_BYTES_MAX, QUEUE_CALLS_MAX};
 use althing_protocol::{Error, Result};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// About the time of one page.
+/// Suggested retry delay, roughly the time to process one page.
 const RETRY_AFTER_MS: u64 = 5_000;
 
 /// A queue slot for one file, released on drop.
@@ -29,7 +29,7 @@ impl Queue {
                 FILE_BYTES_MAX >> 20
             )));
         }
-        // A small file takes a whole share, so one counter bounds both calls and bytes.
+        // Charge each file a minimum size, so that one semaphore limits both calls and bytes.
         let room = (size as usize).max(QUEUE_BYTES_MAX / QUEUE_CALLS_MAX);
         self.0.clone().try_acquire_many_owned(room as u32).map_err(|_| {
             Error::exhausted(format!("{name}: the OCR queue is full; try again later"))

@@ -18,7 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{fmt::Display, ops::RangeInclusive, sync::Arc};
 
-/// A range of pages. Pages count from 1.
+/// A range of pages, numbered from 1.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OcrPages {
@@ -48,7 +48,7 @@ impl OcrPages {
 }
 
 impl Ocr {
-    /// Reads all pages of the `question`, or fails.
+    /// Reads the requested pages on this node. Fails if any page fails.
     pub(crate) async fn read_here(&self, question: &Question, file: Queued) -> Result<OcrOutput> {
         let (Question { name, pages, read }, (place, bytes)) = (question, file);
         let with_model = OCR.is_installed(&self.runner.capsules, *read).await?;

@@ -12,21 +12,21 @@ use std::{sync::Arc, time::Duration};
 
 /// Everything a node needs to run models.
 pub struct Runner {
-    /// The realm, which keeps the models.
+    /// The capsule store that holds the models.
     pub capsules: Arc<Capsules>,
     /// The setting `ai.run_models`.
     pub runs_models: bool,
-    /// The program of the workers.
+    /// The worker executable.
     pub program: Program,
-    /// A worker ends after this time without work, which frees its memory.
+    /// Idle timeout after which a worker is stopped to free its memory.
     pub idle: Duration,
 }
 
 impl Runner {
-    /// This node if it can run models, else one of the `others`. A remedy names the `model`.
+    /// Returns this node's id if it can run models, or else another member's. `model` is used in error messages.
     ///
     /// # Errors
-    /// `conflict` if this node should run models and lacks the program; else those of [`Others::find`].
+    /// Returns `conflict` if this node should run models but lacks the executable, or any error from [`Others::find`].
     pub async fn choose(&self, others: &Others, model: &str) -> Result<u64> {
         let realm = self.capsules.realm();
         let mut lack = None;
@@ -40,12 +40,12 @@ impl Runner {
         found.map(|(member, _)| member).map_err(|error| lack.unwrap_or(error))
     }
 
-    /// Whether this node should run models, and has the file of the program. Starts nothing.
+    /// Returns whether models are enabled on this node and the executable exists, without starting it.
     pub async fn can_run(&self) -> bool {
         self.runs_models && self.program.exists().await
     }
 
-    /// The answer to a member that asks for an offer of `model`.
+    /// Builds the response to a peer that asks whether this node can run `model`.
     pub async fn offer(&self, model: &Model) -> Result<Bytes> {
         if self.runs_models {
             self.program.find().await.map_err(|fault| self.program.refusal(&fault, model.name))?;

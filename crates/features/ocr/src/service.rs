@@ -1,4 +1,4 @@
-//! The OCR of one node. If the node cannot run models, another member reads its files.
+//! The per-node OCR service. Forwards files to another member if this node cannot run models.
 //!
 //! A request between members is a [`Question`] as JSON, a zero byte, and the file.
 
@@ -27,16 +27,16 @@ pub(crate) const READERS: Others = Others {
 /// Reads pictures and PDFs.
 pub struct Ocr {
     pub(crate) queue: Queue,
-    /// Each executable pins one model, and the request says whether it is used, so the key needs no model name.
+    /// Result cache. The key omits the model, since each binary pins one and the request records whether it is used.
     pub(crate) cache: Cache<(Hash, Request)>,
     pub(crate) keeper: Keeper,
     pub(crate) runner: Arc<Runner>,
 }
 
-/// The part of a call that is not the file.
+/// The parameters of an OCR call, excluding the file content.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Question {
-    /// Errors begin with this name.
+    /// File name used as a prefix in error messages.
     pub(crate) name: String,
     pub(crate) pages: OcrPages,
     pub(crate) read: Freshness,
@@ -47,7 +47,7 @@ pub(crate) fn need() -> RequiredGrant {
 }
 
 impl Ocr {
-    /// A node calls this once, so that it has one queue and one worker.
+    /// Starts the service. Call this once per node, so that there is a single queue and worker.
     pub fn start(runner: &Arc<Runner>) -> Arc<Self> {
         let cache = Cache::new("OCR", CACHE_BYTES_MAX);
         let keeper = Keeper::new(runner, &OCR);
@@ -56,10 +56,10 @@ impl Ocr {
         ocr
     }
 
-    /// The text on the first page of the capsule at `path`.
+    /// Returns the text on the first page of the capsule at `path`.
     ///
     /// # Errors
-    /// The errors of `query:ai.ocr.v1`.
+    /// Returns the same errors as `query:ai.ocr.v1`.
     pub async fn first_page(&self, context: &Context, path: &str) -> Result<String> {
         context.allow(&need()).await?;
         let file = self.load(context, path).await?;

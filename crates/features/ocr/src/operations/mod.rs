@@ -1,4 +1,4 @@
-//! The operations of OCR and of the models.
+//! OCR and model management operations.
 
 pub(crate) mod models;
 pub(crate) mod ocr;
@@ -7,7 +7,7 @@ use crate::Ocr;
 use althing_operations::Operation;
 use std::sync::Arc;
 
-/// All operations of this crate.
+/// Returns this crate's operations.
 pub fn operations(ocr: &Arc<Ocr>) -> Vec<Operation> {
     [ocr::operation(ocr)].into_iter().chain(models::operations(&ocr.runner)).collect()
 }

@@ -48,7 +48,7 @@ pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
     ]
 }
 
-/// A model and its files.
+/// The model to install, with its uploaded files.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InstallModelInput {
@@ -56,7 +56,7 @@ pub struct InstallModelInput {
     pub name: String,
     /// An upload for each of the `paths` that `query:models.list.v1` returns, in the same order.
     pub uploads: Vec<Upload>,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -82,13 +82,13 @@ async fn install(
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// A model of the realm.
+/// The model to remove.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveModelInput {
     /// The name of the model: `ocr` or `embeddings`.
     pub name: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
@@ -104,7 +104,7 @@ async fn remove(
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// The list takes no input.
+/// Listing models takes no parameters.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(description = "")]
@@ -115,7 +115,7 @@ pub struct ListModelsInput {}
 pub struct Models {
     /// The models, installed or not.
     pub models: Vec<ListedModel>,
-    /// If no member can run the models: the reason, and the remedy.
+    /// The reason and remedy, if no member can run the models.
     pub lack: Option<String>,
 }
 
@@ -124,15 +124,15 @@ pub struct Models {
 pub struct ListedModel {
     /// The name for `althing models install`.
     pub name: String,
-    /// The name that the makers gave the model.
+    /// The model's upstream name.
     pub model: String,
     /// The licence, as an SPDX identifier.
     pub licence: String,
-    /// The total size of its files, in bytes.
+    /// The total size of the model's files, in bytes.
     pub size: u64,
     /// The paths of the files in the realm.
     pub paths: Vec<String>,
-    /// Whether the realm has the files.
+    /// Whether the model's files are stored in the realm.
     pub installed: bool,
 }
 

@@ -31,7 +31,7 @@ pub struct OcrInput {
     pub path: Option<String>,
     /// The bytes, in base64.
     pub data_base64: Option<String>,
-    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    /// Data that the caller has uploaded to `/.althing/scratch`.
     pub upload: Option<Upload>,
     /// The pages to read, at most 50. Default: all pages.
     pub pages: Option<OcrPages>,

@@ -1,4 +1,4 @@
-//! Keeps a worker for as long as there is work, and gives the worker the file and the model.
+//! Keeps a worker process alive while it is in use, and sends it the file and model.
 
 use super::process::Worker;
 use crate::{
@@ -25,7 +25,7 @@ pub(crate) struct File {
     pub(crate) _place: Place,
 }
 
-/// Keeps one worker.
+/// Manages one worker process.
 #[derive(Clone)]
 pub struct Keeper {
     runner: Arc<Runner>,
@@ -34,7 +34,7 @@ pub struct Keeper {
     slot: Arc<Mutex<Option<WarmWorker>>>,
 }
 
-/// The right to send one request.
+/// Exclusive access to the worker for one request.
 pub struct Turn {
     keeper: Keeper,
     slot: OwnedMutexGuard<Option<WarmWorker>>,
@@ -44,32 +44,32 @@ struct WarmWorker {
     worker: Worker,
     open: Option<Hash>,
     has_model: bool,
-    /// Ends the worker when the worker is idle. Dropping the set stops the timer.
+    /// Timer that stops the worker when idle. Dropping the set cancels it.
     timer: JoinSet<()>,
 }
 
 impl Keeper {
-    /// The worker starts at the first request.
+    /// Creates a manager for `model`. The worker is started on the first request.
     pub fn new(runner: &Arc<Runner>, model: &'static Model) -> Self {
         Self { runner: Arc::clone(runner), work: model.name, slot: Arc::default() }
     }
 
-    /// The same for the worker that makes thumbnails and reads dates. It loads no model.
+    /// Like [`Self::new`], but for the thumbnail and date worker, which does not load a model.
     pub fn for_media(runner: &Arc<Runner>) -> Self {
         Self { runner: Arc::clone(runner), work: "media", slot: Arc::default() }
     }
 
-    /// Turns are first come, first served, so a receipt can be read between two pages of a long PDF.
+    /// Waits for access to the worker. Access is FIFO, so a receipt can be read between two pages of a long PDF.
     pub async fn turn(&self) -> Turn {
         Turn { keeper: self.clone(), slot: self.slot.clone().lock_owned().await }
     }
 }
 
 impl Turn {
-    /// The embedding of `text`, as JSON.
+    /// Returns the embedding of `text` as JSON.
     ///
     /// # Errors
-    /// `conflict` without the program or the model; `unavailable` when the worker ends.
+    /// Returns `conflict` if the executable or model is missing, or `unavailable` if the worker exits.
     pub async fn embed(&mut self, text: Bytes) -> Result<Bytes> {
         self.with_worker(async |kept, Keeper { runner, .. }| {
             kept.load(&runner.capsules, &EMBEDDINGS).await?;
@@ -78,10 +78,10 @@ impl Turn {
         .await
     }
 
-    /// The result of `request` for `file`, as JSON.
+    /// Runs `request` on `file` and returns the result as JSON.
     ///
     /// # Errors
-    /// `invalid` if the file is at fault; `conflict` without the program; `unavailable` when the worker ends.
+    /// Returns `invalid` for a bad file, `conflict` if the executable is missing, or `unavailable` if the worker exits.
     pub async fn decode(&mut self, request: MediaRequest, file: Bytes) -> Result<Bytes> {
         self.with_worker(async |kept, _| kept.worker.ask(Request::Media(request), &[file]).await)
             .await
@@ -106,7 +106,7 @@ impl Turn {
         &mut self,
         work: impl AsyncFnOnce(&mut WarmWorker, Keeper) -> Result<Bytes>,
     ) -> Result<Bytes> {
-        // The future owns the worker, so the deadline kills the worker.
+        // The future owns the worker, so a timeout drops and kills it.
         let work = async {
             let mut kept = match self.slot.take_if(|kept| kept.worker.is_alive()) {
                 Some(kept) => WarmWorker { timer: JoinSet::new(), ..kept },

@@ -1,4 +1,4 @@
-//! The workers: child processes of the program `althing-models`.
+//! Manages `althing-models` child processes.
 
 mod keeper;
 mod process;

@@ -1,4 +1,4 @@
-//! One worker: sends requests, and says why the worker ended.
+//! Sends requests to a worker process, and converts its exit status to an error.
 
 use super::Program;
 use crate::{
@@ -30,7 +30,7 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    /// `work` is the program's argument: the name of the model that the worker will load, or `media`.
+    /// Spawns a worker. `work` is its argument: the name of the model to load, or `media`.
     pub(super) async fn start(program: &Program, work: &str) -> Result<Self> {
         // Installing any model also installs the program.
         let model = model::named(work).unwrap_or(&model::OCR).name;
@@ -45,14 +45,14 @@ impl Worker {
         matches!(self.child.try_wait(), Ok(None))
     }
 
-    /// The result of `request`. If the future is dropped early, the worker must be dropped too.
+    /// Sends `request` and returns the result. Not cancel safe: if the future is dropped, drop the worker too.
     pub(super) async fn ask(&mut self, request: Request, files: &[Bytes]) -> Result<Bytes> {
         let broken = match self.exchange(request, files).await {
             Ok((None, result)) => return Ok(result),
             Ok((Some((kind, message)), _)) => return Err(Error::new(kind, message)),
             Err(error) => error.kind(),
         };
-        // A process that has ended already keeps its status.
+        // Killing a process that has already exited does not change its status.
         let _ = self.child.start_kill();
         let status = self.child.wait().await.unwrap_or_default();
         tracing::warn!(%status, ?request, "{PROGRAM} ended");
@@ -87,7 +87,7 @@ impl Worker {
     }
 }
 
-/// Callers give up on a file after `invalid`. So a kill from outside must have another kind.
+/// Converts an exit status to an error. An external kill must not be `invalid`, or callers would never retry the file.
 fn cause(status: ExitStatus) -> Error {
     let reason = match (status.signal().and_then(Signal::from_named_raw), status.code()) {
         (Some(Signal::XCPU), _) => "exceeds the CPU time limit for a page".to_owned(),

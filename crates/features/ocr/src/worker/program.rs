@@ -1,4 +1,4 @@
-//! Finds the program `althing-models`, and checks that it fits this version.
+//! Locates the `althing-models` executable and checks that its version is compatible.
 
 use althing_models_wire::{GREETING, OCR_NICENESS, PROGRAM};
 use althing_protocol::{Cause, Error, Result};
@@ -17,11 +17,11 @@ use tokio::{
     time::timeout,
 };
 
-/// A small board needs seconds to read the program from its card.
+/// Startup timeout. A small board takes seconds to load the executable from its SD card.
 const GREETING_WAIT: Duration = Duration::from_secs(30);
 const RETRY_AFTER_MS: u64 = 10_000;
 
-/// The program on this machine. It may be installed, replaced or removed while the node runs, so each use looks it up.
+/// The local worker executable. Looked up on each use, since it may be installed, replaced or removed at runtime.
 #[derive(Debug, Default)]
 pub struct Program {
     /// The setting `ai.program`.
@@ -33,15 +33,15 @@ pub struct Program {
 }
 
 impl Program {
-    /// The program at `path`. If `path` is empty, the program in the folder of `althing`.
+    /// Uses the executable at `path`, or the one next to `althing` if `path` is empty.
     pub fn new(path: &str, ocr_niceness: u8) -> Self {
         Self { named: (!path.is_empty()).then(|| path.into()), ocr_niceness, ..Self::default() }
     }
 
-    /// The path of the program, if the program runs and fits this version.
+    /// Returns the executable's path, after checking that it runs and is compatible.
     ///
     /// # Errors
-    /// The fault of the program, like "is missing".
+    /// Returns a description of the problem, such as "is missing".
     pub async fn find(&self) -> Result<PathBuf, String> {
         let path = self.path();
         let file = tokio::fs::metadata(&path).await.map_err(fault)?;
@@ -63,7 +63,7 @@ impl Program {
         let mut child = spawn(&self.path(), argument, self.ocr_niceness).map_err(fault)?;
         let mut greeting = [0; GREETING.len()];
         if let Some(output) = &mut child.stdout {
-            // After a failed read, the comparison fails too.
+            // A read error is caught by the comparison below.
             let _ = timeout(GREETING_WAIT, output.read_exact(&mut greeting)).await;
         }
         if greeting != GREETING.as_bytes() {
@@ -75,14 +75,14 @@ impl Program {
     fn path(&self) -> PathBuf {
         self.named.clone().unwrap_or_else(|| {
             let plain = env::current_exe().unwrap_or_default().with_file_name(PROGRAM);
-            // The files of `cargo xtask dist` have the processor in their names.
+            // `cargo xtask dist` appends the CPU architecture to file names.
             let distributed = plain.with_file_name(format!("{PROGRAM}-{ARCH}"));
             if distributed.exists() && !plain.exists() { distributed } else { plain }
         })
     }
 
-    /// The install of any model builds the program, so the remedy names the `model` that the work needs.
-    /// The extension `receipts` keeps its work queued for this cause. Its released versions search the first words.
+    /// Builds the error for an unusable executable. It suggests installing `model`, which also builds the executable.
+    /// The `receipts` extension keeps work queued on this error, and its released versions match on the message prefix.
     pub(crate) fn refusal(&self, fault: &str, model: &str) -> Error {
         let path = self.path();
         let remedy = match self.named {
@@ -112,11 +112,11 @@ fn spawn(path: &Path, argument: &str, ocr_niceness: u8) -> io::Result<Child> {
         .env(OCR_NICENESS, ocr_niceness.to_string())
         // Leave the other cores for the log.
         .envs([("RTEN_NUM_THREADS", "1"), ("RAYON_NUM_THREADS", "1")])
-        // The allocator would reserve 1 GiB at a time, and reserved memory counts as used.
+        // By default mimalloc reserves 1 GiB at a time, which counts towards the memory limit.
         .env("MIMALLOC_ARENA_RESERVE", "256MiB")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        // The message of a panic may quote the file.
+        // A panic message could leak file content.
         .stderr(Stdio::null())
         .kill_on_drop(true)
         .spawn()

@@ -11,7 +11,7 @@ pub fn grants() -> Vec<v1::Grant> {
     PREFIXES.map(grant_at).to_vec()
 }
 
-/// The commands that give `node` the grants it is missing to record readings, if any.
+/// Returns the commands to add any grants that `node` lacks for recording readings.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     PREFIXES.iter().filter_map(|prefix| missing_grant_at(realm, node, prefix)).collect()
 }
@@ -27,7 +27,7 @@ pub fn grant_at(prefix: &str) -> v1::Grant {
     }
 }
 
-/// The command that gives [`grant_at`], if `node` lacks that grant.
+/// Returns the command to add the [`grant_at`] grant, if `node` lacks it.
 pub fn missing_grant_at(realm: &Realm, node: &PublicKey, prefix: &str) -> Option<String> {
     let lacks =
         |method: &&str| realm.allow(node, &RequiredGrant::new(SYS, *method).at(prefix)).is_err();

@@ -1,10 +1,10 @@
-//! Reduces a series to as many values as a chart can show.
+//! Downsamples a series for display in a chart.
 
 use crate::history::HistoryOutput;
 use crate::run::{Head, Row};
 use crate::unit::Conversion;
 
-/// This many intervals without a value make a gap.
+/// Number of missed intervals that counts as a gap.
 pub(crate) const MISSED_INTERVALS: u64 = 3;
 
 /// Rows with the same unit. Each covers `width_us`, which is 0 for raw values.
@@ -44,7 +44,7 @@ impl HistoryOutput {
     }
 }
 
-/// A conversion can overflow, which leaves nothing to show.
+/// Converts a row to another unit, clamping on overflow so that it can still be displayed.
 fn converted(row: &Row, conversion: Conversion) -> Row {
     let of = |value: f64| conversion.of(value).clamp(f64::MIN, f64::MAX);
     Row { mean: of(row.mean), min: of(row.min), max: of(row.max), ..*row }
@@ -76,7 +76,7 @@ impl Pen {
         self.drawn = Some(Bucket { row: drawn, until_us, interval_us: of.head.interval_us });
     }
 
-    /// A gap that is shorter than a step cannot be seen.
+    /// Inserts a gap if values are missing before `next_us`. Gaps shorter than one step are invisible, so are skipped.
     fn gap_until(&mut self, next_us: u64) {
         let Some(Bucket { until_us, interval_us, .. }) = self.drawn else { return };
         let missed_us = interval_us.saturating_mul(MISSED_INTERVALS).max(self.step_us);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_is_one_row_at_its_beginning() {
+    fn gap_is_marked_by_one_row_at_its_start() {
         let rows = [(0, 1.0, 1), (5, 1.0, 1), (20, 1.0, 1), (36, 1.0, 1)];
         let chart = HistoryOutput::of(&[stretch("°C", 0, &rows)], 1, 100);
         assert_eq!(chart.times_us, [0, 5, 20, 25, 36, 41]);

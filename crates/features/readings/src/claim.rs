@@ -1,10 +1,10 @@
-//! The name under which a node records. The node keeps it even if its machine is renamed.
+//! Assigns each node a stable name for its series, which survives renaming the machine.
 //!
 //! The key `/readings-history/NODE/.machine` holds the public key of the node that owns the name. A node that asks
 //! for a taken name gets a number appended. When a member is removed for good, its name becomes free, so that its
 //! replacement can continue its series.
 //!
-//! A spoke is not a member. The key `.spoke` beside the claim marks its name, and its grant reserves the name.
+//! Spokes are not members. A `.spoke` key next to the claim marks a spoke's name, which stays reserved by its grant.
 
 use crate::series::{HISTORY, NAME_BYTES_MAX, READINGS};
 use crate::store::{self, Write};
@@ -16,10 +16,10 @@ use althing_state::View;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Series that come from an MQTT broker begin with this name, so no machine gets it.
+/// Reserved node name for series recorded from an MQTT broker.
 pub const MQTT_IN: &str = "mqtt-in";
 const CLAIM: &str = "/.machine";
-/// Others may take a name at the same moment.
+/// Maximum attempts to claim a name, since other nodes may claim it concurrently.
 const TRIES_MAX: usize = 8;
 /// Bytes reserved for a numeric suffix.
 const NUMBER_BYTES: usize = 5;
@@ -33,7 +33,7 @@ pub async fn node_name(realm: &Arc<Realm>, node: &PublicKey, wish: &str) -> Resu
     choose(realm, node, wish, Freshness::Local).await.map(|choice| choice.name)
 }
 
-/// The same, but from now on the name belongs to the node that signs with `secret`.
+/// Like [`node_name`], but also claims the name for the node that signs with `secret`.
 ///
 /// # Errors
 /// When the realm rejects the claim.
@@ -55,7 +55,7 @@ pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result
 
 struct Choice {
     name: String,
-    /// The entry of the last claim to the name, or 0 if there is none. None if the node already owns the name.
+    /// Revision of the name's last claim, or 0 if unclaimed. `None` if the node already owns the name.
     claimed: Option<u64>,
 }
 
@@ -72,7 +72,7 @@ async fn choose(realm: &Realm, node: &PublicKey, wish: &str, read: Freshness) ->
     Ok(Choice { name, claimed })
 }
 
-/// Gives `name` to `machine`, unless the claim has changed since the entry `after`.
+/// Builds a write that assigns `name` to `machine`, provided the claim is still at revision `after`.
 pub(crate) fn write(name: &str, machine: &PublicKey, after: u64) -> Write {
     let value = Some(machine.to_string().into_bytes());
     Write { key: format!("{HISTORY}{name}{CLAIM}"), value, after: Some(after) }
@@ -83,7 +83,7 @@ pub(crate) fn spoke_key(name: &str) -> String {
     format!("{HISTORY}{name}/.spoke")
 }
 
-/// The grant that admits a spoke under `name`.
+/// Returns the grant that a spoke needs to record under `name`.
 pub fn spoke_need(name: &str) -> RequiredGrant {
     RequiredGrant::new(SYS, "put").at(format!("{READINGS}{name}"))
 }
@@ -107,7 +107,7 @@ impl Claim {
         Ok(Some(Self { name: name.into(), machine, modify: stored.modify, note }))
     }
 
-    /// The machine that has the name, unless the machine is gone for good.
+    /// Returns the name's owner, or `None` if that machine was permanently removed.
     pub(crate) fn holder(&self, realm: &Realm, members: &[v1::Member]) -> Option<PublicKey> {
         let key: PublicKey = self.machine.parse().ok()?;
         let holds = match self.note {
@@ -118,7 +118,7 @@ impl Claim {
     }
 }
 
-/// The names that are taken. Reads one key per node.
+/// Returns all claimed names. Reads one key per node.
 pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
     let mut claims = BTreeMap::new();
     for name in store::folders(view, HISTORY)? {
@@ -127,7 +127,7 @@ pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
     Ok(claims)
 }
 
-/// A name like `wish` that can be part of a key, and is not taken.
+/// Derives a valid, unused name from `wish`, appending a number if necessary.
 fn free(wish: &str, is_taken: impl Fn(&str) -> bool) -> String {
     let plain = plain(wish);
     let numbered = (2_u32..).map(|number| format!("{plain}-{number}"));
@@ -135,7 +135,7 @@ fn free(wish: &str, is_taken: impl Fn(&str) -> bool) -> String {
     names.find(|name| name != MQTT_IN && !is_taken(name)).unwrap_or(plain)
 }
 
-/// A name like `wish` that can be part of a key.
+/// Sanitises `wish` for use in a key.
 pub fn plain(wish: &str) -> String {
     let name = String::from_iter(wish.trim().chars().take(NAME_BYTES_MAX - NUMBER_BYTES));
     let words = name.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');

@@ -1,4 +1,4 @@
-//! Moves the points of finished hours from the cycle keys to the keys of their series.
+//! Compacts completed hours by moving points from per-cycle keys to per-series keys.
 
 use crate::cycle;
 use crate::draft::{Draft, Read};
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// Cycles that are moved at once, in bytes. An hour of 100 series has three million.
+/// Maximum bytes of cycle data moved per batch. An hour of 100 series is 3 MB.
 const CYCLES_BYTES_MAX: usize = 8 << 20;
 
 impl Read for View {
@@ -24,7 +24,7 @@ impl Read for View {
     }
 }
 
-/// Moves the cycles of `node` before the number `until`, and deletes what is too old at `now_us`.
+/// Compacts the node's cycles numbered below `until`, and deletes data that has expired at `now_us`.
 ///
 /// The points are written first, and then the cycles are deleted. If this is interrupted in between, the next run
 /// repeats both steps with the same result.
@@ -53,13 +53,13 @@ pub(crate) async fn run(
     submit(&realm, &secret, expired).await
 }
 
-/// The writes that move some cycles.
+/// The writes that compact one batch of cycles.
 struct MovePlan {
-    /// Writes the points where they belong.
+    /// Writes that store the points under their series.
     points: Vec<Write>,
     /// Deletes the cycles.
     cycles: Vec<Write>,
-    /// Whether cycles are left.
+    /// Whether more cycles remain after this batch.
     more: bool,
 }
 

@@ -2,14 +2,14 @@
 
 use crate::varint::{self, Damaged, Input};
 
-/// The most decimal places to try. Sensors have fewer.
+/// Maximum decimal places to try, which is more than sensors produce.
 const DECIMALS_MAX: u8 = 9;
-/// Whole numbers up to this one are exact as a double.
+/// Integers up to this value are exactly representable as `f64`.
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
-/// Stands for values that are not decimal numbers.
+/// Tag for values that cannot be encoded as decimals.
 const BINARY: u8 = 0xff;
 
-/// Writes ascending times, each as its distance from where `step` would put it.
+/// Encodes ascending times as deviations from the expected `step`.
 pub(crate) fn put_times(out: &mut Vec<u8>, step: u64, times: impl IntoIterator<Item = u64>) {
     let mut times = times.into_iter();
     let Some(mut last) = times.next() else { return };
@@ -47,7 +47,7 @@ pub(crate) fn decimal(values: &[f64]) -> Option<(u8, Vec<i64>)> {
     for value in values {
         decimals = (decimals..=DECIMALS_MAX).find(|more| scaled(*value, *more).is_some())?;
     }
-    // With more decimals, a large value may have too many digits.
+    // Scaling to the shared precision can still fail if a large value then has too many digits.
     let wholes = values.iter().map(|value| scaled(*value, decimals));
     Some((decimals, wholes.collect::<Option<_>>()?))
 }

@@ -1,4 +1,4 @@
-//! What a node measured in one cycle, as one key.
+//! Encodes all of a node's measurements from one cycle under a single key.
 //!
 //! Each cycle adds one small key below `/readings-history/NODE/.open/`, and changes no other key of the history. An
 //! hour later, `close.rs` moves the points to the keys of their series. This way a memory card writes only a few
@@ -20,12 +20,12 @@ pub(crate) fn prefix(node: &str) -> String {
     format!("{HISTORY}{node}/.open/")
 }
 
-/// The key of a cycle. Its number is the time at which it was measured, or the next free one.
+/// Returns a cycle's key. `number` is the measurement time, incremented if already in use.
 pub(crate) fn key(node: &str, number: u64) -> String {
     format!("{}{number:016}", prefix(node))
 }
 
-/// The value of a cycle. `points` have the name `PLUGIN/NAME` each.
+/// Encodes a cycle. Each point is named `PLUGIN/NAME`.
 pub(crate) fn encode(points: &[(String, Run<Point>)]) -> Vec<u8> {
     let mut out = vec![VERSION];
     for (name, point) in points {

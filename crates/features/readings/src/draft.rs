@@ -1,4 +1,4 @@
-//! Changes to the history's keys that are not written yet.
+//! Buffers pending changes to history keys.
 
 use crate::run::{self, Head, Item, Point, Run};
 use crate::series::{HOUR_US, Level, MINUTE_US, Series};
@@ -7,10 +7,10 @@ use crate::summary::summarise;
 use althing_protocol::Result;
 use std::collections::BTreeMap;
 
-/// The size limit of one value, in bytes. A typical one has 10,000.
+/// Maximum size of a history value. A typical one is 10,000 bytes.
 pub(crate) const VALUE_BYTES_MAX: usize = 512 << 10;
 
-/// Reads a key as it is in the realm.
+/// Read access to stored keys.
 pub(crate) trait Read {
     fn read(&self, key: &str) -> Result<Option<Stored>>;
 }
@@ -72,7 +72,7 @@ impl<R: Read> Draft<R> {
         Ok(())
     }
 
-    /// The changes. Each is conditional on the value it was derived from.
+    /// Returns the pending writes, each conditional on the revision that it was derived from.
     pub(crate) fn writes(self) -> Vec<Write> {
         let write = |(key, (modify, value))| Write { key, value: Some(value), after: Some(modify) };
         self.changed.into_iter().map(write).collect()
@@ -91,7 +91,7 @@ pub(crate) fn replace_hour<T: Item>(
     };
     let is_other = |(_, item): &(Head, T)| item.time_us() / HOUR_US != begin_us / HOUR_US;
     let mut all: Vec<_> = items(older).filter(is_other).chain(items(rows)).collect();
-    // Stable: rows of one time and several units keep their order.
+    // Use a stable sort, so that rows with the same time but different units keep their order.
     all.sort_by_key(|(_, item)| item.time_us());
     let mut runs = Vec::new();
     for (head, item) in all {
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_changes_its_unit_all_the_time_stays_bounded() {
+    fn stored_size_is_bounded_when_the_unit_keeps_changing() {
         let keys = Keys::default();
         let runs = (0..36_000).flat_map(|n| {
             let mut run = points(0..1, &format!("u{n}"));

@@ -1,4 +1,4 @@
-//! Follows the readings: those that are new, and those that become stale.
+//! A change feed of new and newly stale readings.
 
 use crate::list::{self, Readings};
 use crate::newest::{Newest, Reading};
@@ -14,12 +14,12 @@ use std::sync::Arc;
 /// If more than a page of entries is new since the last poll, all readings are scanned instead.
 const FOLLOWER: Follower = Follower { entries_max: 256, bytes_max: 1 << 20 };
 
-/// Follows the readings for one reader.
+/// One consumer's feed of reading updates.
 pub struct Feed {
     realm: Arc<Realm>,
-    /// The last entry that the reader has seen.
+    /// Index of the last log entry reported to the consumer.
     told: u64,
-    /// When each reading that is fresh becomes stale.
+    /// When each fresh reading will become stale.
     stale_us: BTreeMap<Series, u64>,
 }
 
@@ -46,7 +46,7 @@ impl Feed {
         Self { realm, told: 0, stale_us: BTreeMap::new() }
     }
 
-    /// The readings that changed since the last call, or became stale; the first time all of them.
+    /// Returns the readings that changed or became stale since the last call. The first call returns all readings.
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.
@@ -76,7 +76,7 @@ impl Feed {
     }
 }
 
-/// The series among the keys of [`changed_between`].
+/// Like [`changed_between`], but returns the affected series instead of keys.
 pub(crate) async fn changed_series(
     realm: &Realm,
     told: u64,
@@ -86,8 +86,8 @@ pub(crate) async fn changed_series(
     Some(keys.iter().filter_map(|key| Series::of_newest(key)).collect())
 }
 
-/// The keys that the entries after `told` changed, up to `index`. None if the log has lost these entries, or
-/// if the state is quicker to read.
+/// Returns the keys changed after entry `told`, up to `index`. Returns `None` if those entries were compacted, or if
+/// scanning the state is faster.
 pub(crate) async fn changed_between(realm: &Realm, told: u64, index: u64) -> Option<Vec<Vec<u8>>> {
     if index <= told {
         return Some(Vec::new());
@@ -104,10 +104,10 @@ pub(crate) async fn changed_between(realm: &Realm, told: u64, index: u64) -> Opt
     Some(keys)
 }
 
-/// A reading, and the entry that wrote it.
+/// A series, its latest reading and that reading's revision.
 type Found = (Series, Newest, u64);
 
-/// The readings of the `wanted` series, or all.
+/// Reads the `wanted` series, or all series if `None`.
 pub(crate) fn read(view: &View, wanted: Option<BTreeSet<Series>>) -> Result<Vec<Found>> {
     let mut found = Vec::new();
     let Some(wanted) = wanted else {

@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 pub(crate) struct Flight {
     /// Returns the node's name and, for the first write, the readings that the realm already had.
     pub(crate) task: AbortOnDropHandle<Result<(String, BTreeMap<String, Newest>)>>,
-    /// Kept until the realm has it.
+    /// The data being written, retained until it is committed.
     pub(crate) load: Waiting,
 }
 

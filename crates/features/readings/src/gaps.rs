@@ -1,7 +1,7 @@
-//! Periods in which nobody was listening to a series.
+//! Records periods in which no node was listening to a series.
 //!
-//! A chart finds a gap by itself when a sensor misses its interval. But a sensor that sends only changes has no
-//! interval to miss, so the recorder notes these periods in one key of the series' history.
+//! Charts infer gaps from missed intervals. Sensors that only report changes have no interval, so the recorder stores
+//! their gaps explicitly, under one key in the series' history.
 
 use crate::history::HistoryOutput;
 use crate::series::Series;
@@ -12,15 +12,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
-/// Older gaps of a series are forgotten.
+/// Maximum gaps kept per series. Older ones are dropped.
 const GAPS_MAX: usize = 64;
 
 /// A period in which values may have been lost. Times are in microseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Gap {
-    /// Its start.
+    /// The start time.
     pub from_us: u64,
-    /// Its end.
+    /// The end time.
     pub to_us: u64,
 }
 
@@ -46,7 +46,7 @@ fn read(view: &View, series: &Series) -> Result<Vec<Gap>> {
     Ok(gaps)
 }
 
-/// The key and the value that add `gap` to those of `series`. Blocks.
+/// Returns the key and updated value that append `gap` to the series' gap list. Blocks.
 pub(crate) fn with(view: &View, series: &Series, gap: Gap) -> Result<(String, Vec<u8>)> {
     let mut gaps = read(view, series)?;
     gaps.push(gap);
@@ -61,7 +61,7 @@ pub(crate) fn within(view: &View, series: &Series, period_us: Range<u64>) -> Res
 }
 
 impl HistoryOutput {
-    /// Lists `gaps`, and breaks the line at the start of each.
+    /// Adds `gaps` to the output, and breaks the chart line at the start of each.
     pub(crate) fn mark(&mut self, gaps: Vec<Gap>) {
         for Gap { from_us, .. } in &gaps {
             let row = self.times_us.partition_point(|time_us| time_us < from_us);
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_gap_breaks_the_line_once() {
+    fn gap_inserts_a_single_break_in_the_chart() {
         let mean = vec![Some(1.0), Some(0.0)];
         let min = mean.clone();
         let max = mean.clone();

@@ -1,4 +1,4 @@
-//! The history of a series, as a chart.
+//! Queries a series' history, downsampled for charts.
 
 use crate::api;
 use crate::chart::Stretch;
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 const POINTS_DEFAULT: u64 = 600;
 const POINTS_MAX: u64 = 5_000;
-/// The most values that one chart is computed from. A century has fewer hours than this.
+/// Maximum number of stored values read for one chart. Enough for a century of hourly values.
 const ROWS_MAX: usize = 1_000_000;
 
 /// A series and a time range.
@@ -63,7 +63,7 @@ pub struct HistoryOutput {
     pub min: Vec<Option<f64>>,
     /// The maximum of each row.
     pub max: Vec<Option<f64>>,
-    /// The periods in which no node was listening, so that messages of the device may have been lost.
+    /// Periods in which no node was listening, so device messages may have been lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Gap>,
 }
@@ -89,7 +89,7 @@ pub(crate) fn need(method: &str, series: &Series) -> RequiredGrant {
     RequiredGrant::new(SYS, method).at(series.history().trim_end_matches('/'))
 }
 
-/// The history of a series is as private as its newest reading.
+/// Checks private folder access. A series' history is private whenever its latest reading is.
 fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()> {
     let (table, now_us) = realm.grants()?;
     for path in [series.newest_key(), series.history()] {
@@ -119,7 +119,7 @@ struct Span {
     from_us: u64,
     to_us: u64,
     step_us: u64,
-    /// Where its values come from.
+    /// The history resolution to read from.
     level: Level,
 }
 
@@ -136,8 +136,7 @@ impl Span {
         if !(1..=POINTS_MAX).contains(&points) {
             return Err(Error::invalid(format!("points {points}: expected 1 to {POINTS_MAX}")));
         }
-        // Steps begin at whole multiples, so that a live chart keeps its values. There may be a partial step at each
-        // end.
+        // Align steps to multiples of their width, so that live charts are stable. The first and last may be partial.
         let step_us = (to_us - from_us).div_ceil(points.saturating_sub(1).max(1)).max(1);
         let (level, step_us) = match step_us {
             0..MINUTE_US => (Level::Raw, step_us),
@@ -158,10 +157,10 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// All values of the span, in order of time, each from the finest level that still has them.
+    /// Reads all values in `span` chronologically, each at the finest resolution still stored.
     fn read(mut self, span: &Span) -> Result<Vec<Stretch>> {
         let mut from_us = span.from_us;
-        // For hours whose cycles have not been moved yet, only the cycles are complete.
+        // Hours that are not compacted yet are incomplete without their cycle keys.
         for (hour, newer) in self.open(span)? {
             let begin_us = hour * HOUR_US;
             if from_us < begin_us {
@@ -181,7 +180,7 @@ impl Reader<'_> {
         Ok(self.found)
     }
 
-    /// The points of cycles that are not moved yet, by hour.
+    /// Returns the points from uncompacted cycles, grouped by hour.
     fn open(&self, span: &Span) -> Result<BTreeMap<u64, Vec<Run<Point>>>> {
         let mut hours: BTreeMap<u64, Vec<Run<Point>>> = BTreeMap::new();
         let name = format!("{}/{}", self.series.plugin, self.series.name);
@@ -201,7 +200,7 @@ impl Reader<'_> {
         Ok(hours)
     }
 
-    /// Adds the values of `level`; where they are deleted by now, those of the next coarser one.
+    /// Adds the values at `level`, falling back to the next coarser level where they have expired.
     fn level(&mut self, level: Level, from_us: u64, to_us: u64) -> Result<()> {
         let prefix = level.prefix(self.series);
         let first = store::first(self.view, &prefix, prefix.as_bytes())?;

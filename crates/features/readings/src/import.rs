@@ -1,4 +1,4 @@
-//! Adds values from elsewhere, such as a logger's file, to the history of a series.
+//! Imports external values, such as a logger's file, into a series' history.
 //!
 //! An import never changes an existing value, so an interrupted import can safely be repeated.
 
@@ -18,11 +18,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{fmt, sync::Arc};
 
-/// The reason in the newest reading of a series that only imports have written.
+/// The `reason` that marks a series' latest reading as imported.
 const REASON: &str = "imported from a file";
-/// The most values in one request, and in one hour. This many fit into an hour's key.
+/// Maximum values per request and per hour. This many fit in one hour's key.
 pub(crate) const VALUES_MAX: usize = 36_000;
-/// The most distinct hours in one request. The node holds one key in memory for each.
+/// Maximum distinct hours per request. The node holds one key in memory for each.
 const HOURS_MAX: usize = 200;
 
 /// Values for one series. All lists have the same length.

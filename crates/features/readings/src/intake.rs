@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 
 /// The accepted measurements of a cycle. Names are `PLUGIN/NAME`.
 pub(crate) struct Intake {
-    /// For the history.
+    /// Points to append to the history.
     pub(crate) points: Vec<(String, Run<Point>)>,
-    /// The readings that are newer than what the realm has.
+    /// Readings that are newer than the stored ones.
     pub(crate) newest: BTreeMap<String, Newest>,
-    /// Names the first measurement that was refused, and counts the others.
+    /// An error describing the first rejected measurement, with a count of the others.
     pub(crate) refused: Result<()>,
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn take(
             if room.is_ok() || is_pruned {
                 return room;
             }
-            // Before rejecting a series, forget those that have been deleted.
+            // Prune deleted series before rejecting a new one.
             is_pruned = true;
             sensors.retain(|known| last_us.contains_key(known) || exists(known));
             sensors.check_room(&measured.plugin, &measured.name)

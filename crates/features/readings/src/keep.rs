@@ -1,4 +1,4 @@
-//! How long the history is kept: the owner's setting, and the deletion of expired keys.
+//! History retention: the owner's setting, and deletion of expired keys.
 
 use crate::api;
 use crate::series::{DAY_US, HISTORY, Level, Series, is_name};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 /// Where the setting is stored, as JSON.
 const KEY: &str = "/readings-history/.keep";
-/// Keys that are deleted at once.
+/// Maximum number of keys deleted per batch.
 const DELETED_MAX: usize = 2_000;
 /// A hundred years.
 const DAYS_MAX: u32 = 36_500;
@@ -23,11 +23,11 @@ const DAYS_MAX: u32 = 36_500;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Keep {
-    /// Measured values.
+    /// Days to keep raw values.
     pub raw_days: Option<u32>,
-    /// The mean, minimum and maximum of each minute.
+    /// Days to keep the per-minute mean, minimum and maximum.
     pub minute_days: Option<u32>,
-    /// The mean, minimum and maximum of each hour.
+    /// Days to keep the hourly mean, minimum and maximum.
     pub hour_days: Option<u32>,
 }
 
@@ -37,7 +37,7 @@ impl Default for Keep {
     }
 }
 
-/// The result of a change.
+/// The result of changing the retention setting.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct KeepOutput {
     /// Index of the log entry.
@@ -96,7 +96,7 @@ impl Keep {
         })
     }
 
-    /// Deletes the keys of `node` whose values are all too old at `now_us`.
+    /// Returns deletions for the node's keys whose values have all expired at `now_us`.
     pub(crate) fn expired(self, view: &View, node: &str, now_us: u64) -> Result<Vec<Write>> {
         let mut writes = Vec::new();
         let days = [self.raw_days, self.minute_days, self.hour_days];

@@ -1,4 +1,4 @@
-//! Readings of sensors, and their history, as keys of `sys`.
+//! Sensor readings and their history, stored as `sys` keys.
 //!
 //! ```text
 //!   Recorder::record ──> /readings/NODE/PLUGIN/NAME            the newest reading, JSON
@@ -11,8 +11,8 @@
 //!                                                          /gaps        when nobody was listening
 //! ```
 //!
-//! The measuring node writes readings, closes hours and deletes expired history. Every node answers queries. A chart
-//! uses the coarsest values that still fill it, so its cost does not grow with the history.
+//! The measuring node writes readings, compacts completed hours and deletes expired history. Any node can answer
+//! queries. Charts read the coarsest sufficient resolution, so their cost does not grow with the history.
 //!
 //! [`transfer`] copies one node's keys from its own realm to a hub's.
 //!

@@ -1,4 +1,4 @@
-//! The newest readings, for people and programs.
+//! Lists the latest readings.
 
 use crate::api;
 use crate::newest::{Newest, Reading};
@@ -17,7 +17,7 @@ use serde_json::json;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// The most readings in one response.
+/// Maximum readings per response.
 const READINGS_MAX: usize = 10_000;
 
 /// Selects readings.
@@ -71,7 +71,7 @@ impl ListInput {
     }
 }
 
-/// The readings that have a value and are not stale, as this node knows them.
+/// Returns the readings that have a value and are not stale, from this node's local state.
 ///
 /// # Errors
 /// `unavailable` when the realm has stopped.
@@ -93,7 +93,7 @@ pub async fn current(realm: &Realm, check: ReadCheck) -> Result<Visible<Reading>
     .await
 }
 
-/// The readings below `prefix`, which is made of whole names.
+/// Returns the readings under `prefix`, matching whole path components only.
 fn all(view: &View, check: &ReadCheck, prefix: &str) -> Result<Readings> {
     let now_us = store::now_us();
     let mut readings = Visible::default();
@@ -110,7 +110,7 @@ fn all(view: &View, check: &ReadCheck, prefix: &str) -> Result<Readings> {
     Ok(Readings { now_us, readings })
 }
 
-/// Calls `take` for each reading under `prefix`, with the entry that wrote it.
+/// Calls `take` with each reading under `prefix` and its revision.
 pub(crate) fn each(
     view: &View,
     prefix: &str,

@@ -1,4 +1,4 @@
-//! Single readings, for features that compare them with limits. These functions read the disk.
+//! Reading lookups for features that compare values with thresholds. These functions block on disk I/O.
 
 use crate::measurement::AHEAD_US_MAX;
 use crate::newest::{Newest, QualityShown, Reading};
@@ -28,7 +28,7 @@ pub fn readings_of(view: &View, node: &str) -> Result<Vec<Reading>> {
     Ok(readings)
 }
 
-/// Hands each series that has a reading to `take`, in order.
+/// Calls `take` for each series that has a reading, in order.
 pub fn each_series(view: &View, mut take: impl FnMut(Series)) -> Result<()> {
     list::each(view, "", |series, _, _| {
         take(series);
@@ -37,7 +37,7 @@ pub fn each_series(view: &View, mut take: impl FnMut(Series)) -> Result<()> {
 }
 
 impl Reading {
-    /// The values of the series after `after_us`, the oldest first. Looks back at most an hour from this reading.
+    /// Returns the series' values after `after_us`, oldest first, going back at most an hour from this reading.
     pub fn values_since(&self, view: &View, after_us: u64) -> Result<Vec<Self>> {
         let after_us = after_us.max(self.time_us.saturating_sub(HOUR_US));
         let series = Series {
@@ -45,7 +45,7 @@ impl Reading {
             plugin: self.plugin.clone(),
             name: self.name.clone(),
         };
-        // Damage must not stop alarms and automations. The history query reports it.
+        // Ignore corrupt data so that alarms and automations keep running. The history query reports it.
         let mut closed = Vec::new();
         for hour in after_us / HOUR_US..=self.time_us / HOUR_US {
             if let Some(stored) = store::get(view, &Level::Raw.key(&series, hour * HOUR_US))? {
@@ -54,7 +54,7 @@ impl Reading {
         }
         let mut open = Vec::new();
         let name = format!("{}/{}", self.plugin, self.name);
-        // The times of a cycle's points may be a little ahead of its number.
+        // Start early, since a point's time may be slightly later than its cycle's number.
         let start = cycle::key(&self.node, after_us.saturating_sub(AHEAD_US_MAX));
         store::each(view, &cycle::prefix(&self.node), Some(&start), |_, stored| {
             let _ = cycle::decode(&stored.value, Some(&name), |_, run| open.push(run));
@@ -81,7 +81,7 @@ impl Reading {
         Ok(values)
     }
 
-    /// The value in `unit`. None if there is no value, or the two units measure different things.
+    /// Converts the value to `unit`. Returns `None` if there is no value or the units are incompatible.
     pub fn value_in(&self, unit: &str) -> Option<f64> {
         convert(self.value?, &self.unit, unit)
     }

@@ -1,12 +1,12 @@
-//! Measurements, and the rules they must follow.
+//! Measurements and their validation.
 
 use crate::run::{Head, Point, Run};
 use crate::series::{HOUR_US, MINUTE_US, NAME_BYTES_MAX, is_name, shown};
 use althing_protocol::{Error, Result};
 
-/// A unit, in bytes.
+/// Maximum length of a unit.
 pub(crate) const UNIT_BYTES_MAX: usize = 16;
-/// The time between two measurements: long enough for an hour of them to fit into one key, and at most a month.
+/// Valid measurement intervals. The minimum lets an hour of values fit in one key, and the maximum is a month.
 pub(crate) const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 * HOUR_US;
 /// Older measurements are rejected.
 const AGE_US_MAX: u64 = HOUR_US;
@@ -30,7 +30,7 @@ pub struct Measurement {
     pub time_us: u64,
     /// Time until the next measurement, in microseconds.
     pub interval_us: u64,
-    /// Whether a simulated device gave the value.
+    /// Whether the value came from a simulated device.
     pub simulated: bool,
 }
 
@@ -41,11 +41,11 @@ pub enum Quality {
     Good,
     /// The value was correct at an unknown time. Its timestamp is the time of arrival.
     Undated,
-    /// It may be off, for this reason.
+    /// The value may be inaccurate, for the given reason.
     Uncertain(String),
     /// There is no value, for this reason.
     Bad(String),
-    /// There is no value, because the device is known to be gone. Unlike a failed read, this leaves no doubt.
+    /// There is no value because the device is confirmed offline, as opposed to a read having failed.
     Offline,
 }
 
@@ -65,7 +65,7 @@ impl Measurement {
         self.value.filter(|_| !matches!(self.quality, Quality::Bad(_) | Quality::Offline))
     }
 
-    /// The part that is stored in the history.
+    /// Converts the measurement to a history point, if it has a value.
     pub(crate) fn point(&self) -> Option<Run<Point>> {
         let unit = self.unit.clone();
         let interval_us = self.interval_us;
@@ -138,7 +138,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_measurement_that_breaks_a_rule_is_refused_with_a_reason() {
+    fn invalid_measurement_is_rejected_with_a_reason() {
         type Change = fn(&mut Measurement);
         let cases: [(Change, &str); 10] = [
             (|m| m.name = "Luft".into(), "names must have"),

@@ -1,4 +1,4 @@
-//! The newest reading of a series, as it is stored in the realm and as operations return it.
+//! The stored and API representations of a series' latest reading.
 
 use crate::chart::MISSED_INTERVALS;
 use crate::measurement::{Measurement, Quality};
@@ -7,7 +7,7 @@ use althing_operations::text::on_one_line;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Enough for one sentence.
+/// Maximum length of a reason, enough for one sentence.
 const REASON_CHARS_MAX: usize = 200;
 
 /// The value of the key `/readings/NODE/PLUGIN/NAME`, as JSON.
@@ -63,7 +63,7 @@ impl From<&Measurement> for Newest {
 }
 
 impl Newest {
-    /// The reading in the value of a key. Anybody with a grant may have written something else there.
+    /// Parses a stored reading. It may be invalid, since anyone with a grant can write the key.
     pub(crate) fn parse(value: &[u8]) -> Option<Self> {
         serde_json::from_slice(value).ok()
     }
@@ -110,7 +110,7 @@ pub struct Reading {
     pub series: String,
     /// The machine that took the measurement.
     pub node: String,
-    /// Its plugin.
+    /// The plugin that took the measurement.
     pub plugin: String,
     /// The name within the plugin.
     pub name: String,
@@ -131,7 +131,7 @@ pub struct Reading {
     pub simulated: bool,
     /// Whether three measurements have been missed since this one.
     pub stale: bool,
-    /// Whether the device is known to be gone. The quality is then `bad`.
+    /// Whether the device is known to be offline. The quality is then `bad`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
     /// Whether the age of the value is unknown, as with a retained MQTT message. `time_us` is then its arrival.

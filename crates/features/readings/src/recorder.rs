@@ -1,4 +1,4 @@
-//! Writes what one node measures into the realm.
+//! Records a node's measurements in the realm.
 
 use crate::close;
 use crate::cycle;
@@ -19,19 +19,18 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
-/// How long one cycle waits for the realm. Afterwards its measurements wait in memory, and the next cycle
-/// can begin.
+/// Write timeout per cycle. On expiry, measurements stay buffered in memory so that the next cycle can start.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
-/// Cycles are moved before the hour ends if they exceed this many bytes.
+/// Size of uncompacted cycles that triggers compaction before the hour ends.
 pub(crate) const OPEN_BYTES_MAX: usize = 4 << 20;
 
-/// Writes what one node measures into the realm, and moves it to the history each hour.
+/// Records a node's measurements, and compacts them into the history every hour.
 pub struct Recorder {
     pub(crate) realm: Arc<Realm>,
     pub(crate) secret: SecretKey,
     pub(crate) wish: String,
-    /// Readings are written only while this holds.
+    /// Condition that must hold for readings to be written.
     pub(crate) fence: Option<v1::Condition>,
     state: Mutex<State>,
 }
@@ -45,34 +44,34 @@ struct State {
     last: u64,
     waiting: Waiting,
     flight: Option<Flight>,
-    /// Moves finished cycles. Like an in-flight write it holds the realm, so it is aborted with the recorder.
+    /// The running compaction task. It holds a reference to the realm, so it is aborted when the recorder is dropped.
     closing: Option<AbortOnDropHandle<Result<()>>>,
-    /// Cycles before this number are moved, or are being moved.
+    /// Cycles numbered below this are compacted or being compacted.
     closed: u64,
-    /// Cycles that were written since, in bytes.
+    /// Bytes of cycle data written since the last compaction.
     open_bytes: usize,
 }
 
 impl Recorder {
-    /// A recorder for the node that signs with `secret`. Its series begin with a name based on `node`. It keeps the
-    /// first name it got, even if the machine is renamed.
+    /// Creates a recorder that signs with `secret`. Its series prefix is derived from `node` on first use, and is kept
+    /// even if the machine is renamed.
     pub fn open(realm: Arc<Realm>, secret: SecretKey, node: String) -> Self {
         Self { realm, secret, wish: node, fence: None, state: Mutex::default() }
     }
 
-    /// A recorder for series that begin with `name`, which belongs to no machine. The caller makes sure that only one
-    /// node at a time records under the name.
+    /// Creates a recorder for a series prefix that is not tied to a machine. The caller must ensure that only one node
+    /// at a time records under `name`.
     pub fn under(realm: Arc<Realm>, secret: SecretKey, name: String) -> Self {
         let state = Mutex::new(State { node: Some(name.clone()), ..State::default() });
         Self { realm, secret, wish: name, fence: None, state }
     }
 
-    /// Writes readings only while `fence` holds. So a node that has been replaced cannot overwrite newer ones.
+    /// Makes writes conditional on `fence`, so that a replaced node cannot overwrite newer readings.
     pub fn fenced(self, fence: v1::Condition) -> Self {
         Self { fence: Some(fence), ..self }
     }
 
-    /// Queues the value of any other key. It is written in one entry with the last of the queued measurements.
+    /// Queues a write to another key, in the same log entry as the last queued measurement.
     pub async fn attach(&self, key: &str, value: Vec<u8>) {
         self.state.lock().await.waiting.attached.insert(key.to_owned(), value);
     }
@@ -93,8 +92,8 @@ impl Recorder {
     /// measured, because it also detects silent sensors.
     ///
     /// # Errors
-    /// `invalid` or `exhausted` names a measurement that breaks a rule; the others are recorded. With any
-    /// other error, the measurements wait in memory, and the next call tries again.
+    /// Returns `invalid` or `exhausted` for a rejected measurement; the others are still recorded. On any other error,
+    /// the measurements stay buffered and the next call retries them.
     pub async fn record(&self, cycle: Vec<Measurement>) -> Result<()> {
         self.record_at(cycle, store::now_us()).await
     }
@@ -102,18 +101,18 @@ impl Recorder {
     /// Like [`record`](Self::record), but only queues the measurements in memory until its next call.
     ///
     /// # Errors
-    /// As for [`record`](Self::record).
+    /// Same as [`record`](Self::record).
     pub async fn add(&self, cycle: Vec<Measurement>) -> Result<()> {
         self.add_at(cycle, store::now_us()).await?
     }
 
-    /// The inner error names a measurement that is refused.
+    /// Queues measurements. The inner error reports a rejected measurement.
     async fn add_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<Result<()>> {
         let view = self.realm.view(Freshness::Local).await?;
         let us = view.applied().timestamp_us.saturating_sub(now_us);
         check_clock(now_us, Lead { us, ..self.realm.clock_lead()? })?;
         let state = &mut *self.state.lock().await;
-        // The clock was ahead and has been set back. Cycles numbered in the future would stay open until then.
+        // The clock was set back. Reset the numbering, or future-dated cycles would not be compacted until that time.
         if state.last > now_us.saturating_add(HOUR_US) {
             state.last = 0;
             state.closed = 0;
@@ -121,7 +120,7 @@ impl Recorder {
         let node = state.node.as_deref();
         let exists = |it: Series| store::get(&view, &it.newest_key()).is_ok_and(|it| it.is_some());
         let taken = intake::take(&mut state.sensors, cycle, now_us, |name| {
-            // Without a name, nothing is in the realm yet, and nothing was deleted.
+            // If the node has no name yet, nothing has been written, so nothing can have been deleted.
             node.is_none_or(|node| format!("{node}/{name}").parse().is_ok_and(exists))
         });
         let cycle = (!taken.points.is_empty()).then(|| {
@@ -150,7 +149,7 @@ impl Recorder {
         while state.flight.is_some() || !state.waiting.is_empty() {
             let start = || Flight::start(self, state.node.clone(), state.waiting.take(), now_us);
             let flight = state.flight.get_or_insert_with(start);
-            // The flight stays in the state while it is awaited, because the caller may be cancelled.
+            // Leave the in-flight write in `state` while awaiting it, for cancel safety.
             let landed = match timeout_at(until, &mut flight.task).await {
                 Ok(Ok(landed)) => landed,
                 Ok(Err(error)) => Err(Error::internal(format!("recording: {error}"))),
@@ -164,7 +163,7 @@ impl Recorder {
         Ok(())
     }
 
-    /// Moves the cycles of hours that are over.
+    /// Compacts the cycles of completed hours.
     async fn close(&self, state: &mut State, now_us: u64) {
         if let Some(closing) = state.closing.take_if(|closing| closing.is_finished()) {
             let ended = closing.await.map_err(|e| Error::internal(e.to_string()));
@@ -179,7 +178,7 @@ impl Recorder {
         if until > state.closed && state.closing.is_none() {
             let realm = Arc::clone(&self.realm);
             let secret = self.secret.clone();
-            // If only this machine's clock is ahead, the history is not old.
+            // Do not expire history early just because this machine's clock is ahead.
             let now_us = now_us.min(realm.earliest_now_us());
             let closing = spawn(close::run(realm, secret, node, until, now_us));
             state.closing = Some(AbortOnDropHandle::new(closing));
@@ -190,7 +189,7 @@ impl Recorder {
 }
 
 impl State {
-    /// Queues what could not be written, unless it is still in flight or can never be written.
+    /// Requeues a failed write, unless it is still in flight or permanently invalid.
     fn wait(&mut self, error: Error) -> Error {
         let flight = self.flight.take_if(|flight| flight.task.is_finished());
         if error.kind == Kind::Invalid {
@@ -210,7 +209,7 @@ fn report_lost(cycles: usize) {
 }
 
 /// # Errors
-/// `unavailable` when this machine's clock is not set: times of measurements would be wrong for ever.
+/// Returns `unavailable` if this machine's clock is not set, since timestamps would be permanently wrong.
 fn check_clock(now_us: u64, lead: Lead) -> Result<()> {
     if now_us >= CLOCK_US_MIN && !lead.is_unexplained() {
         return Ok(());

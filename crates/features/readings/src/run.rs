@@ -1,4 +1,4 @@
-//! The values of the history's keys: items of one series in order of time.
+//! Encoding of history values, which hold one series' items in chronological order.
 //!
 //! A key holds *runs*. All items of a run share a unit and an interval, so a change of unit starts a new run, and no
 //! reader can mix the two.
@@ -16,7 +16,7 @@ use crate::varint::{self, Damaged, Input};
 
 const VERSION: u8 = 1;
 
-/// What all items of a run have in common.
+/// Metadata shared by all items in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) unit: String,
@@ -25,7 +25,7 @@ pub(crate) struct Head {
     pub(crate) simulated: bool,
 }
 
-/// Items under one head, in order of time.
+/// A chronological sequence of items that share a [`Head`].
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Run<T> {
     pub(crate) head: Head,
@@ -50,7 +50,7 @@ pub(crate) struct Row {
     pub(crate) count: u64,
 }
 
-/// Something with a time that a run can hold.
+/// A timestamped item that can be stored in a run.
 pub(crate) trait Item: Copy + Into<Row> {
     fn time_us(&self) -> u64;
     /// Writes the columns of `items`.
@@ -102,7 +102,7 @@ impl Item for Row {
     }
 }
 
-/// The value of a key that holds `runs`.
+/// Encodes `runs` as a history value.
 pub(crate) fn encode<T: Item>(runs: &[Run<T>]) -> Vec<u8> {
     let mut out = vec![VERSION];
     runs.iter().for_each(|run| put(&mut out, run));
@@ -118,7 +118,7 @@ pub(crate) fn put<T: Item>(out: &mut Vec<u8>, Run { head, items }: &Run<T>) {
     T::write(items, head, out);
 }
 
-/// The runs of a key's value.
+/// Decodes a history value into runs.
 pub(crate) fn decode<T: Item>(value: &[u8]) -> Result<Vec<Run<T>>, Damaged> {
     let mut input = Input(value);
     if input.byte()? != VERSION {
@@ -153,8 +153,7 @@ pub(crate) fn push<T>(runs: &mut Vec<Run<T>>, head: &Head, item: T) {
     }
 }
 
-/// Merges the points of both, in order of time. If both have a point at the same time, `newer` wins, so a point that
-/// was written twice appears once.
+/// Merges two sets of points chronologically. `newer` wins on equal timestamps, which deduplicates repeated writes.
 pub(crate) fn merge(older: Vec<Run<Point>>, newer: Vec<Run<Point>>) -> Vec<Run<Point>> {
     let runs = newer.iter().chain(&older);
     let mut points: Vec<_> =

@@ -1,13 +1,13 @@
-//! The series of one node: which there are, when each was measured last, and which are silent.
+//! Tracks a node's series, their latest readings, and which have stopped reporting.
 
 use crate::newest::Newest;
 use crate::series::shown;
 use althing_protocol::{Error, Result};
 use std::collections::BTreeMap;
 
-/// Series of one plugin.
+/// Maximum series per plugin.
 pub const PLUGIN_SERIES_MAX: usize = 64;
-/// Series of one node.
+/// Maximum series per node.
 pub const NODE_SERIES_MAX: usize = 1_024;
 
 /// The series of a node, by `PLUGIN/NAME`.
@@ -20,22 +20,22 @@ struct Sensor {
 }
 
 impl Sensors {
-    /// Adds what the realm knows from before this node was started.
+    /// Adds the readings stored before this node started.
     pub(crate) fn remember(&mut self, known: impl IntoIterator<Item = (String, Newest)>) {
         for (name, newest) in known {
             self.0.entry(name).or_insert(Sensor { newest, is_silent: false });
         }
     }
 
-    /// Forgets each series for which `exists` returns false.
+    /// Removes each series for which `exists` returns false.
     pub(crate) fn retain(&mut self, exists: impl Fn(&str) -> bool) {
         self.0.retain(|name, _| exists(name));
     }
 
-    /// Whether there is room for this series.
+    /// Checks that adding this series would not exceed a limit.
     ///
     /// # Errors
-    /// `exhausted`, when the plugin or the node has too many.
+    /// Returns `exhausted` if the plugin or node has too many series.
     pub(crate) fn check_room(&self, plugin: &str, name: &str) -> Result<()> {
         if self.0.contains_key(&format!("{plugin}/{name}")) {
             return Ok(());
@@ -63,14 +63,14 @@ impl Sensors {
         known.is_none_or(|known| newest.time_us > known.time_us || known.time_us > now_us)
     }
 
-    /// Notes a newest reading. True if the series was silent before.
+    /// Stores the latest reading, and returns whether the series was previously silent.
     pub(crate) fn hear(&mut self, name: &str, newest: &Newest) -> bool {
         let before =
             self.0.insert(name.to_owned(), Sensor { newest: newest.clone(), is_silent: false });
         before.is_some_and(|sensor| sensor.is_silent)
     }
 
-    /// The series that fell silent since the last time, each with the time of its last reading.
+    /// Returns the series that went stale since the last call, each with its last reading's time.
     pub(crate) fn fallen_silent(&mut self, now_us: u64) -> Vec<(String, u64)> {
         let mut fallen = Vec::new();
         for (name, sensor) in &mut self.0 {
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silence_is_reported_once_and_so_is_its_end() {
+    fn silence_and_recovery_are_each_reported_once() {
         let mut sensors = Sensors::default();
         let at = |after_s: u64| NOW_US + after_s * 1_000_000;
         assert!(!sensors.hear("a/x", &newest(0)));

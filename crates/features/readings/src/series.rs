@@ -5,10 +5,10 @@ use std::{fmt, str::FromStr};
 
 /// The newest reading of each series is stored at `/readings/NODE/PLUGIN/NAME`.
 pub(crate) const READINGS: &str = "/readings/";
-/// Its history is stored below `/readings-history/NODE/PLUGIN/NAME/`.
+/// A series' history is stored under `/readings-history/NODE/PLUGIN/NAME/`.
 pub(crate) const HISTORY: &str = "/readings-history/";
 
-/// The name of a node, a plugin or a measurement, in bytes.
+/// Maximum length of a node, plugin or measurement name.
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 
 const SECOND_US: u64 = 1_000_000;
@@ -16,12 +16,12 @@ pub(crate) const MINUTE_US: u64 = 60 * SECOND_US;
 pub(crate) const HOUR_US: u64 = 60 * MINUTE_US;
 pub(crate) const DAY_US: u64 = 24 * HOUR_US;
 
-/// What one plugin of one node measures under one name.
+/// Identifies a series by node, plugin and measurement name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Series {
-    /// The machine that measures.
+    /// The machine that takes the measurements.
     pub node: String,
-    /// Its plugin.
+    /// The plugin that takes the measurements.
     pub plugin: String,
     /// The name within the plugin.
     pub name: String,
@@ -67,7 +67,7 @@ impl FromStr for Series {
     }
 }
 
-/// Whether `name` can be a part of a series.
+/// Returns whether `name` is a valid series name component.
 pub fn is_name(name: &str) -> bool {
     let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
     (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(fits)
@@ -85,7 +85,7 @@ pub(crate) enum Level {
     Raw,
     /// The mean, minimum and maximum per minute.
     Minute,
-    /// The same per hour.
+    /// The mean, minimum and maximum per hour.
     Hour,
 }
 
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_series_has_three_plain_names() {
+    fn series_name_requires_three_valid_components() {
         let series: Series = "kitchen/bme680/temperature".parse().unwrap();
         assert_eq!(series.newest_key(), "/readings/kitchen/bme680/temperature");
         assert_eq!(Series::of_newest(series.newest_key().as_bytes()), Some(series));
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_a_level_are_in_order_of_time() {
+    fn history_keys_sort_chronologically() {
         let series: Series = "a/b/c".parse().unwrap();
         let time_us = 1_790_003_999 * SECOND_US;
         let key = Level::Raw.key(&series, time_us);

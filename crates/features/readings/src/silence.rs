@@ -1,4 +1,4 @@
-//! Plugins of all nodes that give no values.
+//! Detects plugins on any node that have stopped producing values.
 
 use crate::newest::Reading;
 use crate::{Series, claim::Claim, feed, store};
@@ -10,29 +10,29 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A plugin whose readings are stale, or all without a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Silence {
-    /// The machine that measures.
+    /// The machine that runs the plugin.
     pub node: String,
-    /// The public key of its node, in hexadecimal.
+    /// The node's hex-encoded public key.
     pub machine: Option<String>,
-    /// Its plugin.
+    /// The plugin's name.
     pub plugin: String,
     /// Time of the last reading, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// Why it has no value, if it is still reporting a reason.
+    /// The failure reason, if the plugin is still reporting one.
     pub reason: Option<String>,
 }
 
 /// Finds the silent plugins. It follows the log, so each query reads only the changes from disk.
 #[derive(Default)]
 pub struct Silences {
-    /// The last entry that the map includes.
+    /// Index of the last log entry reflected in `readings`.
     index: u64,
     /// Each reading, with the time at which it becomes stale. Imported readings are left out.
     readings: BTreeMap<Series, (u64, Reading)>,
 }
 
 impl Silences {
-    /// The plugins that are silent or fail, by node and name.
+    /// Returns the silent or failing plugins, sorted by node and name.
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.
@@ -54,7 +54,7 @@ impl Silences {
         Ok(silences)
     }
 
-    /// Reads the `changed` series again, or else all.
+    /// Reloads the `changed` series, or all series if `None`.
     fn update(&mut self, view: &View, changed: Option<BTreeSet<Series>>) -> Result<()> {
         if changed.is_none() {
             *self = Self::default();

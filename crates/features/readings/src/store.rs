@@ -1,4 +1,4 @@
-//! Reads keys of `sys` from a view, and packs writes into transactions.
+//! Reads `sys` keys from a view, and packs writes into transactions.
 
 use althing_protocol::{Result, limits, sys, v1};
 use althing_state::View;
@@ -9,12 +9,12 @@ pub(crate) use althing_realm::{
     now_us,
 };
 
-/// The most bytes of writes in one transaction. This leaves room for the envelope.
+/// Maximum size of the writes in one transaction, with headroom for the envelope.
 const TXN_BYTES_MAX: usize = limits::INSTRUCTION_BYTES_MAX - (32 << 10);
 /// The overhead of a write beyond its key and value, in bytes.
 const OP_BYTES: usize = 64;
 
-/// The names between `prefix` and the next slash. Reads one key per name.
+/// Lists the immediate subfolders of `prefix`. Reads one key per folder.
 pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
     let mut names = Vec::new();
     let mut start = prefix.to_owned();
@@ -32,13 +32,13 @@ pub(crate) fn folders(view: &View, prefix: &str) -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// A write, optionally conditional on the entry that last changed the key.
+/// A write, optionally conditional on the key's revision.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Write {
     pub(crate) key: String,
     /// None deletes the key.
     pub(crate) value: Option<Vec<u8>>,
-    /// The entry that changed the key last, 0 if there is no such key.
+    /// The key's expected revision, or 0 if it must not exist.
     pub(crate) after: Option<u64>,
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn transactions(writes: Vec<Write>) -> Vec<v1::Instruction> {
     fenced_transactions(writes, None)
 }
 
-/// As [`transactions`], and each takes effect only while `fence` holds.
+/// Like [`transactions`], but makes each transaction conditional on `fence`.
 pub(crate) fn fenced_transactions(
     writes: Vec<Write>,
     fence: Option<&v1::Condition>,

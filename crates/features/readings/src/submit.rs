@@ -5,10 +5,10 @@ use althing_protocol::{Error, Result, SecretKey, limits, v1};
 use althing_realm::Realm;
 use prost::Message;
 
-/// The most bytes of transactions in one entry. This leaves room for the envelope.
+/// Maximum size of the transactions in one log entry, with headroom for the envelope.
 const ENTRY_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX - (64 << 10);
 
-/// Writes all of `writes`, in as few entries as there is room for.
+/// Submits `writes` in as few log entries as possible.
 ///
 /// # Errors
 /// `conflict` if a write's condition fails; otherwise the realm's error. Some writes may have succeeded.
@@ -16,7 +16,7 @@ pub(crate) async fn submit(realm: &Realm, secret: &SecretKey, writes: Vec<Write>
     submit_transactions(realm, secret, transactions(writes)).await
 }
 
-/// As [`submit`], for writes that are already packed.
+/// Like [`submit`], but for writes already packed into transactions.
 pub(crate) async fn submit_transactions(
     realm: &Realm,
     secret: &SecretKey,

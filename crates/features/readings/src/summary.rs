@@ -1,4 +1,4 @@
-//! The values of minutes and hours, made of the points that were measured in them.
+//! Aggregates raw points into per-minute and hourly rows.
 
 use crate::column;
 use crate::run::{self, Point, Row, Run};
@@ -6,7 +6,7 @@ use crate::run::{self, Point, Row, Run};
 /// A mean has this many more decimal places than its values.
 const MEAN_DECIMALS: i32 = 2;
 
-/// A row for each stretch of `width_us` that has points. Points of another unit have rows of their own.
+/// Returns one row per non-empty period of `width_us`. Points in different units get separate rows.
 pub(crate) fn summarise(runs: &[Run<Point>], width_us: u64) -> Vec<Run<Row>> {
     let mut summary = Vec::new();
     for run in runs {
@@ -34,7 +34,7 @@ fn row(points: &[Point], width_us: u64) -> Option<Row> {
     })
 }
 
-/// Rounds away digits that no sensor measured, which would take most of the space.
+/// Rounds a mean to drop false precision, which would dominate the encoded size.
 fn rounded(mean: f64, values: &[f64]) -> f64 {
     let Some((decimals, _)) = column::decimal(values) else { return mean };
     let power = 10_f64.powi(i32::from(decimals) + MEAN_DECIMALS);

@@ -1,13 +1,13 @@
-//! Takes the readings of one node from its own realm to another realm, a hub's.
+//! Replicates a node's readings from its own realm to a hub's.
 //!
 //! ```text
 //!   keys that changed after an entry ──> Outbox ──> bytes ──> Parcel ──> Inbox ──> the same keys at the hub
 //! ```
 //!
-//! Each key knows the entry that wrote it last. So one index says which keys the hub has, and the state can
-//! answer when the log has been cut. The sender writes nothing for a transfer.
+//! Every key records the log index of its last write. A single index therefore describes the hub's progress, and
+//! changes can be found from the state after log compaction. The sender needs no writes of its own.
 //!
-//! This module knows no network, no signature and no cursor on disk.
+//! Networking, signatures and cursor persistence are left to the caller.
 
 mod inbox;
 mod outbox;
@@ -23,18 +23,18 @@ use crate::claim as names;
 use althing_protocol::{PublicKey, Result};
 use althing_realm::{Realm, View};
 
-/// A machine that has a name in a realm.
+/// A machine that has claimed a series prefix in a realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// The name with which its series begin.
+    /// The machine's series prefix.
     pub name: String,
-    /// The public key of its node.
+    /// The node's public key.
     pub key: PublicKey,
-    /// If the machine is a spoke, the note of its [`Inbox`].
+    /// The note stored by the machine's [`Inbox`], if it is a spoke.
     pub note: Option<Vec<u8>>,
 }
 
-/// The members that have a board, and the spokes that are admitted, by name. Reads the disk.
+/// Returns members with a board and admitted spokes, sorted by name. Blocks on disk I/O.
 pub fn holders(realm: &Realm, view: &View) -> Result<Vec<Holder>> {
     let members = realm.members()?;
     let holders = names::claims(view)?.into_iter().filter_map(|(name, claim)| {

@@ -3,10 +3,9 @@
 use crate::{measurement::UNIT_BYTES_MAX, series::shown};
 use std::sync::LazyLock;
 
-/// A unit, the quantity that it measures, and how to get the quantity's base unit: times `scale`, plus
-/// `offset`.
+/// A unit and the quantity that it measures. `value * scale + offset` converts to the base unit.
 pub(crate) struct Unit {
-    /// The usual spelling comes first.
+    /// Accepted spellings, with the canonical one first.
     pub(crate) names: Vec<&'static str>,
     pub(crate) quantity: &'static str,
     scale: f64,
@@ -37,7 +36,7 @@ impl Unit {
     }
 }
 
-/// Why `unit` cannot be stored.
+/// Returns why `unit` is invalid, or `None` if it can be stored.
 pub(crate) fn fault(unit: &str) -> Option<String> {
     (unit.len() > UNIT_BYTES_MAX || unit.contains(char::is_control)).then(|| {
         format!("unit {}: expected at most {UNIT_BYTES_MAX} bytes of plain text", shown(unit))
@@ -49,7 +48,7 @@ pub(crate) fn fault(unit: &str) -> Option<String> {
 pub(crate) struct Conversion(f64, f64);
 
 impl Conversion {
-    /// None if the units measure different things, or one is not known.
+    /// Returns the conversion, or `None` if the units are incompatible or unknown.
     pub(crate) fn between(from: &str, to: &str) -> Option<Self> {
         if from == to {
             return Some(Self(1.0, 0.0));
@@ -65,7 +64,7 @@ impl Conversion {
     }
 }
 
-/// `value` in the unit `to`. None if the two units measure different things.
+/// Converts `value` between units. Returns `None` if they are incompatible.
 pub fn convert(value: f64, from: &str, to: &str) -> Option<f64> {
     Some(Conversion::between(from, to)?.of(value))
 }
@@ -95,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn each_line_of_the_table_is_a_unit_with_spellings_of_its_own() {
+    fn every_unit_table_line_parses_and_has_unique_spellings() {
         assert_eq!(UNITS.len(), include_str!("units.txt").lines().count() - 1);
         for unit in UNITS.iter() {
             assert!(unit.names.iter().all(|name| Unit::meant(name).unwrap().names == unit.names));

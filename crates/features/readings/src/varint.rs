@@ -4,12 +4,12 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Damaged;
 
-/// Appends `number`, seven bits a byte, the lowest first.
+/// Appends `number` as unsigned LEB128.
 pub(crate) fn put(out: &mut Vec<u8>, number: u64) {
     prost::encoding::encode_varint(number, out);
 }
 
-/// Appends a number that may be negative. Those near zero are short.
+/// Appends a signed number with zigzag encoding, so that values near zero are short.
 pub(crate) fn put_signed(out: &mut Vec<u8>, number: i64) {
     put(out, (number as u64) << 1 ^ (number >> 63) as u64);
 }

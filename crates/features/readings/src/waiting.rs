@@ -6,22 +6,22 @@ use crate::series::READINGS;
 use crate::store::Write;
 use std::collections::{BTreeMap, VecDeque};
 
-/// Cycles in memory, in bytes. An hour of 100 series, every 5 s, has half of that.
+/// Maximum size of buffered cycles. An hour of 100 series at 5 s intervals uses half of this.
 const BYTES_MAX: usize = 8 << 20;
-/// Cycles that are written at once, in bytes.
+/// Maximum size of the cycles in one write.
 const LOAD_BYTES_MAX: usize = 1 << 20;
 
-/// One cycle: its number, and the value of its key.
+/// A cycle's number and encoded value.
 type Cycle = (u64, Vec<u8>);
 
 /// Cycles in order, and the newest reading of each series, by `PLUGIN/NAME`.
 #[derive(Clone, Default)]
 pub(crate) struct Waiting {
     cycles: VecDeque<Cycle>,
-    /// The size of the cycles.
+    /// Total size of the buffered cycles.
     pub(crate) bytes: usize,
     pub(crate) newest: BTreeMap<String, Newest>,
-    /// Other values by their key. They are written with the last of the cycles, and never before it.
+    /// Extra key-value pairs, written together with the last cycle and never earlier.
     pub(crate) attached: BTreeMap<String, Vec<u8>>,
 }
 
@@ -59,7 +59,7 @@ impl Waiting {
         load
     }
 
-    /// Puts back what could not be written. Returns how many cycles were dropped to make room.
+    /// Requeues a failed write. Returns how many cycles were dropped to stay within the limit.
     pub(crate) fn put_back(&mut self, load: Self) -> usize {
         let later = std::mem::replace(self, load);
         self.bytes += later.bytes;

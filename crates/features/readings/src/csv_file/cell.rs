@@ -1,4 +1,4 @@
-//! The kind of a cell.
+//! Classifies CSV cells by content.
 
 use super::{Clock, List, Number, Stamp};
 use crate::unit::Unit;

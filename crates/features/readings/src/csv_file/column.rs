@@ -1,4 +1,4 @@
-//! The profile of each column, from one pass over all cells.
+//! Profiles each column in a single pass over all cells.
 
 use super::title::{self, Title};
 use super::{Cell, Layout, List, Mark, Number, Order, SERIES_MAX, Stamp};
@@ -12,14 +12,14 @@ pub(super) struct Column {
     pub(super) title: String,
     /// The title without the unit.
     pub(super) bare_title: String,
-    /// The title without the unit, as a part of a series' name.
+    /// The title without its unit, sanitised for use in a series name.
     pub(super) name: String,
     pub(super) unit: String,
     /// The number of cells that are not gaps.
     pub(super) cells: usize,
-    /// Cells that cannot be remarks: numbers with decimals or without a unit.
+    /// Number of cells that are clearly numeric: those with decimals or without a unit.
     numbers: usize,
-    /// Cells that hold any number or a state.
+    /// Number of cells that hold any number or an on/off state.
     values: usize,
     pub(super) dates: usize,
     pub(super) clocks: usize,
@@ -30,13 +30,13 @@ pub(super) struct Column {
     has_decimal_point: bool,
     /// Whether some number can only be read with a decimal comma.
     has_decimal_comma: bool,
-    /// The distinct texts, each with a number. Collecting stops once there are more than [`SERIES_MAX`].
+    /// Maps each distinct cell text to an id. Collection stops once there are more than [`SERIES_MAX`].
     pub(super) labels: HashMap<String, u16>,
-    /// The number of each row's label, until collecting stops.
+    /// Each row's label id, up to the row where label collection stopped.
     pub(super) rows: Vec<u16>,
 }
 
-/// The result of the pass over all cells.
+/// Column statistics for a table.
 pub(super) struct Profile {
     pub(super) columns: Vec<Column>,
     /// The first row that holds a total or a remark instead of values.
@@ -93,7 +93,7 @@ impl Column {
         Self { at, title, bare_title: parts.bare().into(), name, unit, ..Self::default() }
     }
 
-    /// The kind of `text` in this column. `order` is that of `--dates`.
+    /// Classifies `text` in the context of this column. `order` is the `--dates` option.
     fn kind<'t>(&self, text: &'t str, order: Option<Order>) -> Cell<'t> {
         if let Some(stamp) = Stamp::of_epoch(text)
             && self.mentions(List::Time)
@@ -145,7 +145,7 @@ impl Column {
         self.cells += 1;
     }
 
-    /// This column's cell in `row`. A short row has empty cells at its end.
+    /// Returns this column's cell in `row`, or an empty string if the row is too short.
     pub(super) fn cell<'r>(&self, row: &'r StringRecord) -> &'r str {
         row.get(self.at).unwrap_or_default()
     }
@@ -163,7 +163,7 @@ impl Column {
 
     /// Whether `name`, as the user typed it, refers to this column.
     pub(super) fn is_called(&self, name: &str) -> bool {
-        // Scripts written for earlier releases call a column with a non-Latin title by its position.
+        // Scripts for earlier releases refer to columns with non-Latin titles by position.
         let is_position = !self.title.is_ascii() && name == name_by_position(self.at);
         self.title.to_lowercase() == name.to_lowercase()
             || name::all_of(name).contains(&self.name)
@@ -193,7 +193,7 @@ impl Column {
         self.unit.is_empty() && self.has_only(|label| label.bytes().all(|b| b.is_ascii_digit()))
     }
 
-    /// The number in each row, as far as `rows` goes. It may be off by a factor of 1,000 if it is ambiguous.
+    /// Returns an approximate value for each entry in `rows`. Ambiguous numbers may be off by a factor of 1,000.
     pub(super) fn rough_values(&self) -> Vec<Option<f64>> {
         let mark = if self.has_decimal_comma { Mark::Comma } else { Mark::Point };
         let mut of_label = vec![None; self.labels.len()];
@@ -203,7 +203,7 @@ impl Column {
         self.rows.iter().map(|&label| of_label[usize::from(label)]).collect()
     }
 
-    /// Whether most rows have a text or an integer, with a limited number of distinct ones.
+    /// Returns whether the column looks categorical: mostly filled, with a limited set of strings or integers.
     pub(super) fn has_labels(&self) -> bool {
         let is_mostly_filled = self.cells * 3 >= self.rows.len() * 2;
         let has_few_labels = self.labels.len() <= SERIES_MAX;

@@ -3,12 +3,12 @@
 use super::{Cell, Column, List, Moments, SERIES_MAX, check_count, quoted};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// `--by none` says that no column is a key on the evidence of its cells alone.
+/// `--by none` disables guessing key columns from cell contents alone.
 pub(super) const NONE: &str = "none";
 
-/// Values jump this much more between two sensors than between two rows of one sensor.
+/// Minimum ratio of value changes between labels to changes within a label, for the labels to suggest separate sensors.
 const JUMP_FACTOR: f64 = 5.0;
-/// Comparing each column with all others would take too long in a wide table.
+/// Maximum number of columns to compare against, to bound the cost on wide tables.
 const COMPARED_COLUMNS_MAX: usize = 4;
 
 /// The key columns, and how they divide the rows.
@@ -21,15 +21,15 @@ pub(super) struct Keys<'a> {
 /// Why a column may be a key.
 #[derive(Clone, Copy)]
 enum Evidence {
-    /// `--by` names it, or it is the `series` column beside a `value` column.
+    /// The column was given in `--by`, or is a `series` column next to a `value` column.
     Declared,
-    /// It holds labels, and its title or the file format marks it as a key.
+    /// The column holds labels, and its title or the file format marks it as a key.
     Recognised,
-    /// Its cells repeat as labels do. That is enough to ask the user, but not to decide.
+    /// The column's cells repeat like labels. This is inconclusive, so the user must choose.
     Suspected,
 }
 
-/// `named` has the arguments of `--by`.
+/// Chooses the key columns. `named` holds the `--by` arguments.
 pub(super) fn choose<'a>(
     columns: &[&'a Column],
     times: &[Moments],
@@ -75,7 +75,7 @@ fn ask_user(column: &Column) -> String {
     format!("{} may identify the sensor of each row; {remedy}", quoted(&column.title))
 }
 
-/// The facts about the whole table that bear on each column.
+/// Table-wide context for classifying columns.
 struct Table<'a, 'b> {
     columns: &'b [&'a Column],
     named: &'b [String],
@@ -94,7 +94,7 @@ impl<'a, 'b> Table<'a, 'b> {
         }
     }
 
-    /// A column that adds nothing to the keys before it is not a key, so the order matters.
+    /// Sorts columns by how likely they are to be keys. Order matters, because later redundant keys are ignored.
     fn likeliest_first(&self) -> Vec<&'a Column> {
         let mut columns = self.columns.to_vec();
         columns.sort_by_key(|column| {
@@ -135,8 +135,8 @@ impl<'a, 'b> Table<'a, 'b> {
         may_guess && leaves_values && !column.mentions(List::Remark) && repeats(column)
     }
 
-    /// Whether the values of another column jump when the number in `column` changes, as they do between
-    /// numbered sensors. A switch or a level makes values jump too, but is sometimes 0.
+    /// Returns whether other values jump when `column` changes, suggesting sensor ids. Switches and levels also cause
+    /// jumps, so columns containing 0 are excluded.
     fn has_jumps_between(&self, column: &Column, groups: &[u16]) -> bool {
         let is_measured = column.labels.contains_key("0") || column.mentions(List::Measured);
         if !column.has_only_integers() || is_measured {
@@ -200,7 +200,7 @@ fn jumps_between(labels: &[u16], groups: &[u16], values: &[Option<f64>]) -> bool
     within > 0.0 && mean(&steps_between) > within * JUMP_FACTOR
 }
 
-/// Whether time only rises, or only falls, within the groups. The hour that repeats in autumn is ignored.
+/// Returns whether time is monotonic within each group, ignoring the repeated DST hour.
 fn is_in_order(groups: &[u16], times: &[Moments]) -> bool {
     let mut previous_of_group = BTreeMap::new();
     let mut direction = None;
@@ -234,8 +234,8 @@ fn repeats(column: &Column) -> bool {
     cover_most_rows && counts.len() > 1
 }
 
-/// Whether the labels take turns, as sensors do. Whole numbers are usually values, so they only count in a
-/// fixed rotation.
+/// Returns whether labels alternate like interleaved sensors. Integers are usually values, so they must follow a fixed
+/// rotation.
 fn alternates(column: &Column) -> bool {
     let rows = &column.rows;
     let changes = rows.windows(2).filter(|pair| pair[0] != pair[1]).count();

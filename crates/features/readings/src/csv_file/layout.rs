@@ -5,9 +5,9 @@ use crate::unit::Unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
 use std::collections::BTreeSet;
 
-/// A comma comes last, because it may be a decimal mark between other separators.
+/// Candidate separators. The comma is last, because it may be the decimal mark.
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
-/// The first value must come within this many rows.
+/// Maximum number of rows to search for the first value.
 const ROWS_SEARCHED: usize = 200;
 const TRANSPOSED: &str =
     "has times instead of column names in its header; transpose the table in a spreadsheet";
@@ -15,22 +15,22 @@ const NO_TABLE: &str = "has no table in its first 200 rows; expected a header wi
      a time like 2026-09-21 14:00 and at least one number, separated by commas, semicolons or tabs; if the \
      header is missing, add one";
 
-/// The table of a file.
+/// The location and format of the table in a file.
 pub(super) struct Layout<'a> {
     text: &'a str,
     pub(super) choices: &'a Choices,
     pub(super) separator: u8,
     pub(super) header: StringRecord,
-    /// A second row of the header, with the units. May be empty.
+    /// An optional second header row that holds units. May be empty.
     pub(super) units: StringRecord,
-    /// The rows above the first row of the table.
+    /// The rows that precede the table body.
     pub(super) above: Vec<StringRecord>,
-    /// Whether the rows begin with a name for which the file's header has no cell, as R writes them. If so,
-    /// `header` and `units` have an empty cell for it.
+    /// Whether rows start with an untitled name column, as in R's output. If so, `header` and `units` are padded with
+    /// an empty cell.
     has_row_names: bool,
 }
 
-/// A header that has rows with times and values below it.
+/// A candidate table: a header followed by rows with times and values.
 struct Candidate<'r> {
     header: &'r StringRecord,
     units: Option<&'r StringRecord>,
@@ -59,7 +59,8 @@ impl<'r> Candidate<'r> {
         Some(Self { header, units, body_start, body })
     }
 
-    /// An unquoted decimal comma makes one more cell too, so the times must show that the titles are shifted.
+    /// Detects R-style row names. Checks that the time column is shifted, since an unquoted decimal comma also adds a
+    /// cell.
     fn has_row_names(&self) -> bool {
         let times_below_titles = |row: &StringRecord, shift: usize| {
             let cells = self.header.iter().zip(row.iter().skip(shift));
@@ -121,13 +122,13 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// The rows below the header. A logger that restarts repeats its header.
+    /// Returns the rows below the header, skipping headers repeated after a logger restart.
     pub(super) fn all_rows(&self) -> impl Iterator<Item = StringRecord> {
         let rows = records(self.text, self.separator).skip(self.above.len());
         rows.filter(|row| !self.repeats(row, &self.header) && !self.repeats(row, &self.units))
     }
 
-    /// Whether `row` is `heading` as the file has it.
+    /// Returns whether `row` repeats `heading`, ignoring any padding for row names.
     fn repeats(&self, row: &StringRecord, heading: &StringRecord) -> bool {
         row.iter().eq(heading.iter().skip(usize::from(self.has_row_names)))
     }
@@ -151,7 +152,7 @@ impl<'a> Layout<'a> {
         self.all_rows().filter(|row| !is_aside(row))
     }
 
-    /// A message about `text` in `row`.
+    /// Formats an error about `text`, with the row's line number.
     pub(super) fn message(&self, row: &StringRecord, text: &str, reason: &str) -> String {
         format!("line {}: {} {reason}", self.line(row), quoted(text))
     }
@@ -210,7 +211,7 @@ fn are_units(row: &StringRecord, above: &StringRecord) -> bool {
     all_have_titles && (is_empty_below_time || has_unit)
 }
 
-/// An unreadable time counts too, so that an error can quote it.
+/// Returns whether `row` looks like data. Malformed times are accepted, so that a later error can quote them.
 fn has_time_and_value(row: &StringRecord, header: &StringRecord) -> bool {
     let may_be_time = |(cell, title): (&str, &str)| {
         let has_digit = cell.contains(|c: char| c.is_ascii_digit());
@@ -250,7 +251,7 @@ pub(super) fn is_aside(row: &StringRecord) -> bool {
 fn records(text: &str, separator: u8) -> impl Iterator<Item = StringRecord> {
     let mut reader = ReaderBuilder::new();
     reader.delimiter(separator).has_headers(false).flexible(true).trim(Trim::All);
-    // A flexible reader of valid text in memory has no errors.
+    // `flatten` drops nothing, because a flexible reader cannot fail on valid in-memory text.
     let rows = reader.from_reader(text.as_bytes()).into_records().flatten();
     rows.filter(|row| row.iter().any(|cell| !cell.is_empty()))
 }

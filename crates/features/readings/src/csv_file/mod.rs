@@ -1,4 +1,4 @@
-//! Reads the CSV file of a logger into series.
+//! Parses CSV files from data loggers into series.
 //!
 //! ```text
 //!   text      decodes the bytes                                words   the lists of words.txt
@@ -47,7 +47,7 @@ use time::TimeColumns;
 use timeline::Timeline;
 use words::List;
 
-/// The most columns or series in one file.
+/// Maximum number of columns or series per file.
 const SERIES_MAX: usize = 1_024;
 
 fn check_count(count: usize, max: usize, things: &str) -> Result<(), String> {

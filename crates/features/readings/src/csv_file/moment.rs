@@ -1,4 +1,4 @@
-//! Dates and times as loggers and spreadsheets write them, and their time zones.
+//! Parses dates, times and time zones in the formats used by loggers and spreadsheets.
 
 use super::{List, words};
 use crate::series::DAY_US;
@@ -43,7 +43,7 @@ pub(super) struct Stamp {
 }
 
 impl Stamp {
-    /// A date, with or without a time of day.
+    /// Parses a date with an optional time of day.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (dates, rest) = numbered_date(text).or_else(|| named_date(text))?;
         let mut clock = match rest.trim_start_matches([' ', ',', 'T', 't', '_']) {
@@ -57,7 +57,7 @@ impl Stamp {
         Some(Self { dates, clock })
     }
 
-    /// Seconds, milliseconds, microseconds or nanoseconds since the Unix epoch.
+    /// Parses a Unix timestamp in seconds, milliseconds, microseconds or nanoseconds.
     pub(super) fn of_epoch(text: &str) -> Option<Self> {
         let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, "0"));
         let whole = whole.parse::<i64>().ok()?;
@@ -82,7 +82,7 @@ impl Stamp {
         self.dates.is_usually_day_first && self.dates.dmy.is_none()
     }
 
-    /// If the date usually begins with the day, drops its other meanings.
+    /// Keeps only the day-first interpretation, if that is the convention for this date format.
     pub(super) fn assume_usual_order(&mut self) {
         if self.dates.is_usually_day_first {
             self.dates = Dates::unambiguous(self.dates.dmy);
@@ -95,7 +95,7 @@ impl Stamp {
     }
 }
 
-/// The date that a text means in each [`Order`], if it is valid in that order.
+/// A date's interpretation in each [`Order`], where valid.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Dates {
     dmy: Option<NaiveDate>,
@@ -167,17 +167,17 @@ fn named_date(text: &str) -> Option<(Dates, &str)> {
 /// A time of day.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Clock {
-    /// Since midnight. `24:00` is a whole day.
+    /// Microseconds since midnight. `24:00` is a full day.
     pub(super) us: i64,
     pub(super) zone: Option<Zone>,
     /// The time is followed by an unknown or ambiguous zone abbreviation.
     pub(super) has_unknown_zone: bool,
-    /// The second time in `04:00-05:00`. It takes the whole column to tell a range from an offset.
+    /// The possible range end in `04:00-05:00`. Telling a range from a UTC offset requires the entire column.
     pub(super) end_minute: Option<u16>,
 }
 
 impl Clock {
-    /// `14:10:05.5`, `14.10`, `14h10`, `2:10 PM` or `14 Uhr`, perhaps with a zone or a second time.
+    /// Parses `14:10:05.5`, `14.10`, `14h10`, `2:10 PM` or `14 Uhr`, with an optional zone or range end.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (before, text) = text.split_at(text.find(|c: char| c.is_ascii_digit())?);
         let (numbers, rest) = ClockNumbers::parse(text)?;
@@ -222,7 +222,7 @@ fn hour_before_noon(hour: f64) -> Option<f64> {
     (hour <= 12.0).then_some(hour % 12.0)
 }
 
-/// Accepts the redundant `14:10 PM` too.
+/// Converts a PM hour to 24-hour time. Also accepts the redundant `14:10 PM`.
 fn hour_after_noon(hour: f64) -> Option<f64> {
     (hour < 24.0).then_some(hour % 12.0 + 12.0)
 }
@@ -241,7 +241,7 @@ fn zone_after_time(suffix: &str) -> Option<Zone> {
     if let Some(offset) = offset(suffix) {
         return Some(Zone::Fixed(offset));
     }
-    // Only a name like `Europe/Berlin` is unambiguous. `CET` may mean the whole year, or only the winter.
+    // Only names like `Europe/Berlin` are unambiguous. `CET` may or may not include DST.
     if !suffix.contains('/') {
         return None;
     }
@@ -284,7 +284,7 @@ impl ClockNumbers {
 fn next_clock_part(text: &str) -> Option<(&str, usize)> {
     let part = text.strip_prefix([':', '.', 'h', '時', '时', '分'])?;
     let len = leading_digits(part);
-    // A single digit is only clear after a colon: `14.5` may be half past two.
+    // A single digit is only unambiguous after a colon: `14.5` may mean 14:30.
     let is_clear = len == 2 || (len == 1 && text.starts_with(':'));
     is_clear.then_some((part, len))
 }
@@ -299,7 +299,7 @@ fn is_abbreviation(word: &str) -> bool {
     is_capitals && word.ends_with(['T', 'Z', 'K']) && !List::NoZone.contains(word)
 }
 
-/// `Z`, `UTC`, `+01:00`, `-0500` or `GMT+1`.
+/// Parses a UTC offset such as `Z`, `UTC`, `+01:00`, `-0500` or `GMT+1`.
 fn offset(text: &str) -> Option<FixedOffset> {
     let text = text.to_ascii_uppercase().replace('−', "-");
     let bare = ["UTC", "GMT", "Z"].iter().find_map(|name| text.strip_prefix(name));
@@ -327,16 +327,16 @@ pub(super) struct Moments {
 }
 
 impl Moments {
-    /// Whether the time is in the hour that repeats in autumn.
+    /// Returns whether the time falls in the hour repeated when DST ends.
     pub(super) fn is_ambiguous(&self) -> bool {
         self.earliest_us != self.latest_us
     }
 }
 
-/// What a title says about the time zone.
+/// The time zone found in a column title.
 pub(super) enum TitleZone {
     Known(Zone),
-    /// It seems to name a zone, but an unknown or ambiguous one.
+    /// The title appears to contain a zone, but it is unknown or ambiguous.
     Unclear,
     Absent,
 }
@@ -346,12 +346,12 @@ pub(super) enum TitleZone {
 pub enum Zone {
     /// The same offset all year.
     Fixed(FixedOffset),
-    /// A zone of the IANA tables.
+    /// An IANA time zone.
     Named(Tz),
 }
 
 impl Zone {
-    /// Reads a name or an offset.
+    /// Parses a zone name or UTC offset.
     pub fn parse(text: &str) -> Result<Self, String> {
         if let Some(offset) = offset(text) {
             return Ok(Self::Fixed(offset));
@@ -368,7 +368,7 @@ impl Zone {
     pub(super) fn in_title(title: &str) -> TitleZone {
         let joined = title.replace("UTC ", "UTC").replace("GMT ", "GMT");
         let marks = [' ', '(', ')', '[', ']', ','];
-        // A shorter word may be the name of a zone by chance, like `GB`.
+        // Skip short words, which may match a zone name such as `GB` by accident.
         let words = title.split(marks).chain(joined.split(marks)).filter(|word| word.len() > 2);
         let suffix = title.rsplit('_').next().filter(|word| word.eq_ignore_ascii_case("utc"));
         if let Some(zone) = words.chain(suffix).rev().find_map(|word| Self::parse(word).ok()) {
@@ -380,7 +380,7 @@ impl Zone {
         }
     }
 
-    /// The instants at which clocks show `local`. None for the hour that is skipped in spring.
+    /// Resolves a local time to its possible instants. Returns `None` in the hour skipped when DST starts.
     pub(super) fn moments(self, local: NaiveDateTime) -> Option<Moments> {
         let found = match self {
             Self::Fixed(offset) => offset.from_local_datetime(&local).map(|at| at.to_utc()),

@@ -1,7 +1,7 @@
-//! Turns what a file calls a series into a part of its name.
+//! Derives series names from CSV titles and labels.
 //!
-//! People import a file again when it has grown, so the name that releases gave a text must stay computable. That is
-//! why [`slug`] knows so few accents, and why only a text that it would lose is transliterated.
+//! Users re-import files as they grow, so names from earlier releases must remain reproducible. That is why [`slug`]
+//! handles so few accents, and why text is only transliterated if it would otherwise be lost.
 
 use crate::series::NAME_BYTES_MAX;
 use althing_context::titles::id_of;
@@ -11,7 +11,7 @@ use unicode_normalization::UnicodeNormalization as _;
 /// The last character of Unicode's main blocks for Latin.
 const LAST_LATIN: char = '\u{24f}';
 
-/// What becomes of accented letters in a name.
+/// How accented letters are handled in names.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum Spelling {
     /// `Île` becomes `ile`, in either Unicode form.
@@ -33,17 +33,17 @@ impl Spelling {
     }
 }
 
-/// The name for `text` on its own.
+/// Returns the name for `text`, without checking for collisions.
 pub(super) fn of(text: &str) -> String {
     slug(&in_latin(text, []))
 }
 
-/// Its names in both spellings.
+/// Returns the names for `text` in both the current and legacy spellings.
 pub(super) fn all_of(text: &str) -> [String; 2] {
     [Spelling::Plain, Spelling::Released].map(|spelling| of(&spelling.apply(text)))
 }
 
-/// The Latin letters and the digits of `text`, with dashes for the rest.
+/// Keeps Latin letters and digits, and replaces everything else with dashes.
 pub(super) fn slug(text: &str) -> String {
     let mut name = String::new();
     for c in text.to_lowercase().chars() {
@@ -62,8 +62,8 @@ pub(super) fn slug(text: &str) -> String {
     name.trim_end_matches('-').into()
 }
 
-/// Transliterates `text` if [`slug`] would lose it. Different words can sound alike, so it gets a hash if one
-/// of its `neighbours` does. A counter would depend on the order of the rows.
+/// Transliterates `text` if [`slug`] would discard it. Appends a hash on a collision with `neighbours`, since a counter
+/// would depend on row order.
 pub(super) fn in_latin<'a>(text: &str, neighbours: impl IntoIterator<Item = &'a str>) -> String {
     if !is_lost_in_slug(text) {
         return text.into();
@@ -78,7 +78,7 @@ pub(super) fn in_latin<'a>(text: &str, neighbours: impl IntoIterator<Item = &'a 
     id
 }
 
-/// [`slug`] drops the other script from a label like `T Кухня`, so a hash keeps such labels apart.
+/// Appends a hash to keep labels like `T Кухня` distinct, since [`slug`] drops non-Latin letters.
 pub(super) fn with_hash_if_non_latin(label: &str) -> String {
     if !has_non_latin_letter(label) {
         return label.into();
@@ -86,7 +86,7 @@ pub(super) fn with_hash_if_non_latin(label: &str) -> String {
     format!("{label} {}", short_hash(&label.to_lowercase()))
 }
 
-/// `text` as the title of its series, unless the name says the same.
+/// Returns `text` as a display title, or `None` if it adds nothing to the series name.
 pub(super) fn title(text: &str) -> Option<String> {
     let is_kept_in_name = |c: char| c.is_ascii_alphanumeric() || " _-".contains(c);
     let title = text.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -1,4 +1,4 @@
-//! Numbers as people write them: with a decimal point or comma, thousands separators, and a unit.
+//! Parses numbers with a decimal point or comma, thousands separators and a unit.
 
 /// The decimal mark of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
@@ -10,7 +10,7 @@ pub enum Mark {
     Comma,
 }
 
-/// Thousands separators that go with either decimal mark.
+/// Thousands separators that are valid with either decimal mark.
 const SPACERS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
 /// A cell that holds a number.
@@ -50,7 +50,7 @@ impl<'a> Number<'a> {
         }
     }
 
-    /// None if the number is ambiguous, like `1,234`.
+    /// Returns the value, or `None` if it is ambiguous, like `1,234`.
     pub(super) fn unambiguous_value(&self) -> Option<f64> {
         match (self.with_point, self.with_comma) {
             (Some(point), Some(comma)) if point != comma => None,

@@ -3,19 +3,19 @@
 use super::{Order, Stamp};
 use chrono::{NaiveDateTime, TimeDelta};
 
-/// No zone is further ahead of UTC.
+/// The largest UTC offset of any time zone.
 const EAST_US_MAX: i64 = 14 * 3_600_000_000;
-/// Swapping day and year turns days into years, so the right order is far closer than this.
+/// How much shorter a date order's time span must be to win. Swapping day and year stretches the span far more.
 const CLOSER_FACTOR: i32 = 10;
-/// Rows this close on both sides of midnight come from a logger that kept running.
+/// Maximum gap between rows across midnight that still indicates continuous logging.
 const MIDNIGHT_STEP_MAX: TimeDelta = TimeDelta::hours(1);
 
-/// A row whose date depends on an order that the file leaves open.
+/// A row whose date is ambiguous because the order cannot be inferred.
 pub(super) struct OpenOrder {
     pub(super) row: usize,
 }
 
-/// The order that gives every row a date in the past. Settles the dates that usually begin with the day.
+/// Infers the order that puts every date in the past. Resolves conventionally day-first dates in place.
 pub(super) fn infer(stamps: &mut [Stamp], now_us: u64) -> Result<Order, OpenOrder> {
     let latest_us = now_us.cast_signed() + EAST_US_MAX;
     Dates { stamps, latest_us }.check_day_first()?;
@@ -33,9 +33,8 @@ struct Dates<'a> {
 }
 
 impl Dates<'_> {
-    /// Dates like `24.06.11` usually begin with the day, but some loggers write them in any order. The year
-    /// comes first often enough that the rows must rule it out. The month rarely does, so the rows must
-    /// suggest it.
+    /// Checks that dates like `24.06.11` can be assumed day-first. Year-first is common, so the data must rule it out.
+    /// Month-first is rare, so it is only considered if the data suggests it.
     fn check_day_first(&self) -> Result<(), OpenOrder> {
         if !self.stamps.iter().any(Stamp::is_usually_day_first) {
             return Ok(());
@@ -53,7 +52,7 @@ impl Dates<'_> {
     }
 
     fn only_fitting_order(&self) -> Result<Order, OpenOrder> {
-        // If no order fits all rows, the one that fits longest leads to the row that is wrong.
+        // If no order fits every row, use the one that gets furthest, so that the error points to the bad row.
         let best = Order::ALL.into_iter().max_by_key(|&order| self.fitting_rows(order));
         let best = best.unwrap_or(Order::Dmy);
         for rival in Order::ALL {
@@ -71,7 +70,7 @@ impl Dates<'_> {
         }
     }
 
-    /// Ends before the first date that is invalid in `order`.
+    /// Iterates over the times in `order`, stopping at the first invalid date.
     fn times(&self, order: Order) -> impl Iterator<Item = NaiveDateTime> {
         self.stamps.iter().map_while(move |stamp| stamp.local(order))
     }

@@ -15,18 +15,18 @@ pub struct Series {
     pub column: String,
     /// `NODE/PLUGIN/NAME`.
     pub name: String,
-    /// What the file calls the series, without the unit. None if the name says the same.
+    /// The title from the file, without the unit. `None` if it adds nothing to the name.
     pub title: Option<String>,
-    /// May be empty.
+    /// The unit, which may be empty.
     pub unit: String,
-    /// In order of time.
+    /// The values in chronological order.
     pub values: Vec<Value>,
 }
 
-/// One cell or row of the file.
+/// A data point parsed from one cell or row.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Value {
-    /// Since the Unix epoch.
+    /// Microseconds since the Unix epoch.
     pub time_us: u64,
     /// The measured value, or the mean of several.
     pub mean: f64,
@@ -35,20 +35,20 @@ pub struct Value {
 }
 
 impl Value {
-    /// The range covers `extremes` and the mean, because rounding can put a mean of means just outside them.
+    /// Creates a value whose range includes `extremes` and `mean`, since rounding can push a mean just outside them.
     pub(super) fn new(time_us: u64, mean: f64, extremes: &[f64]) -> Self {
         let min = extremes.iter().copied().fold(mean, f64::min);
         let max = extremes.iter().copied().fold(mean, f64::max);
         Self { time_us, mean, range: [min, max] }
     }
 
-    /// Rounds, so that 1.35 kW becomes exactly 1350 W.
+    /// Converts to another unit, rounding so that 1.35 kW becomes exactly 1350 W.
     pub(super) fn converted(self, to: Conversion) -> Self {
         let of = |value| format!("{:.12e}", to.of(value)).parse().unwrap_or(value);
         Self { mean: of(self.mean), range: self.range.map(of), ..self }
     }
 
-    /// The range covers the mean.
+    /// Only checks the range, since it always contains the mean.
     fn is_finite(&self) -> bool {
         self.range.into_iter().all(f64::is_finite)
     }
@@ -66,7 +66,7 @@ impl Series {
             || name::all_of(name).iter().any(|name| last == Some(name))
     }
 
-    /// Sorts the values, and drops those of repeated rows.
+    /// Sorts the values by time and removes duplicates.
     pub(super) fn sort(&mut self) {
         self.values.sort_by_key(|value| value.time_us);
         self.values.dedup();
@@ -103,7 +103,7 @@ impl Series {
         Ok(())
     }
 
-    /// Warnings about the sorted values. They do not stop the import.
+    /// Returns non-fatal warnings about the sorted values.
     pub(super) fn warnings(&self) -> Vec<String> {
         let column = quoted(&self.column);
         let mut warnings = Vec::new();
@@ -139,7 +139,7 @@ impl Series {
         means
     }
 
-    /// The usual time between two values.
+    /// Returns the typical interval between values.
     pub fn interval_us(&self) -> u64 {
         let mut steps: Vec<_> =
             self.values.windows(2).map(|two| two[1].time_us - two[0].time_us).collect();
@@ -162,7 +162,7 @@ impl Series {
     }
 }
 
-/// The values of each hour.
+/// Groups `values` by hour.
 pub fn hours(values: &[Value]) -> impl Iterator<Item = &[Value]> {
     values.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US)
 }

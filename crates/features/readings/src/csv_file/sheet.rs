@@ -11,7 +11,7 @@ use crate::unit::{Conversion, Unit};
 use csv::StringRecord;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most values in one file. Each takes 32 bytes of memory.
+/// Maximum values per file. Each takes 32 bytes of memory.
 const VALUES_MAX: usize = 100_000_000;
 const TWO_MARKS: &str =
     "could have a decimal mark or a thousands separator; use --decimal point or --decimal comma";
@@ -21,31 +21,31 @@ const TWO_MARKS: &str =
 pub struct Choices {
     /// The file's name without its extension.
     pub stem: String,
-    /// For the names of the series.
+    /// How to spell accented letters in series names.
     pub spelling: name::Spelling,
-    /// `NODE/PLUGIN`, the beginning of the series' names.
+    /// The `NODE/PLUGIN` prefix for series names.
     pub prefix: Option<String>,
     /// The time columns.
     pub time: Vec<String>,
     /// Columns that identify the series of a row.
     pub by: Vec<String>,
-    /// The zone for times that have none.
+    /// The time zone for timestamps without one.
     pub zone: Option<Zone>,
-    /// The zone to use if neither the user nor the header names one.
+    /// The fallback zone if neither the user nor the header specifies one.
     pub machine_zone: Option<Zone>,
-    /// For ambiguous dates.
+    /// The field order for ambiguous dates.
     pub dates: Option<Order>,
-    /// For ambiguous numbers.
+    /// The decimal mark for ambiguous numbers.
     pub decimal: Option<Mark>,
     /// Names of columns or series, each with its unit.
     pub units: Vec<(String, String)>,
     /// Columns or series to leave out.
     pub skipped: Vec<String>,
-    /// Later times are refused.
+    /// The current time. Later timestamps are rejected.
     pub now_us: u64,
 }
 
-/// A file as it was understood.
+/// A parsed CSV file.
 #[derive(Debug)]
 pub struct Sheet {
     /// Describes the time columns.
@@ -54,14 +54,14 @@ pub struct Sheet {
     pub zone: String,
     /// The titles of the columns that identify the series of a row.
     pub by: Vec<String>,
-    /// In the order of the file.
+    /// The series, in file order.
     pub series: Vec<Series>,
-    /// Everything that was left out.
+    /// Notes about anything that was skipped.
     pub notes: Vec<String>,
 }
 
 impl Sheet {
-    /// An error is the rest of a sentence that begins with the file's name.
+    /// Parses `text`. Error messages are phrased to follow the file name.
     pub fn read(text: &str, choices: &Choices) -> Result<Self, String> {
         let layout = Layout::find(text, choices)?;
         let profile = Profile::of(&layout)?;
@@ -120,7 +120,7 @@ fn aside_note(layout: &Layout<'_>, row: &StringRecord) -> String {
     )
 }
 
-/// A misspelt name in an option is an error. Otherwise the user would believe that the option took effect.
+/// Rejects unknown names in options, so that a typo is not silently ignored.
 fn check_names(
     builders: &[SeriesBuilder],
     columns: &[Column],
@@ -156,7 +156,7 @@ enum Omission {
 }
 
 impl Omission {
-    /// None if the column holds values to import.
+    /// Returns why `column` is skipped, or `None` if it should be imported.
     fn of(column: &Column) -> Option<Self> {
         if column.cells == 0 {
             Some(Self::Empty)
@@ -203,7 +203,7 @@ struct BadCell {
 struct IncompatibleUnit;
 
 impl SeriesBuilder {
-    /// If the title has no unit, the series gets the unit of its first value.
+    /// Adds a value. If the title has no unit, the first value determines it.
     fn add(&mut self, mut value: Value, unit: &str) -> Result<(), IncompatibleUnit> {
         let series = &mut self.series;
         if series.unit.is_empty() && series.values.is_empty() {
@@ -270,7 +270,7 @@ struct ValueColumn<'a> {
     extremes: Vec<&'a Column>,
 }
 
-/// Identifies the cells that are sure to belong to the same series.
+/// A key shared only by cells that belong to the same series.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct CellSource {
     group: u16,
@@ -279,7 +279,7 @@ struct CellSource {
 }
 
 impl<'a> Table<'a> {
-    /// Gives each of the `columns` a role. A column that has none gets a note.
+    /// Assigns a role to each column, and adds a note for each one that is skipped.
     fn new(
         layout: &'a Layout<'a>,
         mut columns: Vec<&'a Column>,
@@ -300,7 +300,7 @@ impl<'a> Table<'a> {
         for column in columns {
             match Omission::of(column) {
                 None => imported.push(column),
-                // A separator at the end of each line makes such a column.
+                // Trailing separators produce an empty, untitled column.
                 Some(Omission::Empty) if column.title.is_empty() => {}
                 Some(omission) => notes.push(omission.note(&column.title)),
             }
@@ -333,7 +333,7 @@ impl<'a> Table<'a> {
             for values in &self.values {
                 let column = values.column;
                 let cell = Cell::of(column.cell(&row));
-                // In a plain table even a gap creates its series, so that they keep the order of the columns.
+                // In wide format, even an empty cell creates its series, to preserve column order.
                 if cell == Cell::Gap && self.is_long_format() {
                     continue;
                 }
@@ -475,7 +475,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// `NODE/PLUGIN/NAME` for a series that the file calls `text`.
+    /// Builds the `NODE/PLUGIN/NAME` series name for the label `text`.
     fn series_name(&self, text: &str) -> String {
         let choices = self.layout.choices;
         if title::is_path(text, 3)
@@ -494,19 +494,19 @@ impl<'a> Table<'a> {
 }
 
 impl ValueColumn<'_> {
-    /// The unit that `row` gives for this column. May be empty.
+    /// Returns this column's unit in `row`, which may be empty.
     fn unit<'r>(&self, row: &'r StringRecord) -> &'r str {
         self.unit.map_or("", |column| unescaped(column.cell(row)))
     }
 }
 
-/// What the file calls a series: the keys of its rows, followed by its column.
+/// A series label: its row keys followed by its column title.
 struct Label {
-    /// For messages.
+    /// The complete title, used in messages.
     full_title: String,
-    /// Without the unit.
+    /// The title without the unit.
     bare_title: String,
-    /// The basis for the name of the series.
+    /// The text from which the series name is derived.
     name: String,
 }
 
@@ -535,7 +535,7 @@ fn unescaped(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| looks_like_formula(rest)).unwrap_or(cell)
 }
 
-/// Whether a spreadsheet would run `text`.
+/// Returns whether a spreadsheet would evaluate `text` as a formula.
 pub fn looks_like_formula(text: &str) -> bool {
     text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r'])
 }

@@ -1,19 +1,19 @@
-//! The text of a file, in the encodings that loggers and spreadsheets write.
+//! Decodes files in the text encodings used by loggers and spreadsheets.
 
 use althing_protocol::{Error, Result, text_of};
 use encoding_rs::WINDOWS_1252;
 
-/// Western words have few accented letters in a row, as in `Größe`. Other scripts have nothing else.
+/// Longest plausible non-ASCII run in Western text, as in `Größe`. Longer runs indicate another script.
 const NON_ASCII_RUN_MAX: usize = 3;
 const ASSUMED_WESTERN: &str =
     "the file is not UTF-8, so it is read as Windows-1252; if its names look wrong, use --encoding";
 
-/// An encoding that the user names.
+/// A user-specified text encoding.
 #[derive(Clone, Copy, Debug)]
 pub struct Encoding(&'static encoding_rs::Encoding);
 
 impl Encoding {
-    /// Reads a name like `windows-1251`.
+    /// Parses an encoding name such as `windows-1251`.
     pub fn parse(name: &str) -> Result<Self, String> {
         let known = encoding_rs::Encoding::for_label_no_replacement(name.as_bytes());
         known.map(Self).ok_or_else(|| "expected a name like windows-1251, gbk or shift_jis".into())
@@ -23,14 +23,14 @@ impl Encoding {
 /// A decoded file.
 #[derive(Debug)]
 pub struct Text {
-    /// Without a byte order mark.
+    /// The decoded text, without a byte order mark.
     pub content: String,
-    /// Tells the user if the encoding was a guess.
+    /// A note for the user if the encoding was guessed.
     pub note: Option<String>,
 }
 
 impl Text {
-    /// A byte order mark wins over `encoding`. Errors begin with `name`.
+    /// Decodes `bytes`. A byte order mark overrides `encoding`. Errors are prefixed with `name`.
     pub fn decode(name: &str, bytes: Vec<u8>, encoding: Option<Encoding>) -> Result<Self> {
         if let Some(Encoding(encoding)) = encoding {
             let (content, used, has_errors) = encoding.decode(&bytes);
@@ -57,13 +57,13 @@ impl Text {
     }
 }
 
-/// Zero bytes occur only in UTF-16 and in files that are not text.
+/// Returns whether `bytes` look like a legacy encoding. NUL bytes indicate UTF-16 or binary data instead.
 fn has_legacy_encoding(bytes: &[u8]) -> bool {
     let has_mark = encoding_rs::Encoding::for_bom(bytes).is_some();
     !has_mark && !bytes.contains(&0) && str::from_utf8(bytes).is_err()
 }
 
-/// Any bytes can be decoded as Windows-1252, so only their pattern shows that the result would be garbled.
+/// Finds the first byte that is implausible in Windows-1252. This is a heuristic, since decoding never fails.
 fn first_non_western_byte(bytes: &[u8]) -> Option<usize> {
     let is_unassigned = |byte: &u8| [0x81, 0x8d, 0x8f, 0x90, 0x9d].contains(byte);
     let is_long_run = |run: &[u8]| run.iter().all(|byte| !byte.is_ascii());

@@ -3,10 +3,10 @@
 use super::{Clock, Column, List, Stamp, Zone};
 use csv::StringRecord;
 
-/// The most alternatives that an error suggests.
+/// Maximum number of alternatives suggested in an error.
 const SUGGESTIONS_MAX: usize = 8;
 
-/// One way to read the time of a row.
+/// A combination of columns that forms a row's timestamp.
 pub(super) struct TimeColumns<'a> {
     /// A date, possibly with a time of day, or a Unix timestamp.
     date: &'a Column,
@@ -16,19 +16,19 @@ pub(super) struct TimeColumns<'a> {
     suffixes: Vec<&'a Column>,
 }
 
-/// How likely some columns are to be the time of the row. Earlier fields outweigh later ones.
+/// Ranks candidate time columns. Fields are compared in order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Likelihood {
     is_mostly_filled: bool,
-    /// A time that is the same in all rows is something else, such as the time of the export.
+    /// Whether the time differs between rows. A constant one is something else, such as the export time.
     varies: bool,
-    /// The titles say "time" and nothing more specific.
+    /// Whether the titles are generic, such as "time".
     has_plain_titles: bool,
     is_plain_with_zone: bool,
 }
 
 impl<'a> TimeColumns<'a> {
-    /// If the user has `named` columns, only those are considered.
+    /// Chooses the most likely time columns, restricted to `named` if it is not empty.
     pub(super) fn choose(columns: &[&'a Column], named: &[String]) -> Result<Self, String> {
         let mut candidates = Self::candidates(columns, named);
         let best = candidates.iter().map(Self::likelihood).max();
@@ -53,7 +53,7 @@ impl<'a> TimeColumns<'a> {
         let mut dates: Vec<_> =
             others.extract_if(.., |column| column.dates * 2 > column.cells).collect();
         if dates.is_empty() {
-            // Go on with the likeliest column, so that the error can quote one of its cells.
+            // Fall back to the most likely column, so that the error can quote one of its cells.
             dates.extend(others.iter().find(|it| !named.is_empty() || it.mentions(List::Time)));
         }
         let clocks = if named.is_empty() { clocks(&others) } else { vec![others] };
@@ -97,7 +97,7 @@ impl<'a> TimeColumns<'a> {
         self.all().any(|own| own.at == column.at)
     }
 
-    /// The cells of the time, joined by spaces.
+    /// Joins the row's time cells with spaces.
     pub(super) fn text(&self, row: &StringRecord) -> String {
         join_cells(self.all(), row, " ")
     }
@@ -146,7 +146,7 @@ fn clocks<'a>(columns: &[&'a Column]) -> Vec<Vec<&'a Column>> {
     let titled = |list| columns.iter().copied().find(|column| column.is(list));
     let mut parts: Vec<_> =
         [List::Hour, List::Minute, List::Second].into_iter().map_while(titled).collect();
-    // If `Hora` holds 14:10, then `Min` beside it is a minimum.
+    // If a `Hora` column already holds `14:10`, a `Min` column means minimum, not minute.
     if !parts.iter().all(|part| part.has_only_integers()) {
         parts.truncate(1);
     }

@@ -1,4 +1,4 @@
-//! The time of each row of a table.
+//! Resolves each row's timestamp.
 
 use super::moment::TitleZone;
 use super::order::{self, OpenOrder};
@@ -22,9 +22,9 @@ const UNKNOWN_ZONE: &str =
     "names a zone that is unknown or ambiguous; use --zone, like America/Chicago or -06:00";
 
 pub(super) struct Timeline {
-    /// The instants that each row can mean.
+    /// The possible instants for each row.
     pub(super) moments: Vec<Moments>,
-    /// None if every time has its own zone.
+    /// The default zone, or `None` if every timestamp has its own.
     pub(super) zone: Option<DefaultZone>,
 }
 
@@ -47,7 +47,7 @@ enum BadTime {
     Unreadable,
     AmbiguousDate(Stamp),
     UnclearZone,
-    /// The date is invalid in the order of `--dates`, or else in that of the other dates.
+    /// The date is invalid in the order given by `--dates`, or inferred from other rows.
     OtherOrder(Option<Order>),
     /// Clocks skip this time when summer time begins.
     Skipped(Option<DefaultZone>),
@@ -94,7 +94,7 @@ impl Timeline {
         Ok(Self { moments, zone })
     }
 
-    /// Names the time columns and shows how the first time was read, so that the user can check it.
+    /// Describes the time columns and how the first timestamp was parsed, so that the user can verify it.
     pub(super) fn describe(&self, layout: &Layout<'_>, time: &TimeColumns<'_>) -> String {
         let titles = quoted(&time.text(&layout.header));
         let first = quoted(&time.text(&layout.rows().next().unwrap_or_default()));
@@ -102,7 +102,7 @@ impl Timeline {
         format!("{titles}; {first} is {}", shown::time(first_us))
     }
 
-    /// The time of each row. Rows of different `groups` may share a time.
+    /// Returns each row's timestamp. Rows in different `groups` may share one.
     ///
     /// In the hour that repeats in autumn, the first of two equal times is summer time. Any other row gets the
     /// earlier instant unless time would then run backwards.
@@ -151,7 +151,7 @@ impl Timeline {
     }
 }
 
-/// The rows in the hours that repeat in autumn, by their group and their earlier instant.
+/// Rows in repeated DST hours, keyed by group and earliest possible instant.
 struct RepeatedHours(BTreeMap<(u16, i64), Vec<Occurrence>>);
 
 struct Occurrence {
@@ -176,7 +176,7 @@ impl RepeatedHours {
         self.0.get(&(group, earliest_us)).map_or(&[], Vec::as_slice)
     }
 
-    /// If an hour is sorted by the clock, nothing shows the half to which a time that occurs once belongs.
+    /// Finds an unresolvable row: one whose time occurs only once in a repeated DST hour sorted by local time.
     fn undecidable_row(&self) -> Option<usize> {
         let mut nights = BTreeMap::<_, Vec<_>>::new();
         for (&(group, earliest_us), rows) in &self.0 {
@@ -230,7 +230,7 @@ fn are_ranges(stamps: &[Stamp]) -> bool {
     ends.len() > 2 || (ends.len() >= starts.len() && all_run_forward)
 }
 
-/// `--zone` wins over the header, and the header wins over this machine's zone.
+/// Chooses the default zone: `--zone`, then the header, then this machine's zone.
 fn default_zone(layout: &Layout<'_>, time: &TimeColumns<'_>) -> Result<DefaultZone, String> {
     if let Some(zone) = layout.choices.zone {
         return Ok(DefaultZone { zone, source: ZoneSource::Flag });
@@ -250,7 +250,7 @@ fn default_zone(layout: &Layout<'_>, time: &TimeColumns<'_>) -> Result<DefaultZo
     }
 }
 
-/// Names the zone and where it comes from.
+/// Describes the zone and its source.
 pub(super) fn describe_zone(default: Option<DefaultZone>) -> String {
     let Some(DefaultZone { zone, source }) = default else {
         return "given with each time".into();
@@ -262,14 +262,14 @@ pub(super) fn describe_zone(default: Option<DefaultZone>) -> String {
     }
 }
 
-/// The flag for `order` and the date that it gives, if that is valid.
+/// Formats the flag for `order` with the resulting date, if valid.
 fn describe_order(stamp: &Stamp, order: Order) -> Option<String> {
     let local = stamp.local(order)?;
     Some(format!("{} for {}", order.flag(), local.format("%-d %B %Y")))
 }
 
 impl BadTime {
-    /// The rest of a sentence that begins with the time.
+    /// Returns the error text, phrased to follow the quoted time.
     fn reason(self) -> String {
         match self {
             Self::Unreadable => NO_TIME.into(),

@@ -1,4 +1,4 @@
-//! The name and the unit in a column's title.
+//! Splits column titles into a name and a unit.
 
 use super::{List, words};
 use crate::series::is_name;
@@ -7,14 +7,14 @@ use csv::StringRecord;
 
 const OPENING: [char; 3] = ['(', '[', '（'];
 const CLOSING: [char; 3] = [')', ']', '）'];
-/// A unit that begins with one of these needs no space before it.
+/// Characters that can start a unit without a preceding space.
 const SIGNS: [char; 5] = ['°', 'º', '%', '℃', '℉'];
 const WORD_SEPARATORS: [char; 3] = [' ', '_', ','];
 
 /// The parts of a column's title.
 pub(super) struct Title {
     name: String,
-    /// May be empty.
+    /// The unit, which may be empty.
     pub(super) unit: String,
 }
 
@@ -25,7 +25,7 @@ impl Title {
     }
 }
 
-/// Whether a word is written where and how people usually write a unit.
+/// Whether a word's position and style are typical for a unit.
 #[derive(Clone, Copy, PartialEq)]
 enum Placement {
     Typical,
@@ -52,7 +52,7 @@ pub(super) fn split(title: &str, header: &StringRecord) -> Title {
     parts
 }
 
-/// `units.txt` cannot list every unit, but few names contain these signs.
+/// Detects units missing from `units.txt` by symbols that rarely occur in names.
 fn has_unit_signs(text: &str) -> bool {
     text.contains(|c| "/%°=²³µ$£·^".contains(c)) && unit::fault(text).is_none()
 }
@@ -95,7 +95,7 @@ fn split_at_unit(title: &str, at: usize, header: &StringRecord) -> Option<Title>
 /// Whether `word`, which follows `name` in a title, is a unit.
 fn is_unit(word: &str, name: &str, placement: Placement, header: &StringRecord) -> bool {
     let Some(unit) = Unit::meant(word) else { return false };
-    // Only some quantities have a list of words.
+    // Not every quantity has a keyword list.
     let names_quantity = List::named(unit.quantity).is_some_and(|list| list.occurs_in(name));
     if word.len() > 1 || word == "%" {
         return names_quantity || !List::Doubtful.contains(word);
@@ -123,7 +123,7 @@ pub(super) fn unbracketed(text: &str) -> &str {
     inner.unwrap_or(text).trim()
 }
 
-/// The usual spelling of a unit, by which charts convert it.
+/// Returns a unit's canonical spelling, which charts need for conversion.
 pub(super) fn usual_spelling(unit: &str) -> String {
     Unit::meant(unit).map_or(unit, |unit| unit.names[0]).to_owned()
 }
@@ -133,7 +133,7 @@ pub(super) fn is_path(text: &str, count: usize) -> bool {
     text.split('/').count() == count && text.split('/').all(is_name)
 }
 
-/// Reads `NODE/PLUGIN`.
+/// Parses `NODE/PLUGIN`.
 pub fn prefix(text: &str) -> Result<String, String> {
     let text = text.trim_end_matches('/');
     if !is_path(text, 2) {
@@ -142,7 +142,7 @@ pub fn prefix(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Reads `NAME=UNIT`.
+/// Parses `NAME=UNIT`.
 pub fn unit_of(text: &str) -> Result<(String, String), String> {
     let (name, unit) = text.rsplit_once('=').ok_or("expected NAME=UNIT, like temperature=°C")?;
     Ok((name.into(), usual_spelling(unit)))

@@ -25,7 +25,7 @@ macro_rules! lists {
 }
 
 lists! {
-    /// Cells that stand for a missing value.
+    /// Placeholders for a missing value.
     Gap = "gap",
     On = "on",
     Off = "off",
@@ -34,12 +34,12 @@ lists! {
     OClock = "o-clock",
     /// Labels of rows that hold a sum or an average.
     Total = "total",
-    /// Cells that describe a row, and do not name a sensor.
+    /// Status words, which describe a row rather than identify a sensor.
     Status = "status",
 
     /// Words that suggest that a title names a time zone.
     ZoneHint = "zone-hint",
-    /// Words that only look like the abbreviation of a zone.
+    /// Words that resemble time zone abbreviations but are not.
     NoZone = "no-zone",
 
     Time = "time",
@@ -48,12 +48,12 @@ lists! {
     Hour = "hour",
     Minute = "minute",
     Second = "second",
-    /// Titles of a time of day.
+    /// Titles for time-of-day columns.
     Clock = "clock",
     /// Titles of a column that holds AM or PM.
     Half = "half",
     Zone = "zone",
-    /// Titles of cells that only look like the row's time of day, such as a duration.
+    /// Titles for columns that only resemble a time of day, such as durations.
     NoClock = "no-clock",
 
     Series = "series",
@@ -61,10 +61,10 @@ lists! {
     Unit = "unit",
     /// Titles of columns that identify a sensor, a room or a quantity.
     Key = "key",
-    /// Words that make a longer title a key too.
+    /// Words that mark a key column even when part of a longer title.
     Id = "id",
     Remark = "remark",
-    /// Titles of row numbers.
+    /// Titles for row number columns.
     Counter = "counter",
     /// Words for quantities that sensors commonly measure.
     Measured = "measured",

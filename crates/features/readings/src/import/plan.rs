@@ -1,4 +1,4 @@
-//! The writes of an import.
+//! Plans the writes for an import.
 
 use super::{Batch, Imported, REASON, VALUES_MAX, ValueKind};
 use crate::chart::both;
@@ -14,7 +14,7 @@ use althing_state::View;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-/// An exported file has times in milliseconds, and the history has them in microseconds.
+/// Resolution for detecting duplicates. Exports use milliseconds, while the history uses microseconds.
 const SAME_US: u64 = 1_000;
 
 pub(super) struct Plan {
@@ -45,7 +45,7 @@ pub(super) fn plan(view: &View, batch: &Batch) -> Result<Plan> {
 struct Hour {
     begin_us: u64,
     measured: Vec<Run<Point>>,
-    /// The milliseconds that have a measured value.
+    /// Timestamps, in milliseconds, that already have a measured value.
     taken: BTreeSet<u64>,
     has_mean: bool,
 }
@@ -100,18 +100,18 @@ impl Hour {
     }
 }
 
-/// Damaged values count as missing, as they do for a draft.
+/// Reads the runs at `key`. Like [`Draft`], treats corrupt values as missing.
 fn runs<T: Item>(view: &View, key: &str) -> Result<Vec<Run<T>>> {
     let stored = store::get(view, key)?;
     Ok(stored.and_then(|stored| run::decode(&stored.value).ok()).unwrap_or_default())
 }
 
-/// The times of the values that are still stored in the keys of cycles.
+/// Returns the timestamps of values in uncompacted cycles.
 fn open_times(view: &View, series: &Series) -> Result<BTreeSet<u64>> {
     let name = format!("{}/{}", series.plugin, series.name);
     let mut times = BTreeSet::new();
     store::each(view, &cycle::prefix(&series.node), None, |_, stored| {
-        // The node that measures drops a damaged cycle.
+        // Ignore corrupt cycles, which the recording node will discard.
         let _ = cycle::decode(&stored.value, Some(&name), |_, run| {
             times.extend(run.items.iter().map(|point| point.time_us));
         });
@@ -120,7 +120,8 @@ fn open_times(view: &View, series: &Series) -> Result<BTreeSet<u64>> {
     Ok(times)
 }
 
-/// Lists and the page find a series by its newest reading. A real sensor's reading is never replaced.
+/// Builds the latest-reading write that makes the series appear in lists and the web UI. Never replaces a real sensor's
+/// reading.
 fn newest(view: &View, batch: &Batch) -> Result<Option<Write>> {
     let Batch { series, head, rows, .. } = batch;
     let Some(last) = rows.last() else { return Ok(None) };

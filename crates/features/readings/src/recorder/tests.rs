@@ -1,4 +1,4 @@
-//! Recorders in a single-node realm, with simulated times.
+//! Tests recorders in a single-node realm with simulated time.
 
 use super::*;
 use crate::measurement::Quality;
@@ -72,7 +72,7 @@ impl Recorder {
         self.state.lock().await.node.clone()
     }
 
-    /// Waits until closed hours are moved.
+    /// Waits for any running compaction to finish.
     pub(crate) async fn settle(&self) {
         if let Some(closing) = self.state.lock().await.closing.take() {
             closing.await.unwrap().unwrap();
@@ -81,7 +81,7 @@ impl Recorder {
 }
 
 #[tokio::test]
-async fn a_measurement_is_the_newest_reading_and_part_of_the_history() {
+async fn recording_updates_the_latest_reading_and_the_history() {
     let world = World::new(crate::grants()).await;
     let recorder = world.recorder("Kitchen Pi");
     let now_us = store::now_us();
@@ -112,10 +112,10 @@ async fn a_measurement_is_the_newest_reading_and_part_of_the_history() {
 }
 
 #[tokio::test]
-async fn finished_hours_are_moved_and_old_values_are_deleted() {
+async fn completed_hours_are_compacted_and_expired_values_deleted() {
     let world = World::new(crate::grants()).await;
     let recorder = world.recorder("kitchen");
-    // The log has times, too, and its clock must not be ahead.
+    // Start in the future, so that the log's clock is not ahead of the simulated one.
     let begin_us = (store::now_us() / DAY_US + 1) * DAY_US;
     let minute = |n: u64| begin_us + n * 60 * SECOND_US;
     for n in 0..150 {
@@ -132,7 +132,7 @@ async fn finished_hours_are_moved_and_old_values_are_deleted() {
         let world = &world;
         async move { world.call("query:readings.history.v1", input).await.unwrap() }
     };
-    // The finest steps, and steps of ten minutes: both have every value once.
+    // Each value is counted exactly once, both at full resolution and in ten-minute steps.
     let all = history(minute(0), minute(150), 5_000).await;
     let expected: Vec<f64> = (0..150).map(|n| f64::from(n) / 10.0).collect();
     assert_eq!(all["mean"], json!(expected));
@@ -163,7 +163,7 @@ async fn finished_hours_are_moved_and_old_values_are_deleted() {
 }
 
 #[tokio::test]
-async fn a_clock_ahead_of_the_log_expires_no_history_and_hours_still_close() {
+async fn clock_ahead_of_the_log_compacts_hours_but_does_not_expire_history() {
     let world = World::new(crate::grants()).await;
     let recorder = world.recorder("kitchen");
     let now_us = store::now_us();
@@ -183,7 +183,7 @@ async fn a_clock_ahead_of_the_log_expires_no_history_and_hours_still_close() {
 }
 
 #[tokio::test]
-async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
+async fn restart_resumes_the_current_hour_under_the_same_name() {
     let world = World::new(crate::grants()).await;
     let now_us = store::now_us();
     let at = |n: u64| now_us + n * SECOND_US;
@@ -194,7 +194,7 @@ async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
     let world = world.reopen().await;
     let recorder = world.recorder("attic");
     recorder.record_at(vec![measured("temperature", 2.0, at(5))], at(5)).await.unwrap();
-    // A late one belongs to the history, and is not the newest.
+    // A late measurement is added to the history but does not become the latest reading.
     recorder.record_at(vec![measured("temperature", 1.5, at(2))], at(6)).await.unwrap();
     assert_eq!(recorder.node().await.as_deref(), Some("kitchen"));
     let input = json!({"series": "kitchen/bme680/temperature", "from_us": at(0), "to_us": at(9)});
@@ -202,7 +202,7 @@ async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
     assert_eq!(chart["mean"], json!([1.0, 1.5, 2.0]));
     let listed = world.call("query:readings.list.v1", json!({})).await.unwrap();
     assert_eq!(listed["readings"][0]["value"], 2.0);
-    // Another machine gets another name, as long as this one is a member.
+    // A second machine gets a different name while the first is still a member.
     let other = Recorder::open(Arc::clone(&world.realm), key(1), "kitchen".into());
     other.record(vec![measured("temperature", 2.0, now_us)]).await.unwrap();
     assert_eq!(other.node().await.as_deref(), Some("kitchen-2"));
@@ -210,7 +210,7 @@ async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
 }
 
 #[tokio::test]
-async fn without_a_grant_readings_wait_and_the_command_is_named() {
+async fn missing_grant_buffers_readings_and_suggests_a_command() {
     let world = World::new(Vec::new()).await;
     let recorder = world.recorder("kitchen");
     let now_us = store::now_us();
@@ -248,7 +248,7 @@ async fn added_cycles_are_written_with_the_next_recorded_one() {
 }
 
 #[tokio::test]
-async fn a_plugin_that_measures_a_million_things_harms_no_other() {
+async fn plugin_with_too_many_series_does_not_affect_others() {
     let world = World::new(crate::grants()).await;
     let recorder = world.recorder("kitchen");
     let now_us = store::now_us();
@@ -280,7 +280,7 @@ async fn a_feed_reports_changed_and_stale_readings() {
     let mut feed = Feed::new(Arc::clone(&world.realm));
     assert_eq!(names(&feed.next().await.unwrap()), "a false, b false");
     assert_eq!(names(&feed.next().await.unwrap()), "");
-    // This one is stale at once: three of its intervals are over.
+    // This reading is immediately stale, because three of its intervals have passed.
     let old = Measurement { interval_us: 100_000, ..measured("b", 2.0, now_us + 1) };
     recorder.record(vec![old]).await.unwrap();
     let told = loop {
@@ -295,7 +295,7 @@ async fn a_feed_reports_changed_and_stale_readings() {
 }
 
 #[tokio::test]
-async fn damaged_history_is_an_error_that_names_the_key() {
+async fn corrupt_history_error_includes_the_key() {
     let world = World::new(crate::grants()).await;
     let second = store::now_us() / HOUR_US * 3_600;
     let key = format!("/readings-history/a/b/c/minute/{:010}", second / 86_400 * 86_400);

@@ -50,7 +50,7 @@ async fn thirty_series_write_less_than_a_gigabyte_a_day() {
     }
     let cycles = (written() - idle) * 17_280 / CYCLES;
 
-    // Measure the cost of moving a synthetic hour.
+    // Measure the cost of compacting a synthetic hour.
     let hour_us = (store::now_us() / HOUR_US + 1) * HOUR_US;
     for n in 0..720 {
         let time_us = hour_us + n * CYCLE_US;
@@ -69,7 +69,7 @@ async fn thirty_series_write_less_than_a_gigabyte_a_day() {
     assert!(cycles + hours < 1_000_000_000);
 }
 
-/// Hours of 100 million readings, one every five seconds.
+/// Number of hours spanned by 100 million readings at five-second intervals.
 const HOURS: u64 = 100_000_000 / 720;
 
 #[tokio::test]

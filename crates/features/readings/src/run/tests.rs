@@ -69,7 +69,7 @@ fn encoding_round_trips_exactly() {
 }
 
 #[test]
-fn damaged_bytes_neither_panic_nor_take_much_memory() {
+fn corrupt_input_does_not_panic_or_overallocate() {
     let mut dice = Dice(2);
     for _ in 0..20_000 {
         let mut bytes = encode(&dice.points());
@@ -108,7 +108,7 @@ fn a_typical_hour_encodes_compactly() {
 }
 
 #[test]
-fn merging_again_changes_nothing_and_keeps_units_apart() {
+fn merge_is_idempotent_and_keeps_units_separate() {
     let mut dice = Dice(4);
     for _ in 0..500 {
         let one = dice.points();

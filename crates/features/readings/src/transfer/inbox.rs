@@ -1,4 +1,4 @@
-//! Merges the parcels of one spoke into the hub's realm.
+//! Merges batches from one spoke into the hub's realm.
 
 use super::parcel::{self, AHEAD_US_MAX, ReadingBatch};
 use crate::claim::{self, Claim};
@@ -15,25 +15,24 @@ use althing_realm::{Realm, View};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The most series with a history for one spoke, including those it no longer measures.
+/// Maximum series with history per spoke, including those it no longer measures.
 pub(super) const HISTORIES_MAX: usize = 4_096;
 
-/// Writes the readings of one spoke, and keeps its history as a recorder does.
+/// Writes one spoke's readings, and maintains their history like a recorder.
 ///
-/// Beside the readings, an inbox stores a *note* for its caller. The note never gets ahead of the readings, not even
-/// in a snapshot.
+/// An inbox also stores an opaque *note* for its caller. The note is never newer than the readings, even in a snapshot.
 pub struct Inbox {
     realm: Arc<Realm>,
     secret: SecretKey,
     node: String,
-    /// Cycles before this number are moved.
+    /// Cycles numbered below this are compacted.
     closed: u64,
-    /// Cycles that were written since, in bytes.
+    /// Bytes of cycle data written since the last compaction.
     open_bytes: usize,
 }
 
 impl Inbox {
-    /// For the spoke called `node`. The hub's node signs with `secret`.
+    /// Creates an inbox for the spoke named `node`. `secret` is the hub node's signing key.
     pub fn new(realm: Arc<Realm>, secret: SecretKey, node: String) -> Self {
         Self { realm, secret, node, closed: 0, open_bytes: 0 }
     }
@@ -41,7 +40,7 @@ impl Inbox {
     /// Checks that no other machine has the name `node`, and returns the note of `spoke`. Reads the disk.
     ///
     /// # Errors
-    /// `conflict` names the other machine and the remedy.
+    /// Returns `conflict` if the name is taken, identifying the other machine and the remedy.
     pub fn note(
         realm: &Realm,
         view: &View,
@@ -72,7 +71,7 @@ impl Inbox {
                  spoke, find its grant with `althing grants` on the hub, and remove it with `althing revoke`"
             )));
         }
-        // A member without a board has no claim yet.
+        // Check member names too, since a member without a board has not claimed its name yet.
         if holder.is_some() || members.iter().any(|member| is_called(member, node)) {
             return Err(Error::conflict(format!(
                 "name {node}: belongs to a member of the hub's realm; {remedy}"
@@ -81,10 +80,10 @@ impl Inbox {
         Ok(None)
     }
 
-    /// Gives the name to `spoke`, with its first note.
+    /// Claims the name for `spoke`, and stores its initial note.
     ///
     /// # Errors
-    /// `conflict` when another machine has the name; else the realm's errors.
+    /// Returns `conflict` if another machine has the name, or any error from the realm.
     pub async fn open(&self, spoke: PublicKey, note: Vec<u8>) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         let realm = Arc::clone(&self.realm);
@@ -100,7 +99,8 @@ impl Inbox {
     /// Merges `parcel`, then stores `note`. Unchanged keys are not written.
     ///
     /// # Errors
-    /// `exhausted` when the spoke has too many series; else the realm's errors. The old note stays then.
+    /// Returns `exhausted` if the spoke has too many series, or any error from the realm. The old note is kept on
+    /// error.
     pub async fn take(&mut self, parcel: ReadingBatch, note: Vec<u8>) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         self.open_bytes += parcel.cycles.values().map(Vec::len).sum::<usize>();
@@ -108,7 +108,7 @@ impl Inbox {
         let mut writes =
             store::blocking(move || plan(&view, &node, parcel, store::now_us())).await?;
         writes.push(Write::put(claim::spoke_key(&self.node), note));
-        // The transactions of one entry fail one by one, and the note must not get ahead.
+        // Transactions in an entry can fail independently, so write the note separately unless everything fits in one.
         let is_atomic = store::transactions(writes.clone()).len() == 1;
         let last = writes.split_off(if is_atomic { 0 } else { writes.len() - 1 });
         submit(&self.realm, &self.secret, writes).await?;
@@ -119,11 +119,10 @@ impl Inbox {
         self.close(store::now_us() + AHEAD_US_MAX + 1, self.realm.earliest_now_us()).await
     }
 
-    /// Moves the cycles of hours that are over at `now_us`, and deletes history that is too old. Does that once
-    /// an hour, however often it is called.
+    /// Compacts the hours completed by `now_us`, and deletes expired history. Runs at most once an hour.
     ///
     /// # Errors
-    /// The realm's errors.
+    /// Returns any error from the realm.
     pub async fn tidy(&mut self, now_us: u64) -> Result<()> {
         let until = now_us / HOUR_US * HOUR_US;
         if until > self.closed { self.close(until, now_us).await } else { Ok(()) }
@@ -169,7 +168,7 @@ fn plan(view: &View, node: &str, parcel: ReadingBatch, now_us: u64) -> Result<Ve
             writes.push(Write::put(format!("{READINGS}{node}/{name}"), reading.to_json()));
         }
     }
-    // Another node may be a hub too.
+    // Make the writes conditional, since another node may also be acting as a hub.
     store::changing(view, writes)
 }
 

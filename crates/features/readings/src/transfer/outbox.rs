@@ -1,4 +1,4 @@
-//! Finds the keys of one node that changed after an entry, and packs them.
+//! Finds a node's keys that changed after a log index, and packs them into batches.
 
 use super::parcel::{self, AHEAD_US_MAX, ITEMS_MAX, Kind, PARCEL_BYTES_MAX, ReadingBatch};
 use crate::series::{HISTORY, Level, READINGS};
@@ -10,21 +10,21 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// The most keys pending in memory. No entry writes this many, so each scan of the state makes progress.
+/// Maximum pending keys in memory. Exceeds what one log entry can write, so every state scan makes progress.
 const WAITING_KEYS_MAX: usize = 2 * limits::BATCH_PAYLOADS_MAX * limits::TXN_OPS_MAX;
 
-/// The keys of one node that a hub lacks, in the order of their entries.
+/// A node's keys that still need sending to a hub, in log order.
 pub struct Outbox {
     realm: Arc<Realm>,
     plan: Plan,
 }
 
-/// The next keys of an [`Outbox`].
+/// A batch of keys from an [`Outbox`].
 #[derive(Debug)]
 pub struct Packed {
-    /// For [`ReadingBatch::decode`].
+    /// The encoded batch, to be read with [`ReadingBatch::decode`].
     pub bytes: Vec<u8>,
-    /// With these bytes and the earlier ones, the hub has all entries up to this index.
+    /// The log index that the hub has caught up to once it has this batch and all earlier ones.
     pub until: u64,
 }
 
@@ -38,7 +38,7 @@ struct Plan {
 }
 
 impl Outbox {
-    /// For a hub that has the keys of `node` up to the entry `after`.
+    /// Creates an outbox for a hub that already has the keys of `node` up to log index `after`.
     pub fn new(realm: Arc<Realm>, node: String, after: u64) -> Self {
         Self { realm, plan: Plan { node, seen: after, waiting: BTreeSet::new() } }
     }
@@ -113,12 +113,12 @@ impl Plan {
         let mut items = 0;
         let latest_us = store::now_us() + AHEAD_US_MAX / 2;
         while let Some((_, key)) = self.waiting.first().filter(|_| items < ITEMS_MAX) {
-            // If a cycle is gone, a later entry has put its points into an hour.
+            // A missing cycle is fine: a later entry compacted its points into an hourly key.
             if let (Some((kind, name)), Some(stored)) =
                 (item(&self.node, key), store::get(view, key)?)
             {
                 let before = bytes.len();
-                // A key that the hub refuses would hold up all later keys.
+                // Validate first, because a key that the hub rejects would block all later ones.
                 let mut batch = ReadingBatch { latest_us, ..ReadingBatch::default() };
                 match batch.add(kind, name, &stored.value) {
                     Ok(()) => parcel::put(&mut bytes, kind, name, &stored.value),
@@ -143,7 +143,7 @@ impl Plan {
     }
 }
 
-/// The item that stands for `key`. The hub makes the rows of minutes and hours itself.
+/// Maps `key` to a batch item. Minute and hour summaries are not sent, since the hub computes them.
 fn item<'a>(node: &str, key: &'a str) -> Option<(Kind, &'a str)> {
     let below = |root: &str| key.strip_prefix(root)?.strip_prefix(node)?.strip_prefix('/');
     if let Some(name) = below(READINGS) {

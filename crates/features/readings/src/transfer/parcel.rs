@@ -1,12 +1,12 @@
-//! One node's keys on their way to a hub, and the rules by which the hub accepts them.
+//! Wire format and validation for parcels: batches of one node's keys sent to a hub.
 //!
 //! ```text
 //! parcel  version (1 byte, now 1) ‖ item ‖ item ‖ ...
 //! item    kind (1 byte) ‖ name (length, text) ‖ the value of the key (length, bytes)
 //! ```
 //!
-//! No item names a node, so a sender cannot write under another name. A parcel is not compressed: each point
-//! takes two bytes at least, so the limit on bytes bounds the memory too.
+//! Items carry no node name, so a sender cannot write under another name. Parcels are uncompressed and each point takes
+//! at least two bytes, so the size limit also bounds memory use.
 
 use crate::cycle;
 use crate::draft::VALUE_BYTES_MAX;
@@ -18,11 +18,11 @@ use crate::varint::{Damaged, Input, put_bytes};
 use althing_protocol::{Error, Result};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One parcel, in bytes. A day of 30 series takes two or three.
+/// Maximum parcel size. A day of 30 series takes two or three parcels.
 pub const PARCEL_BYTES_MAX: usize = 1 << 20;
-/// Items of one parcel. An item changes three keys at most.
+/// Maximum items per parcel. Each item changes at most three keys.
 pub(super) const ITEMS_MAX: usize = 4_096;
-/// The clocks of two machines may differ by half of this.
+/// How far in the future a timestamp may be. Twice the allowed clock skew between machines.
 pub(super) const AHEAD_US_MAX: u64 = 2 * MINUTE_US;
 /// How much older than its cycle a point may be.
 const BEFORE_CYCLE_US_MAX: u64 = 2 * HOUR_US;
@@ -33,9 +33,9 @@ pub(super) const VERSION: u8 = 1;
 pub(super) enum Kind {
     /// The newest reading of the series `PLUGIN/NAME`.
     Newest = 1,
-    /// The cycle whose number is the name.
+    /// A cycle. The item's name is the cycle number.
     Cycle = 2,
-    /// The points of one hour of the series `PLUGIN/NAME`.
+    /// One hour of points for the series `PLUGIN/NAME`.
     Hour = 3,
 }
 
@@ -54,15 +54,15 @@ pub struct ReadingBatch {
     pub(super) hours: Vec<(String, Vec<Run<Point>>)>,
     /// The series that have points in cycles or hours.
     pub(super) measured: BTreeSet<String>,
-    /// No time of an item may be later.
+    /// The latest acceptable timestamp.
     pub(super) latest_us: u64,
 }
 
 impl ReadingBatch {
-    /// Reads the bytes that an [`Outbox`](super::Outbox) packed.
+    /// Decodes and validates a batch packed by an [`Outbox`](super::Outbox).
     ///
     /// # Errors
-    /// `invalid` names the first item that breaks a rule, or is in the future at `now_us`.
+    /// Returns `invalid` for the first item that is malformed or too far after `now_us`.
     pub fn decode(bytes: &[u8], now_us: u64) -> Result<Self> {
         let damaged = |Damaged| {
             Error::invalid("readings: are damaged, or of a newer version; upgrade the hub")
@@ -124,9 +124,9 @@ impl ReadingBatch {
         Ok(())
     }
 
-    /// Checks the points of `run`. Points outside `times` would spread one item over any number of keys.
+    /// Validates `run`. Points must be within `times`, or one item could touch an unbounded number of keys.
     fn note(&mut self, name: &str, run: &Run<Point>, times: std::ops::Range<u64>) -> Result<()> {
-        // The times of a run rise, and its values are finite.
+        // Checking the endpoints is enough, since decoded runs have ascending times and finite values.
         let (Some(first), Some(last)) = (run.items.first(), run.items.last()) else {
             return Ok(());
         };
@@ -148,12 +148,12 @@ fn item<'a>(input: &mut Input<'a>) -> Result<(Kind, &'a str, &'a [u8]), Damaged>
     Ok((kind.ok_or(Damaged)?, input.text()?, input.bytes()?))
 }
 
-/// Plugin and name. Without a slash the name is empty, which no check passes.
+/// Splits `PLUGIN/NAME`. Without a slash, the name is empty and later fails validation.
 pub(super) fn split(name: &str) -> (&str, &str) {
     name.split_once('/').unwrap_or((name, ""))
 }
 
-/// The same rules as a recorder's, except for the age limit.
+/// Validates a measurement like a recorder does, but without the age limit.
 fn check(measured: &Measurement, latest_us: u64) -> Result<()> {
     measured.check(measured.time_us)?;
     check_time(&format!("{}/{}", measured.plugin, measured.name), measured.time_us, latest_us)

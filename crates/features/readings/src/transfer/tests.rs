@@ -1,4 +1,4 @@
-//! Transfers between two realms of one node each.
+//! Tests transfers between two single-node realms.
 
 use super::inbox::HISTORIES_MAX;
 use super::parcel::{ITEMS_MAX, Kind, VERSION, put};
@@ -30,7 +30,7 @@ async fn deliver(spoke: &World, hub: &World, mut after: u64) -> (u64, usize) {
     (after, parcels)
 }
 
-/// The readings and the history of `shed`, each with its value and its entry.
+/// Returns the reading and history keys for `shed`, with their values and revisions.
 async fn stored(world: &World) -> Vec<(String, Vec<u8>, u64)> {
     let view = world.realm.view(Freshness::Local).await.unwrap();
     let keys = [world.keys("/readings/shed/").await, world.keys("/readings-history/shed/").await];
@@ -73,10 +73,10 @@ fn points(times_us: impl IntoIterator<Item = u64>) -> Run<Point> {
 }
 
 #[tokio::test]
-async fn the_hub_gets_the_same_keys_and_a_second_delivery_changes_nothing() {
+async fn transfer_replicates_all_keys_and_is_idempotent() {
     let (spoke, hub) = worlds().await;
     let begin_us = now_us() - DAY_US;
-    // Values without decimals take nine bytes each, so that the day needs several parcels.
+    // Full-precision floats take nine bytes each, so the day needs several parcels.
     let times_us: Vec<_> = (0..17_280).map(|n| begin_us + n * 5_000_000).collect();
     let values: Vec<_> = (0..17_280).map(|n| f64::from(n).sin()).collect();
     for series in 0..7 {
@@ -102,7 +102,7 @@ async fn the_hub_gets_the_same_keys_and_a_second_delivery_changes_nothing() {
 }
 
 #[tokio::test]
-async fn cycles_that_the_spoke_closes_meanwhile_arrive_and_the_hub_closes_and_expires() {
+async fn transfer_survives_spoke_compaction_and_hub_compacts_and_expires() {
     let (spoke, hub) = worlds().await;
     let recorder = spoke.recorder("shed");
     let mut cursor = 0;
@@ -144,7 +144,7 @@ async fn an_old_reading_never_replaces_a_newer_one() {
 }
 
 #[tokio::test]
-async fn a_key_that_the_hub_would_refuse_holds_up_no_other() {
+async fn invalid_key_does_not_block_other_keys() {
     let (spoke, hub) = worlds().await;
     let future = Newest::from(&measured("x", 1.0, now_us() + DAY_US)).to_json();
     let rubbish = vec![
@@ -162,7 +162,7 @@ async fn a_key_that_the_hub_would_refuse_holds_up_no_other() {
 }
 
 #[tokio::test]
-async fn a_spoke_holds_its_name_for_as_long_as_its_grant() {
+async fn spoke_keeps_its_name_until_its_grant_is_revoked() {
     let hub = World::new(crate::grants()).await;
     let first = key(7).public();
     let second = key(8).public();
@@ -183,7 +183,7 @@ async fn a_spoke_holds_its_name_for_as_long_as_its_grant() {
 }
 
 #[tokio::test]
-async fn a_spoke_has_a_limit_of_series() {
+async fn series_per_spoke_are_limited() {
     let hub = World::new(crate::grants()).await;
     let readings = (0..65).flat_map(|n| newest(&format!("s{n}"), 1.0, now_us()).split_off(1));
     let many: Vec<_> = (0..=HISTORIES_MAX).map(|n| (format!("p/s{n}"), points([5]))).collect();
@@ -199,7 +199,7 @@ async fn a_spoke_has_a_limit_of_series() {
 }
 
 #[test]
-fn a_parcel_that_breaks_a_rule_is_refused_with_the_reason() {
+fn invalid_parcel_is_rejected_with_a_reason() {
     let now_us = 1_790_000_000_000_000;
     let hour = |name: &str, run| one(Kind::Hour, name, &run::encode(&[run]));
     let cycle = |number: u64, time_us| {
@@ -227,7 +227,7 @@ fn a_parcel_that_breaks_a_rule_is_refused_with_the_reason() {
 }
 
 #[test]
-fn changed_bytes_never_panic() {
+fn corrupt_parcels_never_panic() {
     let now_us = 1_790_000_000_000_000;
     let mut whole = newest("a", 1.0, now_us);
     put(&mut whole, Kind::Hour, "a/b", &run::encode(&[points([now_us, now_us + 5])]));

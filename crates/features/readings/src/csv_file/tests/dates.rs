@@ -1,9 +1,9 @@
-//! The order of day, month and year, and the hour that autumn repeats.
+//! Tests date order inference and the repeated DST hour.
 
 use super::exports::file;
 use super::*;
 
-/// The UTC dates of a table with these times, or the refusal.
+/// Parses a table with `times`, and returns its UTC dates or the error message.
 fn days(times: &[&str], dates: Option<Order>) -> String {
     let rows: String = times.iter().map(|time| format!("{time};1\n")).collect();
     days_of(&format!("when;a\n{rows}"), dates)
@@ -64,7 +64,7 @@ fn an_ambiguous_date_order_requires_a_choice() {
 }
 
 #[test]
-fn the_day_comes_first_between_dots_if_the_rows_agree() {
+fn dotted_dates_are_day_first_if_consistent_with_all_rows() {
     assert_eq!(days(&["20.01.26", "21.01.26"], None), "2026-01-20 2026-01-21");
     assert_eq!(days(&["20-Jan-26", "21-Jan-26"], None), "2026-01-20 2026-01-21");
     assert_eq!(days(&["31.01.26"], None), "2026-01-31");
@@ -98,7 +98,7 @@ fn the_first_of_two_equal_times_is_summer_time() {
 }
 
 #[test]
-fn a_missing_row_does_no_harm_if_the_repeated_hour_is_in_order() {
+fn missing_row_is_tolerated_if_the_repeated_dst_hour_is_in_order() {
     let rows = ["02:00,1", "02:20,2", "02:40,3", "02:00,4", "02:40,5"];
     let rows = rows.map(|row| format!("2026-10-25 {row}\n")).concat();
     let series = read(&format!("time,a\n{rows}")).concat().replace("10-25T", "");

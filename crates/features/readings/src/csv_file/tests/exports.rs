@@ -1,8 +1,8 @@
-//! Files in the layouts of loggers, meters, databases and spreadsheets. The values are made up.
+//! Tests export formats from loggers, meters, databases and spreadsheets. The values are made up.
 
 use super::*;
 
-/// The series without the beginning of their names and without the month, or the refusal.
+/// Formats the parsed series without name prefixes or months, or returns the error message.
 pub(super) fn outcome(text: &str, choices: Choices) -> String {
     let choices = Choices { machine_zone: Zone::parse("UTC").ok(), ..choices };
     let all = read_with(text, &Choices { now_us: super::choices().now_us, ..choices });
@@ -43,7 +43,7 @@ fn each_sensor_and_quantity_gets_a_series() {
 }
 
 #[test]
-fn the_time_is_the_column_that_tells_the_rows_apart() {
+fn time_column_that_varies_between_rows_is_chosen() {
     check(&[
         (
             "influx2",
@@ -56,7 +56,7 @@ fn the_time_is_the_column_that_tells_the_rows_apart() {
 }
 
 #[test]
-fn each_part_of_the_time_counts() {
+fn all_timestamp_components_are_used() {
     check(&[
         ("dots", "temp °C 20T14:00=11.5 20T14:10=11.4 20T14:20=11.2"),
         ("hour", "kwh kWh 20T00:00=0.21 20T01:00=0.18 20T02:00=0.19 21T00:00=0.25"),
@@ -96,7 +96,7 @@ fn a_unit_is_recognised_by_its_text_and_not_its_position() {
 }
 
 #[test]
-fn rows_and_cells_around_the_values_do_no_harm() {
+fn non_data_rows_and_cells_are_ignored() {
     check(&[
         ("hoboware", "temp °F 20T19:00=52.7 20T19:10=52.529; rh % 20T19:00=71.2 20T19:10=71.4"),
         (
@@ -117,7 +117,7 @@ fn rows_and_cells_around_the_values_do_no_harm() {
 }
 
 #[test]
-fn a_refusal_names_its_own_cause() {
+fn errors_report_the_specific_cause() {
     for (name, words) in [
         ("hoboconnect", "\"Date-Time (CST)\" names a zone"),
         ("cet", "line 2: \"2026-01-20 14:00:00 CET\" names a zone"),
@@ -138,7 +138,7 @@ fn a_refusal_names_its_own_cause() {
 }
 
 #[test]
-fn the_exports_of_common_devices_keep_their_names() {
+fn series_names_are_stable_for_common_device_exports() {
     for (text, expected) in [
         (
             "Timestamp for sample frequency every 1 min min,Temperature_Celsius,Relative_Humidity\n2026-01-20 14:00:00,11.5,71\n",

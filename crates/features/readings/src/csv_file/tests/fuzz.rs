@@ -5,7 +5,7 @@ use crate::csv_file::{Choices, Encoding, Mark, Order, Series, Sheet, Text, title
 use althing_fuzz::Target;
 use std::fs;
 
-/// Spellings that the files of the other tests lack.
+/// Seed inputs with formats that the other tests do not cover.
 const TABLES: [&str; 4] = [
     "sep=;\nLogger 7;;\n\nDate;Time;Temp;Pressure\n;;°C;hPa\n20.01.2026;14:00;−1,5;1 013,25\n",
     "time,power\n2026-01-20T13:00:00.25Z,1.5e30 W\n\"Jan 20, 2026 08:10 -05:00\",2e30 kW\n",
@@ -23,7 +23,7 @@ fn fuzz_target() {
 
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/csv_file/tests/files");
     let samples = fs::read_dir(folder).unwrap().map(|it| fs::read(it.unwrap().path()).unwrap());
-    // Some of these files show a refusal.
+    // Some samples are deliberately invalid, so filter them out.
     seeds.extend(samples.map(|file| without_options(&file)).filter(|seed| check(seed)));
     Target { check, seeds, input_bytes_max: 2 << 10, allocation_bytes_max: 4 << 20 }.run();
 }
@@ -62,7 +62,7 @@ fn choices_of(options: u8) -> Choices {
     choices
 }
 
-/// A series that the node refuses would end the import halfway.
+/// Asserts that the node would accept `series`, since a rejection would abort an import halfway.
 fn assert_importable(series: &Series) {
     assert!(title::is_path(&series.name, 3), "{series:?}");
     assert!(series.values.is_sorted_by(|a, b| a.time_us < b.time_us), "{series:?}");

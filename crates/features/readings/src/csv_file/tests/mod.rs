@@ -18,7 +18,7 @@ fn choices() -> Choices {
     Choices { stem: "Cellar 1".into(), zone, now_us: 1_798_000_000_000_000, ..Choices::default() }
 }
 
-/// A line for each series: its name, its unit, and its values with their times in UTC.
+/// Parses `text` and formats one line per series: name, unit, and values with UTC times.
 fn read_with(text: &str, choices: &Choices) -> Result<Vec<String>, String> {
     let series = Sheet::read(text, choices)?.series.into_iter();
     let line = |series: super::Series| {
@@ -39,7 +39,7 @@ fn refused(text: &str) -> String {
 }
 
 #[test]
-fn all_ways_to_write_one_table_give_the_same_series() {
+fn equivalent_table_formats_produce_the_same_series() {
     let expected = [
         "import/cellar-1/temp °C 01-20T13:00=-1.5 01-20T13:10=2",
         "import/cellar-1/pressure hPa 01-20T13:00=1013.25",
@@ -61,7 +61,7 @@ fn all_ways_to_write_one_table_give_the_same_series() {
 }
 
 #[test]
-fn a_date_or_number_with_two_meanings_needs_a_choice() {
+fn ambiguous_date_or_number_requires_a_flag() {
     let dates = "time,a\n01/02/2026 01:00,1\n";
     assert!(refused(dates).starts_with("line 2: \"01/02/2026 01:00\" can be read in two ways"));
     let american = Choices { dates: Some(Order::Mdy), ..choices() };
@@ -79,7 +79,7 @@ fn a_date_or_number_with_two_meanings_needs_a_choice() {
 }
 
 #[test]
-fn the_order_of_rows_tells_the_two_hours_of_autumn_apart() {
+fn row_order_disambiguates_the_repeated_dst_hour() {
     let rows =
         ["01:30,1", "02:30,2", "02:30,3", "03:30,4"].map(|row| format!("2026-10-25 {row}\n"));
     let expected = ["import/cellar-1/a  10-24T23:30=1 10-25T00:30=2 10-25T01:30=3 10-25T02:30=4"];
@@ -98,7 +98,7 @@ fn a_zone_in_the_header_applies_unless_the_user_overrides_it() {
 }
 
 #[test]
-fn a_fault_names_its_line_and_a_remedy() {
+fn errors_include_the_line_number_and_a_remedy() {
     let table = |rows: &str| format!("time,a\n2026-01-20 14:00,1\n2026-01-20 14:01,1\n{rows}\n");
     for (rows, words) in [
         ("2026-01-20 14:02,2l.5", "line 4: \"2l.5\" is not a number"),
@@ -119,7 +119,7 @@ fn a_fault_names_its_line_and_a_remedy() {
 }
 
 #[test]
-fn a_wrong_row_at_the_top_is_not_taken_for_a_title() {
+fn invalid_first_row_is_not_mistaken_for_a_title() {
     let rest = "2026-01-20 14:02,3\n2026-01-20 14:03,4\n";
     for top in ["2026-01-20 14:00,1\nbroken,2\n", "broken,2\n", "2026-01-20 14:00,1\nrestart,now\n"]
     {
@@ -129,7 +129,7 @@ fn a_wrong_row_at_the_top_is_not_taken_for_a_title() {
 }
 
 #[test]
-fn everything_that_is_left_out_is_noted() {
+fn all_skipped_data_is_reported() {
     let text = "time,t (°C),t (°F),state,b\n2026-01-20 14:00,1,2,ok,5\n2026-01-20 14:00,1,2,ok,5\nTotal,2\n";
     let choices =
         Choices { skipped: vec!["B".into()], units: vec![("t-2".into(), "K".into())], ..choices() };
@@ -144,13 +144,13 @@ fn everything_that_is_left_out_is_noted() {
 }
 
 #[test]
-fn a_value_that_overflows_in_the_unit_of_its_series_is_refused() {
+fn overflow_during_unit_conversion_is_rejected() {
     let fault = refused("time,power\n2026-01-20 14:00,1 W\n2026-01-20 14:01,2e307 kW\n");
     assert!(fault.contains("too large to convert to W"), "{fault}");
 }
 
 #[test]
-fn limits_are_named() {
+fn exceeded_limits_are_reported() {
     let wide = format!("time{}\n2026-01-20 14:00{}\n", ",a".repeat(1_025), ",1".repeat(1_025));
     assert!(refused(&wide).contains("more than 1 024 columns"));
     let rows = (0..36_001_u64).map(|ms| format!("{},1\n", 1_768_914_000_000 + ms));
@@ -174,7 +174,7 @@ proptest! {
     }
 
     #[test]
-    fn no_cell_makes_the_reader_panic(cells in prop::array::uniform3("[-+0-9eE.,:/ TZMP°ä−'\"\\[\\]();\n]{0,24}")) {
+    fn arbitrary_cells_never_panic(cells in prop::array::uniform3("[-+0-9eE.,:/ TZMP°ä−'\"\\[\\]();\n]{0,24}")) {
         let [title, time, value] = cells;
         let text = format!("time,{title}\n2026-01-20 14:00,1\n2026-01-20 14:01,{value}\n2026-01-20{time},1\n");
         if let Ok(sheet) = Sheet::read(&text, &choices()) {

@@ -1,9 +1,9 @@
-//! Titles in any script and encoding, and the names that they give.
+//! Tests deriving series names from titles in various scripts and encodings.
 
 use super::*;
 use crate::csv_file::{Encoding, Spelling, Text};
 
-/// The name of each series without its beginning, and its title if it has one.
+/// Returns each series name without its prefix, plus its title if any.
 fn names_with(text: &str, choices: &Choices) -> Vec<String> {
     let describe = |series: crate::csv_file::Series| {
         let name = series.name.trim_start_matches("import/cellar-1/");
@@ -23,7 +23,7 @@ fn rooms(rooms: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn a_title_in_another_script_gives_a_legible_name() {
+fn non_latin_title_produces_a_readable_name() {
     let expected = ["kukhnia: Кухня", "cherdak-1: Чердак 1", "wen-du: 温度"];
     assert_eq!(columns(&["Кухня (°C)", "Чердак 1", "温度（℃）"]), expected);
     assert_eq!(rooms(&["Кухня", "Чердак 1", "温度"]), expected);
@@ -39,14 +39,14 @@ fn names_from_earlier_releases_are_preserved() {
         ["kuche: Küche", "bano: Baño", "co2: CO2 Кухня", "living-room", "temp"]
     );
     assert_eq!(rooms(&["Küche", "T Кухня"]), ["kuche: Küche", "t-fe87e97c: T Кухня"]);
-    // An import continues such a series if it exists.
+    // Imports keep using the legacy name if that series already exists.
     let released = Choices { spelling: Spelling::Released, ..choices() };
     assert_eq!(names_with("time,Baño\n2026-01-20 14:00,1\n", &released), ["ba-o: Baño"]);
     assert_eq!(rooms(&["a/b/c", "a/b/d"]), ["a/b/c", "a/b/d"]);
 }
 
 #[test]
-fn titles_that_sound_alike_keep_their_names_in_any_order() {
+fn colliding_transliterations_get_order_independent_names() {
     for names in [columns, rooms] {
         let mut reversed = names(&["冬屋", "东屋"]);
         reversed.reverse();
@@ -56,7 +56,7 @@ fn titles_that_sound_alike_keep_their_names_in_any_order() {
 }
 
 #[test]
-fn a_flag_finds_a_column_by_its_title_its_name_or_its_position() {
+fn flags_match_columns_by_title_name_or_position() {
     let text = "Ώρα;Кухня (°C);Чердак (°C)\n2026-01-20 14:00;1;2\n";
     for name in ["кухня", "кухня (°C)", "kukhnia", "column-2"] {
         let skipping = Choices { skipped: vec![name.into()], ..choices() };
@@ -81,7 +81,7 @@ fn windows_1252_is_read_with_a_note() {
 }
 
 #[test]
-fn another_encoding_must_be_named() {
+fn other_encodings_must_be_specified_explicitly() {
     for (bytes, encoding, title) in [
         (&b"\n\xca\xf3\xf5\xed\xff"[..], "windows-1251", "\nКухня"),
         (b"\n\xce\xc2\xb6\xc8", "gbk", "\n温度"),
@@ -98,7 +98,7 @@ fn another_encoding_must_be_named() {
 }
 
 #[test]
-fn both_unicode_forms_of_a_title_give_one_name() {
+fn composed_and_decomposed_titles_produce_the_same_name() {
     for titles in [["België", "Île", "Łódź"], ["Belgie\u{308}", "I\u{302}le", "Ło\u{301}dz\u{301}"]]
     {
         for found in [columns(&titles), rooms(&titles)] {

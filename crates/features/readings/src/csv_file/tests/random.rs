@@ -5,7 +5,7 @@ use chrono::DateTime;
 use proptest::{collection::vec, sample::select};
 use std::collections::BTreeSet;
 
-/// The titles of the time, and the format of its cells.
+/// Time column titles, each with its cell format.
 const TIMES: [(&str, &str); 9] = [
     ("time", "%Y-%m-%dT%H:%M:%SZ"),
     ("Zeit", "%d.%m.%Y %H:%M"),

@@ -1,9 +1,9 @@
-//! Columns whose role is not clear from the title.
+//! Tests columns whose role is not clear from the title.
 
 use super::exports::{file, outcome};
 use super::*;
 
-/// A table with a row each ten minutes.
+/// Builds a table with one row every ten minutes.
 fn table(header: &str, rows: &[&str]) -> String {
     let row = |(at, row)| format!("2026-01-20 14:{at}0,{row}\n");
     format!("time,{header}\n{}", rows.iter().enumerate().map(row).collect::<String>())
@@ -18,7 +18,7 @@ fn by(name: &str) -> Choices {
 }
 
 #[test]
-fn a_column_that_may_be_a_key_needs_a_choice() {
+fn ambiguous_key_column_requires_a_flag() {
     for [a, b] in [["pince", "padlas"], ["1", "2"]] {
         let rows = [format!("{a},1.5"), format!("{b},7"), format!("{a},2"), format!("{b},8")];
         let text = table("hely,t", &rows.each_ref().map(String::as_str));
@@ -40,7 +40,7 @@ fn a_column_that_may_be_a_key_needs_a_choice() {
 }
 
 #[test]
-fn remarks_need_no_choice() {
+fn remark_columns_do_not_require_a_flag() {
     for (title, cells) in [
         ("x", ["ok", "ok", "low", "low"]),
         ("x", ["", "aired", "", "3 guests came"]),
@@ -54,7 +54,7 @@ fn remarks_need_no_choice() {
 }
 
 #[test]
-fn two_columns_that_may_be_the_time_need_a_choice() {
+fn ambiguous_time_columns_require_a_flag() {
     let text =
         "from,to,a\n2026-01-20 14:00,2026-01-20 14:15,1\n2026-01-20 14:15,2026-01-20 14:30,2\n";
     assert!(plain(text).ends_with("use --time from, or --time to"));
@@ -63,7 +63,7 @@ fn two_columns_that_may_be_the_time_need_a_choice() {
 }
 
 #[test]
-fn different_values_of_one_time_are_refused() {
+fn conflicting_values_for_one_timestamp_are_rejected() {
     let text = "nap;mikor;a\n2026-01-20;14.00;1\n2026-01-20;14.10;2\n";
     let fault = plain(text);
     assert!(fault.contains("different values") && fault.contains("--time nap --time"), "{fault}");
@@ -72,7 +72,7 @@ fn different_values_of_one_time_are_refused() {
 }
 
 #[test]
-fn a_time_of_day_has_many_forms() {
+fn parses_many_time_of_day_formats() {
     for (titles, cells) in [
         ("Heure", "14h10"),
         ("Zeit", "14.10 Uhr"),
@@ -95,7 +95,7 @@ fn a_time_of_day_has_many_forms() {
 }
 
 #[test]
-fn units_of_one_quantity_are_converted_and_others_stay_apart() {
+fn compatible_units_are_converted_and_others_kept_separate() {
     let power = table("p", &["850 W", "1.35 kW"]);
     let kw = Choices { units: vec![("p".into(), "kW".into())], ..Choices::default() };
     assert_eq!(outcome(&power, kw), "p kW 20T14:00=0.85 20T14:10=1.35");
@@ -105,14 +105,14 @@ fn units_of_one_quantity_are_converted_and_others_stay_apart() {
 }
 
 #[test]
-fn a_few_values_among_texts_are_not_dropped() {
+fn values_in_a_mostly_text_column_are_not_dropped() {
     assert!(
         plain(&table("t,u", &["LOW,1", "LOW,1", "11.5,1"])).contains("\"LOW\" is not a number")
     );
 }
 
 #[test]
-fn a_sensor_keeps_its_series_in_any_case_script_and_order() {
+fn sensor_series_is_stable_across_case_script_and_row_order() {
     let text = table("room,t", &["Cellar,1", "attic,7", "cellar,2"]);
     assert_eq!(plain(&text), "cellar-t  20T14:00=1 20T14:20=2; attic-t  20T14:10=7");
     let name_of_first = |rows: [&str; 2]| {
@@ -142,7 +142,7 @@ fn a_second_table_with_another_title_is_refused() {
 }
 
 #[test]
-fn a_number_that_often_marks_a_gap_gets_a_note() {
+fn common_missing_value_sentinel_produces_a_warning() {
     let sheet = Sheet::read(&table("t", &["1", "-999"]), &choices()).unwrap();
     assert_eq!(
         sheet.notes,
@@ -165,7 +165,7 @@ fn sensors_under_an_unknown_title_are_not_mixed() {
 }
 
 #[test]
-fn whole_numbers_that_are_measured_need_no_choice() {
+fn integer_measurements_do_not_require_a_flag() {
     for rows in [
         ["71,11.5", "71,11.4", "72,11.3", "72,11.4", "71,11.5", "71,11.6"],
         ["0,1.5", "0,1.4", "1,850.5", "1,851.5", "0,1.5", "0,1.6"],
@@ -188,7 +188,7 @@ fn a_letter_is_not_a_unit_if_its_neighbours_are_labels() {
 }
 
 #[test]
-fn rows_may_begin_with_a_name_that_has_no_title() {
+fn untitled_row_name_column_is_supported() {
     let expected = "temp  20T14:00=11.5 20T14:10=11.4";
     assert_eq!(plain(&file("row-names")), expected);
     let restarted =

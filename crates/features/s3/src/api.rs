@@ -5,5 +5,5 @@ pub use crate::credentials::SealInput;
 use althing_capsules::Concluded;
 use althing_operations::Op;
 
-/// Makes a token work as credentials for S3.
+/// Enables a token for use as S3 credentials.
 pub const TOKEN_SEAL: Op<SealInput, Concluded> = Op::new("action:token.seal.v1");

@@ -1,4 +1,4 @@
-//! The headers of an object, as the attributes of a capsule.
+//! Converts between S3 object headers and capsule attributes.
 
 use crate::{
     dispatch::{ResponseHeaders, STORED_HEADERS},
@@ -18,10 +18,10 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// Marks a standard header in the metadata. A name after `x-amz-meta-` cannot contain a colon.
+/// Metadata prefix for standard headers. Cannot collide with `x-amz-meta-` names, which never contain a colon.
 const STANDARD: &str = "http:";
 
-/// The attributes that a put, a copy or an upload specifies.
+/// Extracts the attributes from a put, copy or upload request.
 pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer<Attributes> {
     let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
     let standard = |name| Some((format!("{STANDARD}{name}"), text(headers, name)?.to_owned()));
@@ -41,7 +41,8 @@ pub(crate) fn of(headers: &HeaderMap, metadata: Option<dto::Metadata>) -> Answer
     Ok(attributes)
 }
 
-/// The headers of a capsule. The command line can write metadata that is invalid in a header, which is only counted.
+/// Builds a capsule's response headers. Metadata that is invalid in a header (the CLI allows it) is omitted and
+/// counted.
 pub(crate) fn headers(capsule: &Capsule) -> dto::GetObjectOutput {
     let fits = |value: &String| !value.contains(char::is_control);
     let custom =
@@ -58,19 +59,19 @@ pub(crate) fn headers(capsule: &Capsule) -> dto::GetObjectOutput {
     }
 }
 
-/// Adds the standard headers and the number of tags to the response of the request that has these extensions.
+/// Adds the stored standard headers and tag count to the response, via the request's `extensions`.
 pub(crate) fn add_response_headers(capsule: &Capsule, extensions: &Extensions) {
     let Some(ResponseHeaders(headers)) = extensions.get() else { return };
     let value = |name| capsule.metadata.get(&format!("{STANDARD}{name}"));
     headers
         .lock()
         .extend(STORED_HEADERS.into_iter().filter_map(|name| header_of(name, value(name)?).ok()));
-    // s3s has no field for this header in the answer to a HEAD.
+    // s3s has no field for this header in HEAD responses.
     let count = Some(tags::of(capsule).len()).filter(|count| *count > 0);
     headers.lock().extend(count.map(|count| (X_AMZ_TAGGING_COUNT, HeaderValue::from(count))));
 }
 
-/// S3 has one name for encryption with the keys of the server, so the name stands for each cipher.
+/// Reports every cipher as `AES256`, S3's only name for encryption with server-managed keys.
 pub(crate) fn encryption(is_encrypted: bool) -> Option<dto::ServerSideEncryption> {
     is_encrypted.then(|| dto::ServerSideEncryption::from_static(dto::ServerSideEncryption::AES256))
 }
@@ -84,7 +85,7 @@ pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
     }
 }
 
-/// In whole seconds, so that lists agree with headers.
+/// Converts to whole seconds, so that listings match headers.
 pub(crate) fn timestamp(time_us: u64) -> dto::Timestamp {
     (UNIX_EPOCH + Duration::from_secs(time_us / 1_000_000)).into()
 }

@@ -1,4 +1,4 @@
-//! Streams of bytes, into s3s and out of it.
+//! Adapts body streams to and from s3s.
 
 use crate::limits::BODY_CHUNK_BYTES_MAX;
 use althing_capsules::{Body, limits::STALL_MAX};
@@ -18,12 +18,12 @@ pub(crate) fn blob(body: Body) -> StreamingBlob {
     StreamingBlob::wrap(stream::poll_fn(move |context| body.get_mut().poll_next_unpin(context)))
 }
 
-/// Counts the bytes that s3s has taken from the client since it last passed some on.
+/// Counts the bytes that s3s has read from the client but not yet yielded.
 #[derive(Clone, Default)]
 pub(crate) struct Backlog(Arc<AtomicUsize>);
 
 impl Backlog {
-    /// The body for s3s. It fails if s3s holds too much of it, or if the client stalls.
+    /// Wraps a request body so that it fails if s3s buffers too much or the client stalls.
     pub(crate) fn bound(self, body: Body) -> Body {
         let bounded = stream::try_unfold((self, body), |(backlog, mut body)| async move {
             let next = tokio::time::timeout(STALL_MAX, body.next()).await;
@@ -39,8 +39,8 @@ impl Backlog {
         bounded.boxed()
     }
 
-    /// The bytes that s3s has decoded. While s3s waits for the rest of a chunk, empty pieces tell the capsules that the
-    /// sender is not silent: [`Self::bound`] would fail if it were.
+    /// Streams the decoded body. While s3s waits for the rest of a chunk, yields empty keep-alive chunks for the
+    /// capsule writer. [`Self::bound`] detects real stalls.
     pub(crate) fn drain(self, decoded: Option<StreamingBlob>) -> Body {
         let pieces = stream::iter(decoded).flatten().map(move |piece| {
             self.0.store(0, Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! Buckets. A bucket exists while its folder holds a capsule, if only the empty one that marks the folder.
+//! Bucket operations. A bucket exists while its folder contains any capsule, including the empty folder marker.
 
 use crate::{
     attributes::timestamp,
@@ -26,7 +26,7 @@ use s3s::{
     path::check_bucket_name,
 };
 
-/// The first capsule of a bucket, after the path `after`. Without `after`, the mark comes first.
+/// Returns the bucket's first capsule after the path `after`. The folder marker sorts first.
 pub(crate) async fn first(
     call: &Call,
     bucket: &str,
@@ -38,14 +38,14 @@ pub(crate) async fn first(
     Ok(listing.capsules.first().map(|found| found.show(&call.context)))
 }
 
-/// Whether a contract manages the bucket. Such a bucket always exists, and has no mark.
+/// Returns whether a contract manages the bucket. Such buckets always exist and have no folder marker.
 async fn is_mount(call: &Call, bucket: &str) -> Result<bool> {
     let path = Place::of_bucket(bucket).path;
     call.capsules.inspect(call.context.read, move |_, view| mount::is_mounted(view, &path)).await
 }
 
-/// Rejects a missing bucket. For a token that may not list the whole bucket, the bucket always seems to exist:
-/// clients check that before they put.
+/// Fails if the bucket does not exist. Always succeeds for tokens that cannot list the bucket, since clients check this
+/// before uploading.
 pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
     match except(Kind::Denied, first(call, bucket, None).await)? {
         Some(None) if !is_mount(call, bucket).await? => Err(Refusal::new(
@@ -56,7 +56,7 @@ pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
     }
 }
 
-/// Writes the mark of a bucket that lacks it.
+/// Creates the bucket's folder marker if it is missing.
 pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
     let mark = Place::of_bucket(bucket);
     let found = except(Kind::Denied, first(call, bucket, None).await)?.flatten();
@@ -69,13 +69,13 @@ pub(crate) async fn mark(call: &Call, bucket: &str) -> Answer<()> {
     Ok(())
 }
 
-/// Succeeds for an existing bucket too, as the region us-east-1 does.
+/// Creates a bucket. Succeeds if it already exists, as in us-east-1.
 pub(crate) async fn create(call: Call, input: CreateBucketInput) -> Answer<CreateBucketOutput> {
     mark(&call, &input.bucket).await?;
     Ok(CreateBucketOutput { location: Some(format!("/{}", input.bucket)) })
 }
 
-/// Succeeds for a missing bucket too: a bucket without a mark disappears with its last object.
+/// Deletes a bucket. Succeeds if it is missing, since one without a folder marker disappears with its last object.
 pub(crate) async fn delete(call: Call, input: DeleteBucketInput) -> Answer<()> {
     let bucket = input.bucket;
     let mark = Place::of_bucket(&bucket);
@@ -109,7 +109,7 @@ pub(crate) async fn location(call: Call, input: GetBucketLocationInput) -> Answe
     require(&call, &input.bucket).await
 }
 
-/// An empty status means that the bucket never had versions.
+/// Returns the versioning status, which is empty if versioning was never enabled.
 pub(crate) async fn versioning(
     call: Call,
     input: GetBucketVersioningInput,

@@ -1,4 +1,4 @@
-//! `If-Match` and its relatives, for reads and for writes.
+//! Conditional request headers, such as `If-Match`, for reads and writes.
 
 use crate::{
     attributes::timestamp,
@@ -29,7 +29,7 @@ impl Conditions {
         Self { matches: etag, ..Self::default() }
     }
 
-    /// The conditions in the headers whose names begin with `prefix`.
+    /// Parses the conditional headers that start with `prefix`.
     pub(crate) fn with_prefix(prefix: &str, headers: &HeaderMap) -> Self {
         let text = |name: &str| {
             let value = headers.get(format!("{prefix}{name}"))?;
@@ -44,7 +44,7 @@ impl Conditions {
         }
     }
 
-    /// For GET and HEAD. As in RFC 9110, an ETag overrules a time.
+    /// Evaluates the conditions for GET and HEAD. ETags take precedence over dates, per RFC 9110.
     pub(crate) fn check_read(&self, object: &Object) -> Answer<()> {
         let etag = &object.measure.etag;
         let time = timestamp(object.capsule.modified_us);
@@ -70,7 +70,7 @@ impl Conditions {
         Ok(())
     }
 
-    /// For all other methods, which never answer `NotModified`.
+    /// Evaluates the conditions for methods other than GET and HEAD. Never returns `NotModified`.
     pub(crate) fn check(&self, object: &Object) -> Answer<()> {
         self.check_read(object).map_err(|_| failed(&object.capsule.path))
     }
@@ -80,7 +80,7 @@ impl Conditions {
         self.matches.is_some() || self.matches_none.is_some() || self.unmodified_since.is_some()
     }
 
-    /// The revision at which the conditions hold. None if a write has no condition.
+    /// Checks the conditions and returns the matching revision, or `None` for an unconditional write.
     async fn revision(&self, call: &Call, place: &Place) -> Answer<Option<u64>> {
         if !self.apply_to_writes() {
             return Ok(None);
@@ -98,7 +98,7 @@ impl Conditions {
     }
 }
 
-/// A write whose conditions held before its first byte. The commit fails if the path has changed since.
+/// A write whose preconditions were checked up front. The commit fails if the path has changed since.
 pub(crate) struct Write {
     pub(crate) place: Place,
     conditions: Conditions,
@@ -115,7 +115,7 @@ impl Write {
         let change = change.expect(&self.place.path, self.revision);
         let committed = call.capsules.commit(&call.context, change).await;
         if committed.as_ref().is_err_and(|error| error.kind == Kind::Conflict) {
-            // The loser of a race gets the same answer as a writer that came later.
+            // Recheck the conditions, so that losing a race returns the same error as arriving later.
             self.conditions.revision(call, &self.place).await?;
         }
         Ok(committed?)

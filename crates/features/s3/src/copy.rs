@@ -85,7 +85,7 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     })
 }
 
-/// The change that gives the original a second path. None if the bytes must be read and put.
+/// Builds a change that links the original at a second path. Returns `None` if the bytes must be copied.
 async fn link(
     call: &Call,
     from: &Place,
@@ -104,14 +104,14 @@ async fn link(
         capsules.copy(context, &from.path, &to.path, Some(attributes)).await
     };
     match copied {
-        // The caller may read the result, and perhaps not the original.
+        // The caller may be allowed to read the transformed result but not the original.
         Err(error) if error.kind == Kind::Denied && !is_original => Ok(None),
         copied => Ok(Some(copied?)),
     }
 }
 
-/// Runs before a copy stores a transformed file. Clients rename, touch and move by copying, so a lossy copy must not
-/// cost the original. Under the same policy the copy is rejected; elsewhere, the next delete of the source is.
+/// Protects the original from a lossy copy, since clients rename, touch and move by copying. Rejects the copy if the
+/// destination has the same policy; otherwise arranges for the next delete of the source to be rejected.
 pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> Answer<()> {
     if source.found.is_lossless(&source.measure) {
         return Ok(());
@@ -123,12 +123,12 @@ pub(crate) async fn guard_result(call: &Call, source: &Object, to: &Place) -> An
     Err(refusal(&source.capsule.path, reason))
 }
 
-/// Rejects the second half of a move whose copy was lossy. A delete in the raw bucket is meant for the original.
+/// Rejects the delete step of a move whose copy was lossy. Deletes via the raw bucket are taken as intentional.
 pub(crate) async fn guard_delete(call: &Call, place: &Place) -> Answer<()> {
     if place.is_raw || !call.capsules.has_lossy_copy(&place.path).await? {
         return Ok(());
     }
-    // A caller that may not delete learns nothing about the capsule.
+    // Check delete permission first, so that the error leaks nothing to unauthorised callers.
     drop(call.capsules.remove(&call.context, &place.path).await?);
     let reason = "the copy just made has only the transformed file; move or delete the original";
     Err(refusal(&place.path, reason))

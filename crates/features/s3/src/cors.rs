@@ -1,4 +1,4 @@
-//! The rules by which a browser lets a page of another origin use a bucket. Without a rule, no origin is allowed.
+//! Bucket CORS rules. No origin is allowed by default.
 
 use crate::{
     functions::Call,
@@ -92,7 +92,7 @@ pub(crate) async fn headers(
     Ok(headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect())
 }
 
-/// `headers` is a list of names with commas between them.
+/// Returns whether `rule` permits the request. `headers` is a comma-separated list of names.
 fn allows(rule: &dto::CORSRule, origin: &str, method: &str, headers: &str) -> bool {
     let allowed_headers = rule.allowed_headers.as_deref().unwrap_or_default();
     let mut headers = headers.split(',').map(str::trim).filter(|name| !name.is_empty());
@@ -101,7 +101,7 @@ fn allows(rule: &dto::CORSRule, origin: &str, method: &str, headers: &str) -> bo
         && headers.all(|name| matches(allowed_headers, name))
 }
 
-/// The response to `OPTIONS`, which has no signature. `allowed` is the result of [`headers`].
+/// Responds to an unsigned `OPTIONS` preflight. `allowed` is the result of [`headers`].
 pub(crate) fn preflight(head: &Parts, allowed: &HeaderMap) -> Answer<HttpResponse> {
     if !head.headers.contains_key(header::ORIGIN) || !head.headers.contains_key(METHOD) {
         let message = format!("OPTIONS: requires the headers origin and {METHOD}");

@@ -1,6 +1,6 @@
 //! Credentials are tokens. The access key is the token's public key, and the secret key is the token's secret.
 //!
-//! A request carries a signature and not the secret. So the realm keeps the secret, sealed with the realm keys.
+//! Requests carry only a signature, so the realm must store the secret to verify it. It is sealed with the realm keys.
 
 use crate::{
     api,
@@ -21,28 +21,28 @@ use std::{collections::HashMap, sync::Arc};
 
 const SECRET_BYTES_MAX: usize = 128;
 
-/// Unsealed secrets by their access keys.
+/// Cache of unsealed secrets, keyed by access key.
 pub(crate) type Secrets = parking_lot::Mutex<HashMap<String, CachedSecret>>;
 
 #[derive(Clone)]
 pub(crate) struct CachedSecret {
     secret: SecretKey,
-    /// Any log entry may remove a secret, so it is valid only at this index.
+    /// The log index at which this cache entry is valid, since any later entry may remove the secret.
     index: u64,
 }
 
-/// A token that is to work over S3 too.
+/// A token to enable for S3.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SealInput {
-    /// A token that every node takes.
+    /// A token that is valid on every node.
     pub token: String,
-    /// Return the transaction for the client's own signature.
+    /// Return the transaction for the client to sign.
     #[serde(default)]
     pub sign: bool,
 }
 
-/// The operation that makes credentials. It works also on a node that does not serve S3.
+/// Returns the operation that creates credentials, which also works on nodes that do not serve S3.
 pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![Operation::local_action(
         api::TOKEN_SEAL,
@@ -71,7 +71,7 @@ impl S3Auth for Api {
 }
 
 impl Api {
-    /// The secret with which a signature is checked.
+    /// Looks up the secret for verifying signatures from `access_key`.
     pub(crate) async fn secret(&self, access_key: &str) -> Answer<SecretKey> {
         let index = self.capsules.realm().view(Freshness::Local).await?.applied().index;
         let cached = self.secrets.lock().get(access_key).cloned();
@@ -82,7 +82,7 @@ impl Api {
             return Ok(cached.secret);
         }
         let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
-        // Another node may have made the token a moment ago.
+        // Retry with a linearizable read, since another node may have just created the token.
         for read in [Freshness::Local, Freshness::Linearizable] {
             let stored = self.capsules.secret(&name, read).await?;
             let secret = stored.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());

@@ -21,7 +21,7 @@ use s3s::{
     },
 };
 
-/// Each key has its own transaction and outcome. This many run at once, so that they share a flush of the log.
+/// Number of concurrent deletes. Each is a separate transaction, but they can share a log flush.
 const KEYS_AT_ONCE: usize = 16;
 
 /// Deletes the current object. Under versioning, returns the id of the delete marker.

@@ -32,14 +32,14 @@ use std::sync::Arc;
 /// for `Expires`.
 pub(crate) const STORED_HEADERS: [&str; 5] =
     ["cache-control", "content-disposition", "content-encoding", "content-language", "expires"];
-/// The parameters that select an operation whose checksums cover its XML body.
+/// Query parameters that identify operations with a checksummed XML body.
 const CHECKSUMMED_XML: [&str; 5] = ["cors", "delete", "lifecycle", "tagging", "versioning"];
 
 /// A request extension through which a read adds headers to its response, such as the [`STORED_HEADERS`].
 #[derive(Clone, Default)]
 pub(crate) struct ResponseHeaders(pub(crate) Arc<Mutex<HeaderMap>>);
 
-/// The parts of a signed request that are hidden from the second parse.
+/// Request data saved during signature verification and hidden from s3s's second parsing pass.
 #[derive(Clone)]
 pub(crate) struct Signed {
     pub(crate) secret: SecretKey,
@@ -51,7 +51,7 @@ pub(crate) struct Signed {
 }
 
 impl Signed {
-    /// The checks that depend on the operation or the caller.
+    /// Runs the checks that depend on the operation or caller.
     pub(crate) async fn check(self, operation: S3Operation, call: &Call) -> Answer<()> {
         self.address.check_host(call).await?;
         screen::check_operation(operation, &self.head)?;
@@ -62,7 +62,7 @@ impl Signed {
     }
 }
 
-/// Wraps the s3s service that runs the operations. It verifies no signatures.
+/// Wraps the s3s service that runs the operations. Does not verify signatures.
 #[derive(Clone)]
 pub(crate) struct Dispatcher(pub(crate) S3Service);
 

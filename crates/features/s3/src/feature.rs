@@ -1,4 +1,4 @@
-//! The part of S3 that each node has, also one that does not serve S3.
+//! S3 functionality present on every node, even those that do not serve S3.
 
 use crate::{
     credentials,

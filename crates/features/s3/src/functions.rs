@@ -42,7 +42,7 @@ pub(crate) struct Call {
 type Handler<I, O> = fn(Call, I) -> BoxFuture<'static, Answer<O>>;
 
 impl Api {
-    /// A call that does not come from an HTTP request.
+    /// Creates an internal call that is not tied to an HTTP request.
     pub(crate) fn call(&self, context: Context, permit: OwnedSemaphorePermit) -> Call {
         Call {
             capsules: Arc::clone(&self.capsules),
@@ -68,7 +68,7 @@ impl Api {
         let caller = self.gate.caller(signed.secret.expose()).ok_or_else(credentials::unknown)?;
         let headers = signed.head.headers.clone();
         let trailers = signed.trailers.clone();
-        // The gate knows nothing about S3 types, so the answer bypasses it.
+        // Return the response through a side channel, since the gate does not handle S3 types.
         let mut answer = None;
         let slot = &mut answer;
         let work: Work<'_> = Box::new(move |context, permit| {
@@ -89,7 +89,7 @@ impl Api {
         let admitted = Arc::clone(&self.gate).admit(name, caller, work).await;
         let refusal = match (answer, admitted) {
             (Some(Ok(output)), _) => return Ok(S3Response::new(output)),
-            // The gate has put the token's name into the message.
+            // Use the gate's error, which includes the token's name.
             (Some(Err(refusal)), Err(error)) => Refusal { error, ..refusal },
             (None, Err(error)) => error.into(),
             (_, Ok(())) => Error::internal(format!("{name}: finished without a response")).into(),
@@ -113,14 +113,14 @@ macro_rules! operations {
         }
 
         impl S3Operation {
-            /// For example `put_object`.
+            /// Returns the operation name, such as `put_object`.
             pub(crate) fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => stringify!($name),)*
                 }
             }
 
-            /// The name under which the node counts requests, for example `s3.put_object`.
+            /// Returns the name used in request metrics, such as `s3.put_object`.
             fn qualified_name(self) -> &'static str {
                 match self {
                     $(Self::$variant => concat!("s3.", stringify!($name)),)*
@@ -131,8 +131,8 @@ macro_rules! operations {
         #[async_trait::async_trait]
         impl S3 for Api {
             $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
-                // Inside a method of `async_trait`, the compiler caches no proof that a type is `Send`.
-                // Without this function, each method takes seconds to check.
+                // The compiler does not cache `Send` proofs inside `async_trait` methods. Without this helper, each
+                // method takes seconds to check.
                 fn boxed(call: Call, input: dto::$input) -> BoxFuture<'static, Answer<dto::$output>> {
                     Box::pin($function(call, input)$(.map_ok($output_of))?)
                 }

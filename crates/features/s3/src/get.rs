@@ -36,7 +36,7 @@ impl Object {
     pub(crate) async fn of(call: &Call, found: Found) -> Answer<Self> {
         let measure = call.capsules.measure(&found).await?;
         let mut capsule = found.show(&call.context);
-        // An ETag with a dash comes from a put, so the read returns the bytes of that put.
+        // An ETag with a dash was recorded at upload, so the read returns the uploaded bytes and their MD5 is valid.
         if !found.is_lossless(&measure) && !measure.etag.contains('-') {
             attributes::drop_md5(&mut capsule.metadata);
         }
@@ -61,7 +61,7 @@ impl Object {
         })
     }
 
-    /// The headers of the response to GET and HEAD alike, and the range that they describe.
+    /// Builds the response headers for GET and HEAD, and returns the byte range that they describe.
     fn describe(
         &self,
         call: &Call,
@@ -124,7 +124,7 @@ pub(crate) async fn head(call: Call, input: dto::HeadObjectInput) -> Answer<dto:
     Ok(with_checksum!(get => output))
 }
 
-/// `GetObjectAttributes`. Of the parts of an upload, only the number in the ETag is left.
+/// Handles `GetObjectAttributes`. The only multipart detail retained is the part count in the ETag.
 pub(crate) async fn summary(
     call: Call,
     input: dto::GetObjectAttributesInput,

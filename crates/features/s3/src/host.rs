@@ -14,26 +14,26 @@ use std::net::IpAddr;
 const LIST_BUCKETS_PARAMETERS: [&str; 5] =
     ["bucket-region", "continuation-token", "max-buckets", "prefix", "x-id"];
 
-/// The names by which clients call the node, in lower case and without a port.
+/// The node's host names, in lower case and without ports.
 #[derive(Clone, Default)]
 pub struct Hosts {
-    /// The host `BUCKET.DOMAIN` names a bucket. `localhost` is such a domain in any case.
+    /// Base domains for `BUCKET.DOMAIN` addressing. `localhost` is always included.
     pub domains: Vec<String>,
-    /// Further names of the node itself.
+    /// Additional host names for the node itself.
     pub names: Vec<String>,
-    /// Recognises the names of the realm, which change while the node runs.
+    /// Matches the realm's host names, which can change at runtime.
     pub is_realm: Option<IsName>,
 }
 
-/// Whether a host is one of some names.
+/// A predicate on host names.
 pub type IsName = std::sync::Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
 /// The target of a request.
 #[derive(Clone, Default)]
 pub(crate) struct Address {
-    /// In path style, and encoded as in a URL.
+    /// The URL-encoded, path-style request path.
     pub(crate) path: String,
-    /// A host name that may begin with a bucket, since the node does not know its domain.
+    /// The host, if its domain is unrecognised. It may start with a bucket name.
     unknown_host: Option<String>,
 }
 
@@ -53,7 +53,7 @@ impl Hosts {
             || self.is_realm.as_ref().is_some_and(|is_realm| is_realm(host))
     }
 
-    /// The longest matching domain wins.
+    /// Extracts the bucket from `host`, using the longest matching domain.
     fn bucket<'a>(&self, host: &'a str) -> Option<&'a str> {
         let domains = self.domains.iter().map(String::as_str).chain(["localhost"]);
         let buckets = domains.filter_map(|domain| host.strip_suffix(domain)?.strip_suffix('.'));
@@ -85,7 +85,7 @@ impl Address {
         path.split_once('/').unwrap_or((path, ""))
     }
 
-    /// Rejects a request for `/` other than `ListBuckets`. Its client has put the bucket into the host name.
+    /// Rejects requests for `/` other than `ListBuckets`, which mean that the client put the bucket in the host name.
     pub(crate) fn check_root(
         &self,
         method: &Method,
@@ -102,7 +102,7 @@ impl Address {
         .into())
     }
 
-    /// Rejects a request whose host name begins with one bucket, and whose path begins with something else.
+    /// Rejects a request whose host name starts with a bucket that differs from the one in its path.
     pub(crate) async fn check_host(&self, call: &Call) -> Answer<()> {
         let Some(host) = &self.unknown_host else { return Ok(()) };
         for (dot, _) in host.match_indices('.') {

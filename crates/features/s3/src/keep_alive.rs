@@ -1,7 +1,7 @@
-//! Copies and completions may take longer than a client waits for a byte.
+//! Keeps connections alive during copies and multipart completions, which may exceed the client's read timeout.
 //!
-//! S3 answers them with 200 and white space, and then with the result or the error. s3s does so for completions
-//! only, and its late errors are not well-formed XML.
+//! S3 responds with 200 and whitespace, followed by the result or error. s3s only does this for completions, and its
+//! late errors are not well-formed XML.
 
 use crate::{body, screen};
 use bytes::Bytes;
@@ -29,7 +29,7 @@ pub(crate) fn applies_to(head: &Parts) -> bool {
     }
 }
 
-/// The response itself if it is ready soon, otherwise a response that is padded until it is.
+/// Returns the response if it is ready quickly. Otherwise, streams whitespace until it is.
 pub(crate) async fn during(mut pending: Pending) -> HttpResponse {
     timeout(SILENCE_MAX, &mut pending).await.unwrap_or_else(|_| padded(pending, SILENCE_MAX))
 }
@@ -55,7 +55,7 @@ mod tests {
     use althing_protocol::Error;
 
     #[tokio::test]
-    async fn a_late_error_follows_white_space_in_one_document() {
+    async fn late_error_after_whitespace_forms_a_single_xml_document() {
         let (fail, failed) = tokio::sync::oneshot::channel();
         let pending = Box::pin(async { crate::refuse(failed.await.unwrap()) });
         let mut body = padded(pending, Duration::from_millis(1)).into_body().map(Result::unwrap);

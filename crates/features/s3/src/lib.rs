@@ -1,4 +1,5 @@
-//! S3 over capsules. Bucket `NAME` is the folder `/NAME/`, and bucket `NAME--raw` has its originals.
+//! An S3 API for capsules. Bucket `NAME` maps to the folder `/NAME/`, and `NAME--raw` exposes the untransformed
+//! originals.
 //!
 //! ```text
 //!   request ─> service, host, cors ─> s3s: signature ─> dispatch, screen ─> s3s: XML ─> functions ─> capsules
@@ -9,7 +10,7 @@
 //!   place, attributes, conditions, payload, refusal      S3 concepts, in terms of capsules
 //! ```
 //!
-//! Does not know: sockets, TLS, how a node checks a token.
+//! Out of scope: sockets, TLS and token validation.
 
 pub mod api;
 mod attributes;

@@ -1,4 +1,4 @@
-//! Lists of objects, in both versions of the operation, and lists of their versions.
+//! `ListObjects`, `ListObjectsV2` and `ListObjectVersions`.
 
 use crate::{
     attributes::timestamp,
@@ -25,7 +25,7 @@ use tokio::time::{Instant, timeout_at};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
 
-/// The form of keys in a response.
+/// How keys are encoded in a response.
 #[derive(Clone, Copy)]
 pub(crate) enum Encoding {
     Plain,
@@ -61,7 +61,7 @@ pub(crate) fn owner() -> Owner {
     Owner { id: Some("althing".into()), display_name: Some("althing".into()) }
 }
 
-/// The first version differs only in the names and the form of its markers, and always names the owner.
+/// Implements `ListObjects` on top of V2. It differs only in its markers, and always includes the owner.
 pub(crate) async fn v1(call: Call, input: ListObjectsInput) -> Answer<ListObjectsOutput> {
     let page = v2(call, ListObjectsV2Input { fetch_owner: Some(true), ..input.into() }).await?;
     let encoding = Encoding::of(page.encoding_type.as_ref())?;
@@ -139,10 +139,10 @@ fn key_in(token: &str) -> Answer<String> {
     })
 }
 
-/// A page of keys, without folders.
+/// Builds a selection for one page of keys, without grouping by folder.
 pub(crate) fn selection(bucket: &str, prefix: &str, marker: &str, limit: usize) -> Selection {
     let Place { path: prefix, is_raw: raw } = Place::new(bucket, prefix);
-    // Even an empty marker leaves out the mark of the bucket.
+    // Always set `after`, so that the bucket's own folder marker is skipped.
     Selection { prefix, delimiter: None, after: Some(Place::new(bucket, marker).path), limit, raw }
 }
 
@@ -214,7 +214,7 @@ pub(crate) async fn versions(
 }
 
 async fn measure(call: &Call, found: &Found, capsule: &Capsule, until: Instant) -> Answer<Measure> {
-    // If the list left out a capsule whose transforms fail, a sync would delete the client's copy.
+    // List objects even if their transforms fail, or a sync would delete the client's copy.
     let of_failure = || Measure { size: capsule.size, etag: format!("{:.32}-1", found.version()) };
     if capsule.failure.is_some() {
         return Ok(of_failure());

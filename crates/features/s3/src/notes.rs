@@ -1,4 +1,4 @@
-//! What is stored about an object apart from its metadata: its tags and its checksum.
+//! Object tags and checksums, which are stored separately from metadata.
 
 use crate::{payload::Algorithm, tags::Tags};
 use althing_capsules::Capsule;
@@ -16,7 +16,7 @@ pub(crate) struct Notes {
 pub(crate) struct ObjectChecksum {
     pub(crate) algorithm: Algorithm,
     pub(crate) value: String,
-    /// The ETag of the bytes that have this checksum.
+    /// The ETag of the content that this checksum covers.
     pub(crate) etag: String,
 }
 
@@ -44,7 +44,7 @@ impl Notes {
         if *self == Self::default() { serde_json::Value::Null } else { serde_json::json!(self) }
     }
 
-    /// Records one checksum of the bytes that have `etag`.
+    /// Stores one checksum from `computed` for the content identified by `etag`.
     pub(crate) fn set_checksum(&mut self, computed: &Checksum, etag: &str) {
         self.checksum = Algorithm::ALL.into_iter().find_map(|algorithm| {
             let value = algorithm.value(computed)?.to_owned();
@@ -52,7 +52,7 @@ impl Notes {
         });
     }
 
-    /// The checksum of the bytes that have `etag`. Bytes that a transform has changed have another ETag.
+    /// Returns the stored checksum if it belongs to `etag`. Transformed content has a different ETag.
     pub(crate) fn checksum(&self, etag: &str) -> Option<Checksum> {
         let ObjectChecksum { algorithm, value, .. } =
             self.checksum.as_ref().filter(|checksum| checksum.etag == etag)?;
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checksum_holds_only_for_the_bytes_of_its_etag() {
+    fn checksum_is_returned_only_for_a_matching_etag() {
         let mut notes = Notes::default();
         assert!(notes.encode().is_null());
         for (value, is_composite) in [("y/Q5Jg==", false), ("y/Q5Jg==-2", true)] {
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn stored_notes_keep_their_form() {
+    fn stored_notes_format_is_stable() {
         let stored = serde_json::json!({"tags": {"a": "b"}, "checksum": ["Crc64Nvme", "v", "e"]});
         assert_eq!(Notes::deserialize(&stored).unwrap().encode(), stored);
     }

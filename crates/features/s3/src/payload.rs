@@ -69,7 +69,7 @@ impl Algorithm {
     }
 }
 
-/// Copies the field of each algorithm from one type of s3s into another. These types share no trait.
+/// Copies all checksum fields between s3s types, which have no common trait.
 macro_rules! with_checksum {
     ($checksum:expr => $built:expr) => {{
         let mut built = $built;
@@ -95,7 +95,7 @@ impl Digests {
     }
 }
 
-/// Hashes a body as it passes. The default has no claims to check.
+/// Hashes a body as it streams. The default value verifies nothing.
 #[derive(Clone, Default)]
 pub(crate) struct Payload(Arc<Mutex<State>>);
 
@@ -144,7 +144,7 @@ impl Payload {
         Ok(Self(Arc::new(Mutex::new(state))))
     }
 
-    /// The claims of a request, and its body.
+    /// Returns a verifier for the request's declared length and checksums, along with its body.
     pub(crate) fn of(call: &Call, decoded: Option<StreamingBlob>) -> Answer<(Self, Body)> {
         let backlog = call.extensions.get::<Backlog>().cloned().unwrap_or_default();
         Ok((Self::new(&call.headers, call.trailers.clone())?, backlog.drain(decoded)))
@@ -154,14 +154,14 @@ impl Payload {
         self.0.lock().claimed_length
     }
 
-    /// Computes this checksum too.
+    /// Enables an additional checksum algorithm.
     pub(crate) fn compute(&self, algorithm: Option<Algorithm>) {
         if let Some(algorithm) = algorithm {
             algorithm.enable(&mut self.0.lock().hasher);
         }
     }
 
-    /// The same bytes, hashed as they pass.
+    /// Wraps `body` so that it is hashed as it streams.
     pub(crate) fn watch(&self, body: Body) -> Body {
         let payload = self.clone();
         let watched = body.inspect_ok(move |piece| {
@@ -173,7 +173,7 @@ impl Payload {
         watched.boxed()
     }
 
-    /// Checks all claims, after the last byte.
+    /// Verifies the declared length and checksums. Call this after the body is fully read.
     pub(crate) fn verify(self) -> Answer<Digests> {
         let state = std::mem::take(&mut *self.0.lock());
         // s3s does not notice if a body is truncated between two chunks.

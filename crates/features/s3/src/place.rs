@@ -1,4 +1,4 @@
-//! Buckets and keys, as paths.
+//! Maps buckets and keys to realm paths.
 
 pub(crate) const RAW_SUFFIX: &str = "--raw";
 
@@ -6,7 +6,7 @@ pub(crate) const RAW_SUFFIX: &str = "--raw";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) path: String,
-    /// Whether no transform runs.
+    /// Whether to bypass transforms.
     pub(crate) is_raw: bool,
 }
 

@@ -44,7 +44,7 @@ impl Plan {
         })
     }
 
-    /// Rejects a place that would store the bytes unencrypted against the client's wish. Runs before the first byte.
+    /// Fails if the client requires encryption but the destination would not encrypt. Runs before reading the body.
     pub(crate) async fn check(&self, call: &Call, place: &Place) -> Answer<()> {
         if self.must_encrypt && !call.capsules.encrypts(&call.context, &place.path).await? {
             return Err(in_the_clear(place));
@@ -52,7 +52,7 @@ impl Plan {
         Ok(())
     }
 
-    /// Commits `change` with the notes. Returns the response to a put of the bytes that have `etag`.
+    /// Commits `change` with the tags and checksum, and builds the `PutObject` response for `etag`.
     pub(crate) async fn commit(
         &self,
         call: &Call,
@@ -97,7 +97,7 @@ pub(crate) async fn put(call: Call, input: dto::PutObjectInput) -> Answer<dto::P
     plan.commit(&call, &write, change, digests.etag()).await
 }
 
-/// Stores `body`, and seals it if all claims about it hold. Unless `attributes` have an ETag, the MD5 is the ETag.
+/// Stores `body`, and seals it after verifying its length and checksums. The ETag defaults to the MD5.
 pub(crate) async fn store(
     call: &Call,
     place: &Place,

@@ -7,7 +7,7 @@ use std::fmt::Display;
 
 pub(crate) type Answer<T> = Result<T, Refusal>;
 
-/// The node counts the error, and the client sees the code.
+/// An internal error for the node's metrics, paired with the S3 error code for the client.
 #[derive(Debug)]
 pub(crate) struct Refusal {
     pub(crate) code: Code,
@@ -28,12 +28,12 @@ impl Refusal {
         Self { code, error: Error::new(kind, message), headers: None }
     }
 
-    /// For a parameter, header or field with an invalid value.
+    /// Creates an error for an invalid parameter, header or field value.
     pub(crate) fn argument(message: impl Into<String>) -> Self {
         Self::new(Code::InvalidArgument, message)
     }
 
-    /// For an S3 feature that Althing does not support.
+    /// Creates an error for an unsupported S3 feature.
     pub(crate) fn unsupported(feature: impl Display) -> Self {
         let message = format!("{feature}: Althing does not support this; leave it out");
         Self::new(Code::NotImplemented, message)
@@ -43,7 +43,7 @@ impl Refusal {
 impl From<Error> for Refusal {
     fn from(error: Error) -> Self {
         let code = match error.kind {
-            // After `InvalidArgument`, s3cmd tries an older signature and hides the message.
+            // Avoid `InvalidArgument`, which makes s3cmd retry with an older signature and hide the message.
             Kind::Invalid => Code::InvalidRequest,
             Kind::NotFound => Code::NoSuchKey,
             Kind::Denied => Code::AccessDenied,
@@ -63,7 +63,7 @@ impl From<Refusal> for S3Error {
         let message = refusal.error.message.replace(char::is_control, " ");
         let mut error = Self::with_message(refusal.code, message);
         if matches!(refusal.error.kind, Kind::GuestFailed | Kind::ContractViolation) {
-            // Clients repeat a request after a 500, and the transform would fail again.
+            // Avoid 500, which clients retry even though the transform would fail again.
             error.set_status_code(StatusCode::UNPROCESSABLE_ENTITY);
         }
         if let Some(headers) = refusal.headers {

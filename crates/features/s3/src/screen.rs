@@ -1,4 +1,4 @@
-//! Rejects requests that s3s would partly ignore, or would trust too much.
+//! Rejects requests that s3s would partly ignore or insufficiently authenticate.
 
 use crate::{
     functions::S3Operation::{self, *},
@@ -130,7 +130,7 @@ const HEADER_FAMILIES: &[HeaderFamily] = &[
     },
 ];
 
-/// Normalises a request. Runs before the signature is verified, so that version 2 also covers headers in the URL.
+/// Normalises a request. Runs before verification, so that Signature Version 2 also covers headers passed in the URL.
 pub(crate) fn prepare(head: &mut Parts) -> Answer<()> {
     check_signature(head)?;
     // Over HTTP/2, Node.js sends no length for an empty body, but s3s requires one.
@@ -193,10 +193,10 @@ pub(crate) fn check(head: &Parts) -> Answer<()> {
 
 fn is_supported_parameter(name: &str, method: &Method) -> bool {
     if method.is_safe() {
-        // An object does not keep its parts, so they cannot be read one by one.
+        // Parts are not kept after completion, so they cannot be read individually.
         return name != "partNumber";
     }
-    // s3s treats an operation that it does not know as a plain put or delete.
+    // s3s treats unknown operations as a plain put or delete.
     name == "x-id" || selector(name).is_some()
 }
 
@@ -247,10 +247,10 @@ pub(crate) fn check_operation(operation: S3Operation, head: &Parts) -> Answer<()
 
 fn accepts_parameter(operation: S3Operation, method: &Method, name: &str, value: &str) -> bool {
     if let Some(selector) = selector(name) {
-        // s3s ignores a selector that is spelled in another case.
+        // Require an exact match, since s3s ignores selectors with different casing.
         return name == selector.name && selector.accepted_by.contains(&operation);
     }
-    // In `x-id`, the SDKs name the operation that they intend.
+    // SDKs put the intended operation's name in `x-id`.
     if name == "x-id" && !method.is_safe() {
         return value.eq_ignore_ascii_case(&operation.name().replace('_', ""));
     }
@@ -258,7 +258,7 @@ fn accepts_parameter(operation: S3Operation, method: &Method, name: &str, value:
 }
 
 fn accepts_header(operation: S3Operation, method: &Method, name: &str) -> bool {
-    // A read that ignores a condition does no harm.
+    // Ignoring a conditional header is harmless for reads.
     if method.is_safe() && !name.starts_with(AMZ) {
         return true;
     }
@@ -335,7 +335,7 @@ fn signed_header_lists(head: &Parts) -> Vec<String> {
     lists
 }
 
-/// s3cmd signs for the region `US`, which s3s rejects. If the error names a region, s3cmd signs again.
+/// Returns an error with the correct region if s3cmd signed for `US`, which s3s rejects. s3cmd then retries with it.
 pub(crate) fn correct_region(head: &Parts) -> Option<HttpResponse> {
     const XML: &str = "<Error><Code>AuthorizationHeaderMalformed</Code>\
         <Message>region US: is unknown; sign for us-east-1</Message><Region>us-east-1</Region></Error>";

@@ -1,4 +1,4 @@
-//! Turns an HTTP request into its response.
+//! The HTTP entry point for S3 requests.
 
 use crate::{
     body::{self, Backlog},
@@ -35,16 +35,16 @@ use tokio::sync::OwnedSemaphorePermit;
 
 const EXPIRE_EVERY: Duration = Duration::from_secs(60);
 
-/// The work of one request. It keeps the permit until the last byte has passed.
+/// A request handler. It holds the permit until the body is fully transferred.
 pub type Work<'a> =
     Box<dyn FnOnce(Context, OwnedSemaphorePermit) -> BoxFuture<'a, Result<()>> + Send + 'a>;
 
-/// The node, which decides whether a request may run.
+/// Authentication and admission control, implemented by the node.
 pub trait Gate: Send + Sync {
-    /// The caller whose token has this secret, while the token is valid.
+    /// Returns the caller for a token's secret, if the token is valid.
     fn caller(&self, secret: &str) -> Option<Caller>;
 
-    /// Runs `work` within the node's limits, and counts it under `name`.
+    /// Runs `work` within the node's limits, recording metrics under `name`.
     fn admit<'a>(
         self: Arc<Self>,
         name: &'a str,
@@ -64,7 +64,7 @@ pub struct Service {
 }
 
 impl Service {
-    /// Serves `capsules` to the callers that `gate` admits.
+    /// Creates a service that serves `capsules` to callers admitted by `gate`.
     pub fn new(capsules: Arc<Capsules>, gate: Arc<dyn Gate>, hosts: Hosts) -> Self {
         let mut config = S3Config::default();
         config.xml_max_body_size = XML_BYTES_MAX;
@@ -75,12 +75,12 @@ impl Service {
         let mut signatures = S3ServiceBuilder::new(api.clone());
         signatures.set_auth(api.clone());
         signatures.set_host(hosts.clone());
-        // s3s denies a request for a route if it has no signature.
+        // s3s rejects unsigned requests to a custom route.
         signatures.set_route(dispatcher.clone());
         Self { signatures: signatures.build(), dispatcher, hosts: Arc::new(hosts), api }
     }
 
-    /// Answers a request. The future is boxed, so that only this crate compiles the code of s3s.
+    /// Handles a request. The future is boxed so that s3s code is only compiled in this crate.
     pub fn answer(self, head: Parts, body: Option<Body>) -> BoxFuture<'static, HttpResponse> {
         Box::pin(async move {
             let awaits_continue =
@@ -90,7 +90,7 @@ impl Service {
             let mut response = self.route(head, body).await.unwrap_or_else(respond);
             let status = response.status();
             if is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED) {
-                // For a body of known length, the server would add a `content-length` that is not the object's.
+                // Use a stream of unknown length, or the server would add an incorrect `content-length`.
                 *response.body_mut() = body::blob(stream::empty().boxed()).into();
             }
             let headers = response.headers_mut();
@@ -98,7 +98,7 @@ impl Service {
             if awaits_continue && (is_empty || !status.is_success()) {
                 headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
-            // A presigned URL may open an object in a browser. The object has no origin there, and runs no script.
+            // Presigned URLs can open objects in a browser, so sandbox them: an opaque origin and no scripts.
             headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static("sandbox"));
             headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
             headers.insert(header::VARY, HeaderValue::from_static("origin"));
@@ -106,7 +106,7 @@ impl Service {
         })
     }
 
-    /// Forgets idle multipart uploads and applies the lifecycles, until the future is dropped.
+    /// Expires idle multipart uploads and applies lifecycle rules until the future is dropped.
     pub async fn expire(&self) -> Infallible {
         let uploads = async {
             loop {

@@ -1,4 +1,4 @@
-//! The settings of a bucket. They are stored below the prefix of the nodes, which no put can reach.
+//! Bucket settings. They are stored under the nodes' reserved prefix, which S3 puts cannot write to.
 
 use crate::{
     buckets,
@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 /// The settings of each bucket are stored under its name.
 const BUCKETS: Folder<Settings> = Folder::new("/.althing/nodes/buckets/");
-/// The method of `sys` that changes the settings of a bucket.
+/// The `sys` grant method required to change bucket settings.
 const CONFIGURE: &str = "configure";
 
 #[derive(Default, Serialize, Deserialize)]
@@ -56,31 +56,30 @@ fn from_entry(bucket: &str, entry: Entry<Settings>) -> Result<Settings> {
     Ok(Settings { revision: entry.revision, ..settings })
 }
 
-/// The settings that this node knows now. No grant is checked, and a missing bucket has the defaults.
+/// Reads the settings from local state without checking grants. Returns the defaults for a missing bucket.
 pub(crate) async fn read(capsules: &Arc<Capsules>, bucket: &str) -> Result<Settings> {
     load(capsules, bucket, Freshness::Local).await
 }
 
-/// The settings for a caller that may list the bucket.
+/// Returns the settings, after checking that the caller may list the bucket.
 pub(crate) async fn show(call: &Call, bucket: &str) -> Answer<Settings> {
     allow(call, "list", bucket).await?;
     Ok(read(&call.capsules, bucket).await?)
 }
 
-/// Refuses a caller that may not use `method` on the bucket, and a missing bucket.
+/// Checks that the caller may use `method` on the bucket, and that the bucket exists.
 async fn allow(call: &Call, method: &str, bucket: &str) -> Answer<()> {
     call.context.allow(&RequiredGrant::new(SYS, method).at(Place::of_bucket(bucket).path)).await?;
     buckets::require(call, bucket).await
 }
 
-/// Refuses a caller that may not change the settings, and a missing bucket. From now on, the bucket outlasts its
-/// last object.
+/// Checks that the bucket exists and the caller may configure it. Adds a folder marker, so that it persists when empty.
 pub(crate) async fn prepare(call: &Call, bucket: &str) -> Answer<()> {
     allow(call, CONFIGURE, bucket).await?;
     buckets::mark(call, bucket).await
 }
 
-/// Of two changes at once, one gets `OperationAborted`, as in S3.
+/// Edits the settings. If two changes race, one fails with `OperationAborted`, as in S3.
 pub(crate) async fn change(
     call: &Call,
     bucket: &str,
@@ -110,7 +109,7 @@ pub(crate) async fn all(capsules: &Arc<Capsules>) -> Result<Vec<(String, Result<
     let view = capsules.realm().view(Freshness::Local).await?;
     let stored = blocking(move || BUCKETS.list(&view, usize::MAX)).await?;
     let all = stored.into_iter().map(|(name, entry)| {
-        // Without a second suffix, the name would refer to another folder's raw bucket.
+        // Append the suffix again, or the name would resolve to another folder's raw bucket.
         let bucket = if name.ends_with(RAW_SUFFIX) { name + RAW_SUFFIX } else { name };
         let settings = from_entry(&bucket, entry);
         (bucket, settings)

@@ -1,4 +1,4 @@
-//! The tags of an object.
+//! Object tagging.
 
 use crate::{
     functions::Call,
@@ -18,7 +18,7 @@ pub(crate) fn of(capsule: &Capsule) -> Tags {
     Notes::of(capsule).tags
 }
 
-/// The tags in the header `x-amz-tagging`, which has the form of a query.
+/// Parses the `x-amz-tagging` header, which is encoded as a query string.
 pub(crate) fn parse(header: &str) -> Answer<Tags> {
     checked(screen::pairs(header))
 }
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_header_is_a_query() {
+    fn tagging_header_is_parsed_as_a_query_string() {
         let tags = parse("k=a+b%2Bc&Gr%C3%BC%C3%9Fe&&x==").unwrap();
         let pairs: Vec<_> =
             tags.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_have_the_limits_of_s3() {
+    fn s3_tag_limits_are_enforced() {
         let many = |count| (0..count).map(|key| format!("{key}=v")).collect::<Vec<_>>().join("&");
         let long = |key, value| format!("{}={}", "ü".repeat(key), "ü".repeat(value));
         for good in [String::new(), many(10), long(128, 256)] {

@@ -1,4 +1,4 @@
-//! Versions and lifecycles, with a realm in this process.
+//! Tests versioning and lifecycles against an in-process realm.
 
 use crate::{
     Gate, S3, Work, buckets,
@@ -101,7 +101,7 @@ impl Server {
         code(buckets::put_versioning(self.call(caller), input).await)
     }
 
-    /// Returns the id of the version.
+    /// Writes an object and returns its version id.
     async fn put(&self, key: &str, text: &str) -> String {
         let call = self.call(OWNER);
         let place = Place::new(BUCKET, key);
@@ -118,7 +118,7 @@ impl Server {
         id
     }
 
-    /// The bytes, or the code of the refusal.
+    /// Returns the object's content, or the S3 error code.
     async fn get(&self, caller: u8, key: &str, id: Option<&str>) -> String {
         let call = self.call(caller);
         let found = match versions::open(&call, &Place::new(BUCKET, key), id).await {
@@ -129,7 +129,7 @@ impl Server {
         String::from_utf8(body.try_collect::<Vec<_>>().await.unwrap().concat()).unwrap()
     }
 
-    /// Returns the id of the marker.
+    /// Deletes an object or version, and returns the delete marker's id.
     async fn delete(&self, key: &str, id: Option<&str>) -> Option<String> {
         let call = self.call(OWNER);
         let place = Place::new(BUCKET, key);
@@ -137,7 +137,7 @@ impl Server {
         marker.map(|id| id.to_string())
     }
 
-    /// All versions as `key id`, and all folders. Each page has one of them.
+    /// Lists all versions (as `key id`) and folders, fetching one item per page.
     async fn list(&self, caller: u8, delimiter: &str) -> Vec<String> {
         let mut all = Vec::new();
         let mut markers = (None, None);
@@ -176,7 +176,7 @@ impl Server {
         versions.map(|it| it["until_us"].as_u64().unwrap() < year_us).collect()
     }
 
-    /// Each rule is enabled and has an empty filter, unless it says otherwise.
+    /// Sets the lifecycle rules. Each defaults to enabled, with an empty filter.
     async fn lifecycle(&self, rules: &[Value]) -> String {
         let rule = |fields: &Value| {
             let mut rule = json!({"status": "Enabled", "filter": {}});
@@ -219,7 +219,7 @@ async fn objects_in_an_unversioned_bucket_have_the_null_version() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn deleting_the_newest_version_brings_back_the_one_before() {
+async fn deleting_the_newest_version_restores_the_previous_one() {
     let server = Server::new().await;
     server.put("a", "zero").await;
     assert_eq!(server.versioning(OWNER, "Enabled").await, "OK");
@@ -255,7 +255,7 @@ async fn deleting_the_newest_version_brings_back_the_one_before() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_suspended_bucket_replaces_only_the_version_null() {
+async fn suspended_versioning_replaces_only_the_null_version() {
     let server = Server::new().await;
     server.put("a", "zero").await;
     server.versioning(OWNER, "Enabled").await;
@@ -295,7 +295,7 @@ async fn a_writer_cannot_configure_a_bucket_or_access_versions_older_than_its_gr
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn versioning_wins_over_a_trash_that_is_off() {
+async fn versioning_keeps_versions_even_if_the_trash_is_disabled() {
     let server = Server::new().await;
     let policy = json!({"prefix": "/box", "policy": {"trash": "off"}});
     server.node.call("action:policy.set.v1", policy).await;
@@ -383,7 +383,7 @@ async fn a_lifecycle_whose_token_has_no_grant_is_reported_as_a_problem() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_faulty_lifecycle_is_refused_and_not_stored() {
+async fn invalid_lifecycle_is_rejected_and_not_stored() {
     let server = Server::new().await;
     let day = json!({"days": 1});
     let tag = json!({"key": "k", "value": "v"});
@@ -418,7 +418,7 @@ async fn a_faulty_lifecycle_is_refused_and_not_stored() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_settings_of_a_folder_that_ends_like_a_raw_bucket_reach_no_other_folder() {
+async fn settings_for_a_folder_with_the_raw_suffix_do_not_affect_others() {
     let server = Server::new().await;
     let call = server.call(OWNER);
     let bucket = "box--raw--raw";
@@ -442,7 +442,7 @@ async fn unreadable_settings_are_reported_as_a_problem() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_all_versions_were_deleted_by_id_an_undelete_brings_back_the_newest() {
+async fn undelete_restores_the_newest_after_deleting_all_versions_by_id() {
     let server = Server::new().await;
     server.versioning(OWNER, "Enabled").await;
     let first = server.put("a", "first").await;

@@ -67,7 +67,7 @@ async fn open_current(call: &Call, place: &Place) -> Answer<Found> {
     }
 }
 
-/// Adds the headers that tell the client that it has hit the delete marker `id`.
+/// Adds the response headers that identify the delete marker `id`.
 fn with_marker_headers(mut refusal: Refusal, id: VersionId) -> Refusal {
     let mut headers = HeaderMap::new();
     headers.insert("content-type", HeaderValue::from_static("application/xml"));
@@ -79,7 +79,7 @@ fn with_marker_headers(mut refusal: Refusal, id: VersionId) -> Refusal {
     refusal
 }
 
-/// The `x-amz-version-id` of a read. A bucket that never had versioning sends none.
+/// Returns the `x-amz-version-id` for a read, or `None` if the bucket never had versioning.
 pub(crate) async fn id_of(call: &Call, place: &Place, found: &Found) -> Answer<Option<String>> {
     let has_id = !found.version_id().is_null()
         || (!found.is_unversioned && state(call, &place.path).await?.is_some());

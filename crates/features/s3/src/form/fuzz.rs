@@ -1,6 +1,6 @@
 //! `cargo xtask fuzz s3`. The input is a line with the media type, and then the body of a form.
 //!
-//! The field `policy` is plain JSON and counts as signed, because no mutation would survive Base64 and HMAC.
+//! The `policy` field is plain JSON and assumed to be signed, because no mutation would survive Base64 and HMAC.
 
 use super::{
     conclude, file, headers, policy,
@@ -70,7 +70,7 @@ fn check(input: &[u8]) -> bool {
     conclude(HttpResponse::default(), &upload.fields, "/bucket/key").is_ok()
 }
 
-/// The steps of [`super::post`] that need no node.
+/// Runs the steps of [`super::post`] that do not need a node.
 async fn upload(media_type: &str, body: &[u8], piece_bytes: usize) -> Answer<Upload> {
     let pieces: Vec<_> = body.chunks(piece_bytes).map(Bytes::copy_from_slice).collect();
     let mut reader = Reader::new(media_type, stream::iter(pieces).map(Ok).boxed())?;

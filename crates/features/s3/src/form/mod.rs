@@ -40,7 +40,7 @@ pub(crate) async fn post(
         let message = "form: has a key or parameters in its URL; post it to the bucket";
         return Err(Refusal::new(Code::MethodNotAllowed, message));
     }
-    // An encoded slash would put a folder in front of the key, which no condition sees.
+    // An encoded slash would prepend a folder to the key, bypassing the policy's conditions.
     if !check_bucket_name(&bucket) {
         let message = format!("bucket {bucket}: is not a valid S3 bucket name; correct the URL");
         return Err(Refusal::new(Code::InvalidBucketName, message));
@@ -61,11 +61,11 @@ pub(crate) async fn post(
     let location = format!("{}/{key}", head.uri.path().trim_end_matches('/'));
     address.path = format!("/{bucket}/{key}");
     head.extensions.insert(address);
-    // With `x-id`, no field can turn the put into a copy.
+    // Pin the operation with `x-id`, so that form fields cannot turn the put into a copy.
     head.uri = Uri::from_static("/?x-id=PutObject");
     head.method = Method::PUT;
     head.headers = headers(&fields)?;
-    // The put sees only that its body fails, and not the code for the client.
+    // Capture the body's S3 error code here, since the put handler only sees a generic failure.
     let failure = Arc::new(Mutex::new(None));
     let slot = Arc::clone(&failure);
     let file = file(reader, sizes).map_err(move |it| slot.lock().insert(it).error.clone());
@@ -80,7 +80,7 @@ pub(crate) async fn post(
     }
 }
 
-/// The headers of the put.
+/// Converts form fields to `PutObject` headers.
 fn headers(fields: &Fields) -> Answer<HeaderMap> {
     let starts = ["x-amz-", "content-", "cache-control", "expires", "if-"];
     let header = |(name, value): (&String, &String)| match name.as_str() {
@@ -100,7 +100,7 @@ fn tags(xml: &str) -> Answer<String> {
     Ok(Vec::from_iter(pairs).join("&"))
 }
 
-/// The bytes of the file. A wrong size fails before the last of them, so the put stores nothing.
+/// Streams the file. A size outside `sizes` fails before the final chunk, so nothing is stored.
 fn file(
     reader: Reader,
     sizes: RangeInclusive<u64>,
@@ -123,13 +123,13 @@ fn file(
     pieces.boxed()
 }
 
-/// Turns the response of the put into the response that the form asks for.
+/// Converts the `PutObject` response to the one that the form requested.
 fn conclude(mut response: HttpResponse, fields: &Fields, location: &str) -> Answer<HttpResponse> {
     let field = |name: &str| fields.get(name).map_or("", String::as_str);
     let bucket = field("bucket");
     let key = field("key");
     let etag = &text(response.headers(), "etag").unwrap_or_default().to_owned();
-    // As in S3, a URL that cannot be read is ignored.
+    // Ignore an invalid redirect URL, as S3 does.
     let mut urls = ["success_action_redirect", "redirect"].into_iter().map(field);
     let url = urls.find(|url| url.parse::<Uri>().is_ok_and(|url| url.scheme().is_some()));
     let mut target = location.to_owned();

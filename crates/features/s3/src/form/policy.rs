@@ -1,4 +1,4 @@
-//! The signature and the conditions of a form. s3s would reject a form 15 minutes after it was signed.
+//! Verifies form signatures and policy conditions. s3s is not used, as it rejects forms 15 minutes after signing.
 
 use super::reader::Fields;
 use crate::{
@@ -54,7 +54,7 @@ pub(super) async fn signer(api: &Api, fields: &Fields) -> Answer<SecretKey> {
 async fn signature_v4(api: &Api, fields: &Fields, credential: &str) -> Answer<Signature> {
     let parts: Vec<_> = credential.split('/').collect();
     let algorithm = field(fields, "x-amz-algorithm")?;
-    // With a scope of any length, the signature of another request could serve as the key.
+    // Require the exact scope format, or another request's signature could be used as the signing key.
     let ([access_key, _, _, "s3", "aws4_request"], "AWS4-HMAC-SHA256") = (&parts[..], algorithm)
     else {
         let message = "form: expected AWS4-HMAC-SHA256 and KEY/DATE/REGION/s3/aws4_request";
@@ -76,7 +76,7 @@ async fn signature_v2(api: &Api, fields: &Fields) -> Answer<Signature> {
     Ok(Signature { secret, key, bytes })
 }
 
-/// Checks the fields against the policy. Returns the sizes that the file may have.
+/// Checks the fields against the policy, and returns the allowed file size range.
 pub(super) fn check(fields: &Fields) -> Answer<RangeInclusive<u64>> {
     let policy = PostPolicy::from_base64(field(fields, "policy")?).map_err(|error| {
         let message = format!("policy: {error}; correct it, and sign it again");
@@ -92,7 +92,7 @@ pub(super) fn check(fields: &Fields) -> Answer<RangeInclusive<u64>> {
     for condition in &policy.conditions {
         let (name, holds) = match condition {
             Condition::Eq { field, value } => (field, sent(field) == value),
-            // A browser takes the last type of a list.
+            // Check every type in the list, since browsers use the last one.
             Condition::StartsWith { field, prefix } if field == "content-type" => {
                 (field, sent(field).split(',').all(|it| it.trim().starts_with(prefix)))
             }

@@ -1,4 +1,4 @@
-//! Reads `multipart/form-data`. s3s would hold the whole file in memory.
+//! A streaming `multipart/form-data` reader, since s3s would buffer the whole file in memory.
 
 use crate::{
     limits::FORM_FIELDS_BYTES_MAX,
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 /// The fields before the file, with names in lower case.
 pub(super) type Fields = BTreeMap<String, String>;
 
-/// The bytes up to a delimiter, or as many of them as have arrived.
+/// A chunk of data that ends at or before the next delimiter.
 pub(super) struct Piece {
     pub(super) bytes: Bytes,
     /// Whether the delimiter follows.
@@ -24,7 +24,7 @@ pub(super) struct Reader {
     body: Body,
     buffer: BytesMut,
     boundary: String,
-    /// The bytes that were taken from the buffer.
+    /// Number of bytes consumed so far.
     offset: usize,
 }
 
@@ -32,7 +32,7 @@ impl Reader {
     pub(super) fn new(media_type: &str, body: Body) -> Answer<Self> {
         let boundary =
             format!("\r\n--{}", attribute(media_type, "boundary").ok_or_else(malformed)?);
-        // The first boundary has no line before it.
+        // Seed the buffer with CRLF, since the first boundary has none before it.
         Ok(Self { body, buffer: "\r\n".into(), boundary, offset: 0 })
     }
 
@@ -56,7 +56,7 @@ impl Reader {
         }
     }
 
-    /// The next bytes of the file.
+    /// Reads the next chunk of the file.
     pub(super) async fn file(&mut self) -> Answer<Piece> {
         self.piece(&self.boundary.clone()).await
     }
@@ -85,7 +85,7 @@ impl Reader {
             self.buffer.extend_from_slice(&self.body.try_next().await?.ok_or_else(malformed)?);
         }
         let found = memchr::memmem::find(&self.buffer, end.as_bytes());
-        // The last bytes of the buffer may be the beginning of `end`.
+        // Hold back the buffer's tail, which may be a partial match for `end`.
         let piece = self.buffer.split_to(found.unwrap_or(self.buffer.len() + 1 - end.len()));
         let skipped = found.map_or(0, |_| end.len());
         self.buffer.advance(skipped);

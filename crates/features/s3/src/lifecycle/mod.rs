@@ -1,4 +1,4 @@
-//! The rules by which a bucket expires objects, old versions, delete markers and uploads.
+//! Bucket lifecycle rules, which expire objects, old versions, delete markers and uploads.
 
 mod rule;
 pub(crate) mod runner;
@@ -20,18 +20,18 @@ use s3s::{
 use serde::{Deserialize, Serialize};
 use std::collections::HashSet;
 
-/// The lifecycle of a bucket, as it is stored.
+/// A bucket's stored lifecycle configuration.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Lifecycle {
     rules: Vec<LifecycleRule>,
-    /// The token that set the rules. They delete on its behalf, because a node has no grant for a bucket.
+    /// The token that set the rules. Deletions run as this token, because nodes have no grants on buckets.
     pub(crate) access_key: String,
     /// The start of the last run, in seconds since the Unix epoch.
     run_seconds: u64,
 }
 
 impl Lifecycle {
-    /// The key on whose behalf the rules delete. None if they only abort uploads, which requires no token.
+    /// Returns the key that deletions run as, or `None` if the rules only abort uploads, which needs no token.
     pub(crate) fn key(&self) -> Option<althing_protocol::PublicKey> {
         if !self.enabled_rules().iter().any(Rule::has_expiration) {
             return None;
@@ -39,7 +39,8 @@ impl Lifecycle {
         self.access_key.parse().ok()
     }
 
-    /// [`put`] stores only valid rules. One that this version does not understand must delete nothing.
+    /// Returns the enabled rules. [`put`] validates them, but any that this version cannot parse are skipped for
+    /// safety.
     fn enabled_rules(&self) -> Vec<Rule> {
         let valid = self.rules.iter().filter_map(|rule| Rule::try_from(rule).ok());
         valid.filter(|rule| rule.is_enabled).collect()

@@ -1,4 +1,4 @@
-//! A lifecycle rule that has been validated, and the decision whether it expires a version.
+//! Validates lifecycle rules and evaluates them against object versions.
 //!
 //! Rules are stored and returned to clients in the form that s3s parses. A [`Rule`] is never stored.
 
@@ -45,9 +45,9 @@ enum Expiration {
 }
 
 struct NoncurrentExpiration {
-    /// Counts from the time that the version was replaced.
+    /// Expiry delay, measured from when the version was replaced.
     after: Days,
-    /// This many of the newest old versions never expire.
+    /// Number of most recent noncurrent versions that are always kept.
     versions_to_keep: usize,
 }
 
@@ -56,7 +56,7 @@ struct NoncurrentExpiration {
 pub(super) struct Days(u64);
 
 impl Days {
-    /// Anything from before the returned time is this old at `now`. S3 rounds an age up to the next midnight.
+    /// Returns the time before which objects have reached this age at `now`. S3 rounds expiry up to the next midnight.
     pub(super) fn cutoff(self, now: u64) -> u64 {
         (now / DAY_SECONDS).saturating_sub(self.0) * DAY_SECONDS
     }
@@ -95,7 +95,7 @@ impl Rule {
 }
 
 impl Filter {
-    /// `capsule` is None for a delete marker.
+    /// Returns whether an object matches the filter. `capsule` is `None` for a delete marker.
     pub(super) fn matches(&self, key: &str, capsule: Option<&Capsule>) -> bool {
         if !key.starts_with(&self.prefix) {
             return false;
@@ -111,7 +111,7 @@ impl Filter {
             && self.tags.iter().all(|(key, value)| tags.get(key) == Some(value))
     }
 
-    /// Delete markers and uploads have neither.
+    /// Returns whether the filter uses size or tags, which delete markers and uploads lack.
     fn uses_size_or_tags(&self) -> bool {
         self.larger_than.is_some() || self.smaller_than.is_some() || !self.tags.is_empty()
     }

@@ -21,7 +21,7 @@ use tokio::time::sleep;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 const RUN_INTERVAL_SECONDS: u64 = 60 * 60;
-/// A run pauses after each page and each deletion.
+/// Throttling delay after each page and each deletion.
 const PAUSE: Duration = Duration::from_millis(20);
 const PAGE_VERSIONS: usize = 100;
 
@@ -36,11 +36,11 @@ pub(crate) async fn run(api: &Api) -> Infallible {
     }
 }
 
-/// Carries out the runs that are due at `now`, in seconds since the Unix epoch. A failing bucket blocks no other.
+/// Runs the lifecycles due at `now` (Unix seconds). A failure in one bucket does not block the others.
 pub(crate) async fn round(api: &Api, now: u64) -> Answer<()> {
     let mut outcome = Ok(());
     for (bucket, settings) in settings::all(&api.capsules).await? {
-        // Unreadable settings are reported as a problem of the house.
+        // Skip unreadable settings, which are reported separately as a cluster problem.
         let Ok(settings) = settings else { continue };
         outcome = apply(api, &bucket, settings, now).await.and(outcome);
     }
@@ -82,7 +82,7 @@ fn abort_old_uploads(api: &Api, bucket: &str, lifecycle: &Lifecycle, now: u64) {
     }
 }
 
-/// The token on whose behalf the lifecycle of `bucket` deletes.
+/// Resolves the caller that the bucket's lifecycle deletions run as.
 async fn caller_of(api: &Api, bucket: &str, key: PublicKey) -> Answer<Caller> {
     let secret = api.capsules.secret(&key.to_string(), Freshness::Local).await?;
     let caller = secret.and_then(|secret| api.gate.caller(str::from_utf8(&secret).ok()?));
@@ -126,7 +126,7 @@ async fn expire_all(call: &Call, bucket: &str, lifecycle: &Lifecycle, now: u64) 
     outcome
 }
 
-/// `capsule` is None for a delete marker.
+/// Expires one version. `capsule` is `None` for a delete marker.
 async fn expire(
     call: &Call,
     place: &Place,

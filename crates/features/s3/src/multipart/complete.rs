@@ -1,4 +1,4 @@
-//! The completion of an upload: one put of the chosen parts.
+//! Completes a multipart upload by writing the chosen parts as a single put.
 
 use super::uploads::{Name, Part, RequestHash};
 use crate::{
@@ -85,7 +85,7 @@ async fn assemble(
     let payload = Payload::new(&claims, None)?;
     payload.compute(plan.algorithm.filter(|_| !plan.is_composite));
     let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();
-    // Hashing is the slowest stage, and each part has been hashed already.
+    // Skip hashing where possible: it is the slowest stage, and each part is already hashed.
     let body = if claims.is_empty() && plan.is_composite { body } else { payload.watch(body) };
     let place = &write.place;
     let attributes = plan.attributes.clone();
@@ -95,10 +95,10 @@ async fn assemble(
     plan.notes.checksum = of_parts.or(plan.notes.checksum);
     let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes.clone() };
     let change = capsules.seal(context, &received, attributes).await?;
-    // A task, because a client that hangs up during the commit repeats its request.
+    // Spawn so that the commit finishes even if the client disconnects, since it will retry the request.
     let commit = tokio::spawn(async move {
         let _turn = turn;
-        // An abort may have come in the meantime.
+        // Check that the upload was not aborted in the meantime.
         call.uploads.read(&name, |_| ())?;
         let put = plan.commit(&call, &write, change, etag).await;
         put.inspect(|put| call.uploads.complete(&name, hash, put.clone()))
@@ -136,13 +136,13 @@ fn is_named(part: &Part, named: &dto::CompletedPart) -> bool {
         && Algorithm::ALL.into_iter().all(fits)
 }
 
-/// As in S3: the MD5 of the parts' MD5s, and the number of parts.
+/// Computes the S3 multipart ETag: the MD5 of the parts' MD5s, plus the part count.
 fn etag(parts: &[Arc<Part>]) -> String {
     let digests: Vec<u8> = parts.iter().flat_map(|part| part.digests.md5).collect();
     format!("{}-{}", HEXLOWER.encode(&Md5::checksum(&digests)), parts.len())
 }
 
-/// A checksum of the object is over the parts' checksums, or over all bytes. Returns those that the parts do not confirm.
+/// Returns the declared checksums that do not match as composites, and so must be checked against the full content.
 fn unverified_claims(headers: &HeaderMap, parts: &[Arc<Part>]) -> HeaderMap {
     let count = format!("-{}", parts.len());
     let open = headers.iter().filter(|(name, value)| {

@@ -85,7 +85,7 @@ pub(crate) async fn uploads(
     Ok(output)
 }
 
-/// The uploads and folders after the markers. A folder has only a key.
+/// Returns the uploads and folders after the pagination markers. Folders only have `key` set.
 fn items(call: &Call, input: &ListMultipartUploadsInput) -> Vec<MultipartUpload> {
     let prefix = input.prefix.as_deref().unwrap_or_default();
     let delimiter = input.delimiter.as_deref().filter(|text| !text.is_empty());

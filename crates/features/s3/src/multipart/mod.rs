@@ -1,4 +1,4 @@
-//! Multipart uploads. Parts come in any order, so the transforms run at the completion, over all parts in a row.
+//! Multipart uploads. Parts arrive in any order, so transforms run on the concatenated parts at completion.
 
 mod complete;
 pub(crate) mod list;
@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_type_of_a_checksum_must_fit_its_algorithm() {
+    fn checksum_type_must_match_the_algorithm() {
         let yes = Some(true);
         let no = Some(false);
         for (name, expected) in [

@@ -28,7 +28,7 @@ pub(super) struct Name {
     pub(super) id: String,
 }
 
-/// The chunks of a part stay for as long as the part lives.
+/// An uploaded part. Its chunks are protected from garbage collection until it is dropped.
 pub(crate) struct Part {
     pub(super) content: Content,
     pub(super) digests: Digests,
@@ -36,13 +36,13 @@ pub(crate) struct Part {
     pub(super) encryption: Option<dto::ServerSideEncryption>,
 }
 
-/// The MD5 of a completion's request and its token.
+/// The MD5 of a completion request and its token, used to recognise retries.
 pub(super) type RequestHash = [u8; 16];
 
 pub(super) struct Upload<P> {
     pub(super) plan: Plan,
     pub(super) parts: BTreeMap<i32, P>,
-    /// A repeated completion waits here for the first one.
+    /// Makes a retried completion request wait for the one in progress.
     pub(super) completing: Arc<tokio::sync::Mutex<()>>,
     begun: SystemTime,
     touched: Instant,
@@ -50,7 +50,7 @@ pub(super) struct Upload<P> {
 
 pub(crate) struct Uploads<P = Arc<Part>> {
     open: Mutex<HashMap<Name, Upload<P>>>,
-    /// The oldest comes first.
+    /// Recently completed uploads, oldest first.
     completed: Mutex<VecDeque<Completion>>,
 }
 
@@ -91,7 +91,7 @@ impl<P> Uploads<P> {
         Ok(read(touch(&mut self.open.lock(), name)?))
     }
 
-    /// A part replaces an earlier part of the same number.
+    /// Adds a part, replacing any earlier one with the same number.
     pub(super) fn add(&self, name: &Name, number: i32, part: P) -> Answer<()> {
         let mut all = self.open.lock();
         let count: usize = all.values().map(|upload| upload.parts.len()).sum();
@@ -107,7 +107,7 @@ impl<P> Uploads<P> {
         self.open.lock().remove(name);
     }
 
-    /// Ends an upload, and keeps the answer for a repetition of `request`.
+    /// Finishes an upload, and caches the response for retries of `request`.
     pub(super) fn complete(&self, name: &Name, request: RequestHash, answer: dto::PutObjectOutput) {
         let mut completed = self.completed.lock();
         if completed.len() == COMPLETIONS_MAX {
@@ -122,7 +122,7 @@ impl<P> Uploads<P> {
         completed.iter().find(|it| it.request == request).map(|it| it.answer.clone())
     }
 
-    /// Aborts the uploads of all tokens below `prefix` that began before `time`, also in the raw bucket.
+    /// Aborts all uploads under `prefix` started before `time`, for any token and including the raw bucket.
     pub(crate) fn abort_begun_before(&self, bucket: &str, prefix: &str, time: SystemTime) {
         let prefix = Place::new(bucket, prefix).path;
         self.open
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_to_completions_are_bounded_and_expire() {
+    fn cached_completion_responses_are_bounded_and_expire() {
         let uploads = Uploads::<()>::default();
         let name = name(0, 0);
         let request = |number: usize| (number as u128).to_le_bytes();
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_node_still_replaces_a_part() {
+    fn part_can_be_replaced_at_the_part_limit() {
         let uploads = Uploads::default();
         let name = name(0, 0);
         uploads.begin(name.clone(), Plan::default()).unwrap();

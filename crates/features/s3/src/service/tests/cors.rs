@@ -1,4 +1,4 @@
-//! Rules for CORS, and their headers.
+//! Tests CORS rules and response headers.
 
 use super::*;
 

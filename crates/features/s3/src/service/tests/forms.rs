@@ -1,4 +1,4 @@
-//! Uploads from forms.
+//! Tests browser form uploads.
 
 use super::*;
 use data_encoding::BASE64;
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 const TYPE: [(&str, &str); 1] = [("content-type", "multipart/form-data; boundary=\"edge\"")];
 
-/// The policy allows a file of 2 to 20 bytes in `box`, and any value of the fields. It was signed long ago.
+/// Builds a policy, signed long ago, that allows a file of 2 to 20 bytes in `box` and any values for `fields`.
 fn policy(fields: Pairs<'_>) -> Value {
     let mut conditions = vec![
         json!({"bucket": "box"}),

@@ -1,4 +1,4 @@
-//! Requests as they come from the wire, against a real node.
+//! Tests raw HTTP requests against a real node.
 
 mod cors;
 mod forms;
@@ -20,7 +20,7 @@ const SECRET: &str = "secret";
 
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
-/// Admits each request as the owner's.
+/// A gate that authenticates every request as the owner.
 struct Owner(Arc<Realm>);
 
 impl Gate for Owner {
@@ -77,7 +77,7 @@ impl Node {
         Self { service, _node: node }
     }
 
-    /// `line` is the method and the URL. A URL without a host is for 127.0.0.1.
+    /// Sends a signed request. `line` is the method and URL, with the host defaulting to 127.0.0.1.
     async fn send(&self, line: &str, headers: Pairs<'_>, body: &str) -> Reply {
         self.exchange(signed(line, headers), body, usize::MAX).await
     }
@@ -127,7 +127,7 @@ fn signed(line: &str, headers: Pairs<'_>) -> Parts {
     head
 }
 
-/// `line` ends with a query, if only an empty one.
+/// Builds a presigned request. `line` must end with a query string, which may be empty.
 fn presigned(line: &str) -> Parts {
     let time = now();
     let credential = encode(&format!("{}/{}", access_key(), scope(&time)));
@@ -137,7 +137,7 @@ fn presigned(line: &str) -> Parts {
     unsigned(&format!("{line}&X-Amz-Signature={}", signature(&unsigned(&line, &[]), &time).1), &[])
 }
 
-/// The names of all headers, and the signature of version 4.
+/// Returns the signed header names and the SigV4 signature.
 fn signature(head: &Parts, time: &str) -> (String, String) {
     let text =
         |name: &str| (name.to_owned(), screen::text(&head.headers, name).unwrap().to_owned());

@@ -1,10 +1,10 @@
-//! Hosts, parameters and headers.
+//! Tests handling of hosts, query parameters and headers.
 
 use super::*;
 use rand::{RngExt, SeedableRng, rngs::StdRng};
 
 #[tokio::test]
-async fn a_bucket_in_the_host_name_is_served_or_refused() {
+async fn virtual_hosted_requests_are_served_or_rejected() {
     let node = Node::start().await;
     node.put("photos.localhost:9000/docs/b.txt", "photo").await;
     node.put("/docs/b.txt", "letter").await;
@@ -91,7 +91,7 @@ async fn only_a_well_formed_write_changes_an_object() {
 }
 
 #[tokio::test]
-async fn hint_headers_pass_and_binding_headers_are_honoured_or_rejected() {
+async fn advisory_headers_are_ignored_and_others_honoured_or_rejected() {
     let node = Node::start().await;
     let hints =
         [("x-amz-object-annotation-directive", "EXCLUDE"), ("x-amz-request-payer", "requester")];
@@ -109,7 +109,7 @@ async fn hint_headers_pass_and_binding_headers_are_honoured_or_rejected() {
 }
 
 #[tokio::test]
-async fn headers_in_a_url_work_as_headers() {
+async fn query_string_headers_are_treated_as_headers() {
     let node = Node::start().await;
     let put = async |url: &str, body: &str| {
         node.exchange(presigned(&format!("PUT {url}")), body, 4).await
@@ -121,7 +121,7 @@ async fn headers_in_a_url_work_as_headers() {
     put("/box/b?x-amz-copy-source=box%2Fa", "").await.is(200, "CopyObjectResult");
     assert_eq!(node.get("/box/b").await.is(200, "note").header("x-amz-meta-by"), Some("ann"));
 
-    // Version 2 signs such parameters as headers, so the holder of a URL can add none.
+    // Signature Version 2 signs these parameters as headers, so none can be added to a presigned URL.
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, SECRET.as_bytes());
     let signature = hmac::sign(&key, b"PUT\n\n\n4102444800\nx-amz-meta-by:bob\n/box/c");
     let signature = encode(&data_encoding::BASE64.encode(signature.as_ref()));
@@ -169,7 +169,7 @@ async fn a_body_times_out_only_if_the_client_stalls() {
         let wire = stream::iter(0..10).then(move |_| tokio::time::sleep(pause));
         let backlog = Backlog::default();
         let wire = backlog.clone().bound(wire.map(|()| Ok(Bytes::from_static(b"x"))).boxed());
-        // As s3s does, this holds a chunk back until it is whole.
+        // Buffer the entire chunk before yielding it, as s3s does.
         let chunk =
             wire.try_fold(Vec::new(), |all, it| async move { Ok([all, it.to_vec()].concat()) });
         let mut decoded =

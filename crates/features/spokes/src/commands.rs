@@ -19,16 +19,16 @@ use std::{fmt, ops::RangeInclusive, sync::Arc};
 
 /// Commands and their records are stored under this path.
 const ROOT: &str = "/commands";
-/// The longest time that a command may wait: an hour.
+/// Maximum command timeout: one hour.
 pub(crate) const WITHIN_MS_MAX: u64 = 3_600_000;
 /// The audible range.
 const FREQUENCY_HZ: RangeInclusive<u64> = 20..=20_000;
-/// The same limit as for plugins.
+/// Valid beep durations, the same as for plugins.
 const DURATION_MS: RangeInclusive<u64> = 1..=10_000;
 /// Enough for a one-sentence failure reason.
 const REASON_CHARS_MAX: usize = 200;
 
-/// Carries a command out on the board of this machine. It may block.
+/// Executes a command on this machine's board. May block.
 pub type Obey = Arc<dyn Fn(&Command) -> Result<()> + Send + Sync>;
 
 /// A command for a board.
@@ -39,25 +39,25 @@ pub enum Command {
     Beep {
         /// The pitch.
         frequency_hz: u32,
-        /// The length.
+        /// The duration.
         duration_ms: u32,
     },
     /// Sets the fan.
     Fan {
-        /// From 0 to 1. None gives the fan back to the plugins.
+        /// The speed, from 0 to 1. `None` returns control to the plugins.
         speed: Option<f64>,
     },
     /// Sets one LED.
     Led {
-        /// Its place in the row, from 0.
+        /// The LED's zero-based position.
         index: u8,
-        /// Red, green and blue. None gives the LED back to the plugins.
+        /// The RGB colour. `None` returns control to the plugins.
         colour: Option<[u8; 3]>,
     },
 }
 
 impl Command {
-    /// The last part of its key: `buzzer`, `fan` or `led/INDEX`.
+    /// Returns the command's key suffix: `buzzer`, `fan` or `led/INDEX`.
     fn device(&self) -> String {
         match self {
             Self::Beep { .. } => "buzzer".into(),
@@ -116,7 +116,7 @@ pub enum CommandState {
     Unknown,
 }
 
-/// The result of a command, from the machine that got it.
+/// A command's result, as reported by the target machine.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Report {
     pub(crate) id: u64,
@@ -131,12 +131,12 @@ impl Report {
     }
 }
 
-/// The grant that lets all nodes of a realm take commands and record their results.
+/// Returns the grant that lets all nodes claim commands and record their results.
 pub fn grants() -> Vec<v1::Grant> {
     vec![althing_readings::grant_at(ROOT)]
 }
 
-/// The command that gives that grant, if `node` lacks it.
+/// Returns the CLI command that adds [`grants`], if `node` lacks them.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Option<String> {
     althing_readings::missing_grant_at(realm, node, ROOT)
 }

@@ -1,7 +1,7 @@
 //! The hub: receives pushes, and responds with the cursor and the commands.
 //!
-//! A push needs no token, so the hub checks the small head first: signature, realm, time, size, name, grant and order.
-//! Only then does it read the parcel, one at a time per spoke.
+//! Pushes carry no token, so the hub first validates the small header: signature, realm, time, size, name, grant and
+//! order. Only then does it read the payload, one at a time per spoke.
 
 mod body;
 mod refusals;
@@ -26,13 +26,13 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-/// Names of spokes that one run of a hub serves.
+/// Maximum number of distinct spoke names served since the hub started.
 pub(crate) const SPOKES_MAX: usize = 256;
-/// Pushes whose head is being read or checked.
+/// Maximum number of push headers being read or checked concurrently.
 pub(crate) const HEADS_MAX: usize = 128;
-/// A head must arrive within this time.
+/// Timeout for receiving a push header.
 const HEAD_WAIT: Duration = Duration::from_secs(5);
-/// The clocks of spoke and hub may differ by this much.
+/// Maximum clock skew between spoke and hub.
 const SKEW_US_MAX: u64 = 60_000_000;
 /// How often the hub checks whether an hour has ended.
 const TIDY_EVERY: Duration = Duration::from_secs(60);
@@ -57,9 +57,9 @@ type SharedSession = Arc<tokio::sync::Mutex<HubSession>>;
 
 struct HubSession {
     inbox: Inbox,
-    /// The run of the spoke that was given `handed`.
+    /// Id of the spoke process that received `handed`.
     run: u64,
-    /// Commands without a report. If an answer is lost, the next answer to the same run has them again.
+    /// Commands sent but not yet reported. Resent to the same spoke process, in case a response was lost.
     handed: Vec<ClaimedCommand>,
 }
 
@@ -67,13 +67,13 @@ struct HubSession {
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Note {
     mark: Option<Mark>,
-    /// The send time of the last push that wrote, so that a restarted hub never accepts a parcel twice.
+    /// Send time of the last push that was stored. Prevents replays after a hub restart.
     sent_us: u64,
     pub(crate) heard_us: u64,
 }
 
 impl Note {
-    /// With a damaged note, the spoke sends everything again.
+    /// Parses a stored note. A corrupt one yields the default, which makes the spoke resend everything.
     pub(crate) fn read(bytes: &[u8]) -> Self {
         serde_json::from_slice(bytes).unwrap_or_default()
     }
@@ -90,16 +90,16 @@ impl Hub {
         Self { store, heads, spoke_states: Mutex::default(), refusals: Mutex::default() }
     }
 
-    /// The answer to `GET /push`.
+    /// Returns the response to `GET /push`.
     pub fn greeting(&self) -> Greeting {
         let CommandStore { realm, secret } = &self.store;
         Greeting { realm: realm.id().to_string(), node: secret.public().to_string() }
     }
 
-    /// Handles the body of `POST /push`, and returns the signed response. A parcel must arrive within `patience`.
+    /// Handles the body of `POST /push`, and returns the signed response. `patience` is the payload read timeout.
     ///
     /// # Errors
-    /// The reason and the remedy, for the owner of the spoke.
+    /// Returns an error that explains the cause and remedy to the spoke's owner.
     pub async fn receive<B: AsRef<[u8]>>(
         &self,
         body: impl Stream<Item = Result<B>> + Unpin,
@@ -128,7 +128,7 @@ impl Hub {
         letter::seal(&self.store.secret, realm, &answer)
     }
 
-    /// The name comes before the grant: a refusal must not recommend a grant for another machine's readings.
+    /// Authorises a spoke. Checks the name first, so that errors never suggest a grant for another machine's readings.
     async fn admit(&self, spoke: &PublicKey, name: &str) -> Result<()> {
         let CommandStore { realm, secret } = &self.store;
         if realm.observes() {
@@ -188,7 +188,7 @@ impl Hub {
         Inbox::new(Arc::clone(&self.store.realm), self.store.secret.clone(), name.to_owned())
     }
 
-    /// Reads and merges the parcel, if the push has one. Returns the hub's resulting mark.
+    /// Reads and merges the push's payload, if any. Returns the hub's new cursor.
     async fn store<B: AsRef<[u8]>>(
         &self,
         inbox: &mut Inbox,
@@ -219,9 +219,9 @@ impl Hub {
         Ok(Some(delivery.to.clone()))
     }
 
-    /// Records the reports of `push`, then takes the commands that wait for its spoke.
+    /// Records the command results in `push`, then claims the spoke's pending commands.
     async fn orders(&self, session: &mut HubSession, push: &Push) -> Result<Vec<Order>> {
-        // A spoke that started again does not know which commands it has carried out.
+        // Do not resend to a restarted spoke, which has no record of the commands it already ran.
         if std::mem::replace(&mut session.run, push.run) != push.run {
             session.handed.clear();
         }
@@ -231,7 +231,7 @@ impl Hub {
         }
         for waiting in self.store.waiting(&push.name).await? {
             if session.handed.len() < ORDERS_MAX {
-                // In an older realm the hub lacks the grant for commands, and readings must arrive anyway.
+                // Hubs in older realms lack the command grant, which must not block readings.
                 match self.store.take(waiting).await {
                     Ok(taken) => session.handed.extend(taken),
                     Err(error) => tracing::debug!(%error, "a command for a spoke is waiting"),
@@ -245,12 +245,12 @@ impl Hub {
         Ok(session.handed.iter().map(order).collect())
     }
 
-    /// Closes the hours of all spokes, and deletes their old history; also while a spoke is away.
+    /// Periodically compacts and expires the history of all spokes, including offline ones.
     pub(crate) async fn keep_histories(self: Arc<Self>) {
-        // For spokes that have not pushed in this run. The hub keeps no state for them.
+        // Inboxes for spokes that have not pushed since startup, and so have no session.
         let mut absent = BTreeMap::new();
         loop {
-            // If only this machine's clock is ahead, the history is not old.
+            // Do not expire history early just because this machine's clock is ahead.
             if let Err(error) = self.tidy(&mut absent, self.store.realm.earliest_now_us()).await {
                 tracing::warn!(%error, "could not tidy the old readings that spokes have sent to this hub; retrying in a minute");
                 althing_context::note_error(&error);
@@ -315,7 +315,8 @@ fn check(push: &Push, now_us: u64) -> Result<()> {
     }
 }
 
-/// Transient: a spoke whose clock was set back catches up within the allowed skew.
+/// Returns the replay error. It is retryable, since a spoke whose clock was set back catches up within the allowed
+/// skew.
 fn replayed() -> Error {
     Error::unavailable("push: is replayed; the hub has already received this push or a later one")
 }

@@ -1,11 +1,11 @@
-//! The bytes of pushes and answers.
+//! Wire format for pushes and their responses.
 //!
 //! ```text
 //! letter  length of the head (2 bytes, big-endian) ‖ head ‖ parcel of readings, if the head names one
 //! head    an Envelope for the hub's realm with one instruction, sys/push.v1 or sys/answer.v1, whose args are JSON
 //! ```
 //!
-//! The head is small and comes first. So a hub knows the author, the grant and the size before it reads a parcel.
+//! The small header comes first, so that a hub can check the author, grant and size before reading the payload.
 
 use crate::commands::{Command, Report};
 use althing_protocol::{
@@ -14,16 +14,16 @@ use althing_protocol::{
 use prost::Message;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// The path at which a hub takes pushes.
+/// The hub's HTTP path for pushes.
 pub const PUSH: &str = "/push";
-/// A head, in bytes.
+/// Maximum header size.
 pub(crate) const HEAD_BYTES_MAX: usize = 32 << 10;
-/// Commands in one answer, and so reports in one push. They fit into a head.
+/// Maximum commands per response, and therefore reports per push. Chosen to fit in a header.
 pub(crate) const ORDERS_MAX: usize = 16;
-/// No realm opens this session, so a head is never accepted as an instruction.
+/// A session id that no realm opens, so that a header can never be accepted as an instruction.
 const SESSION: u64 = u64::MAX;
 
-/// The answer to `GET /push`. It is not signed: the answer to the first push proves it.
+/// The response to `GET /push`. It is unsigned, and verified by the signed response to the first push.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Greeting {
     /// The id of the hub's realm, in hexadecimal.
@@ -32,22 +32,22 @@ pub struct Greeting {
     pub node: String,
 }
 
-/// The cursor: the hub has all readings of the spoke's realm up to an entry. The hub only compares marks.
+/// A replication cursor: the hub has all readings up to this entry in the spoke's log. Opaque to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Mark {
     /// The id of the spoke's realm.
     pub(crate) realm: String,
     pub(crate) index: u64,
-    /// The time of the entry. After the spoke went back to a backup, another entry has the same index.
+    /// The entry's timestamp. Detects an index that was reused after the spoke was restored from a backup.
     pub(crate) time_us: Option<u64>,
 }
 
-/// The head of a push.
+/// The header of a push.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Push {
-    /// The name that the spoke wants at the hub.
+    /// The name that the spoke requests on the hub.
     pub(crate) name: String,
-    /// By the spoke's clock. Rises from push to push.
+    /// Send time on the spoke's clock. Increases with each push.
     pub(crate) sent_us: u64,
     /// Chosen at random when the spoke starts.
     pub(crate) run: u64,
@@ -56,20 +56,20 @@ pub(crate) struct Push {
     pub(crate) delivery: Option<Delivery>,
 }
 
-/// Describes the parcel that follows a head.
+/// Describes the payload that follows a header.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Delivery {
-    /// If the hub's mark differs, it ignores the parcel.
+    /// The cursor that the hub is expected to have. On a mismatch, it ignores the payload.
     pub(crate) from: Option<Mark>,
     pub(crate) to: Mark,
     pub(crate) bytes: usize,
     pub(crate) hash: String,
 }
 
-/// The head of an answer.
+/// The header of a hub's response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Answer {
-    /// The hash of the push's head, so that this answer cannot be replayed for another push.
+    /// Hash of the push's header, so that this response cannot be replayed for another push.
     pub(crate) push: String,
     pub(crate) mark: Option<Mark>,
     pub(crate) orders: Vec<Order>,
@@ -80,11 +80,11 @@ pub(crate) struct Answer {
 pub(crate) struct Order {
     pub(crate) id: u64,
     pub(crate) command: Command,
-    /// The time that is left. The spoke counts from when it sent the push, so the clocks may differ.
+    /// Remaining timeout. The spoke measures it from when it sent the push, so clock skew does not matter.
     pub(crate) within_ms: u64,
 }
 
-/// The content of a head.
+/// A message that can be sent as a signed header.
 pub(crate) trait Head: Serialize + DeserializeOwned {
     const METHOD: &str;
 }
@@ -97,14 +97,14 @@ impl Head for Answer {
     const METHOD: &str = "answer.v1";
 }
 
-/// A head with a verified signature.
+/// A header with a verified signature.
 pub(crate) struct Opened<T> {
     pub(crate) realm: RealmId,
     pub(crate) author: PublicKey,
     pub(crate) content: T,
 }
 
-/// Returns a signed, length-prefixed head.
+/// Encodes a signed, length-prefixed header.
 pub(crate) fn seal<T: Head>(secret: &SecretKey, realm: RealmId, content: &T) -> Result<Vec<u8>> {
     let failed = |error: &dyn std::fmt::Display| Error::internal(format!("{}: {error}", T::METHOD));
     let args = serde_json::to_vec(content).map_err(|error| failed(&error))?;
@@ -116,13 +116,13 @@ pub(crate) fn seal<T: Head>(secret: &SecretKey, realm: RealmId, content: &T) -> 
     Ok([&length.to_be_bytes(), head.as_slice()].concat())
 }
 
-/// The size of the sealed head that begins with `start`, including the length prefix.
+/// Returns the size of the header that begins with `start`, including the length prefix.
 pub(crate) fn sealed_bytes(start: &[u8]) -> Result<usize> {
     let length = start.first_chunk().map(|length| usize::from(u16::from_be_bytes(*length)));
     length.filter(|length| *length <= HEAD_BYTES_MAX).map(|length| 2 + length).ok_or_else(no_letter)
 }
 
-/// Reads a sealed head, and checks that its author signed it.
+/// Decodes a header and verifies its signature.
 pub(crate) fn open<T: Head>(sealed: &[u8]) -> Result<Opened<T>> {
     let head = sealed.get(2..).filter(|_| sealed_bytes(sealed) == Ok(sealed.len()));
     let envelope: v1::Envelope =
@@ -138,7 +138,7 @@ pub(crate) fn open<T: Head>(sealed: &[u8]) -> Result<Opened<T>> {
     Ok(Opened { realm: batch.realm, author: batch.author, content })
 }
 
-/// The hash of a head or a parcel, as heads name it.
+/// Hashes a header or payload, in the string form used in headers.
 pub(crate) fn hash(bytes: &[u8]) -> String {
     Hash::of(bytes).to_string()
 }

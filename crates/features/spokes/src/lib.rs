@@ -1,4 +1,4 @@
-//! Hubs and spokes: readings go to a hub, and commands come back.
+//! Spokes push readings to a hub, and receive commands in the responses.
 //!
 //! ```text
 //!   spoke's realm ──> Outbox ──> POST /push ──> Hub ──> Inbox ──> hub's realm <── action:command.*
@@ -6,10 +6,10 @@
 //!   member's board <── obey <────────────────────────── /commands/MEMBER/DEVICE
 //! ```
 //!
-//! The hub stores the cursor with the readings, and includes it in each answer. So a spoke writes nothing for a
-//! delivery, and a hub restored from a snapshot asks again for the readings it has lost.
+//! The hub stores the cursor with the readings, and includes it in each response. Spokes therefore persist no delivery
+//! state, and a hub restored from a snapshot re-requests the readings it lost.
 //!
-//! `letter` has the bytes of pushes and answers. `commands/store` has the keys of commands.
+//! `letter` defines the wire format, and `commands/store` the storage layout for commands.
 
 pub mod api;
 mod commands;
@@ -41,11 +41,11 @@ use std::sync::Arc;
 /// A node's role.
 #[derive(Clone, Debug)]
 pub enum Role {
-    /// It neither receives nor sends pushes.
+    /// Neither receives nor sends pushes.
     Voter,
-    /// It receives pushes from spokes.
+    /// Receives pushes from spokes.
     Hub,
-    /// It pushes its readings to a hub.
+    /// Pushes its readings to a hub.
     Spoke(HubOptions),
 }
 
@@ -55,11 +55,11 @@ pub struct Options {
     pub role: Role,
     /// The machine's name, from which the prefix of its series is derived.
     pub name: String,
-    /// Its board, if it has one.
+    /// The command handler for the machine's board, if it has one.
     pub obey: Option<Obey>,
 }
 
-/// The hub, the spoke and the commands of one node.
+/// A node's hub, spoke and command services.
 pub struct Spokes {
     node: NodeContext,
     store: CommandStore,
@@ -105,7 +105,7 @@ impl Spokes {
         self.link.as_ref().map(|link| link.lock().clone())
     }
 
-    /// The machines that this hub has refused lately.
+    /// Returns the machines that this hub recently rejected.
     pub fn refused(&self) -> Vec<Refused> {
         self.hub.as_ref().map_or_else(Vec::new, |hub| hub.refused())
     }
@@ -163,7 +163,7 @@ impl Feature for Spokes {
     }
 }
 
-/// The time of an entry by the log's clock; 0 for an entry without one. None if the log lacks the entry.
+/// Returns a log entry's timestamp, 0 if it has none, or `None` if the entry is missing.
 async fn time_of_entry(realm: &Realm, index: u64) -> Option<u64> {
     let found = realm.entries(index, 1, 0).await.ok()?.pop()?;
     let Some(bytes) = found.entry else { return Some(0) };

@@ -4,44 +4,44 @@ use althing_readings::transfer::spoke_need;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The spokes of a realm, and the hub of a node.
+/// The realm's spokes, and this node's connection to its hub.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-// Generated clients have the name of the schema.
+// Keep the schema name stable, since generated clients use it.
 #[schemars(rename = "Standing")]
 pub struct SpokeList {
-    /// The public key of the node that answers, in hexadecimal.
+    /// The responding node's public key, in hexadecimal.
     pub key: String,
     /// Whether this node accepts pushes.
     pub is_hub: bool,
     /// If this node is a spoke, its connection to its hub.
     pub hub: Option<Link>,
-    /// The spokes that the realm admits and has heard from, by name.
+    /// The admitted spokes that have pushed at least once, sorted by name.
     pub spokes: Vec<SpokeShown>,
     /// Machines that this node has refused within the last minute.
     pub refused: Vec<Refused>,
 }
 
-/// A spoke, as its hub knows it.
+/// A spoke, as seen by its hub.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SpokeShown {
-    /// The name with which its series begin.
+    /// The spoke's name, as used in its series.
     pub name: String,
-    /// The public key of its node, in hexadecimal.
+    /// The spoke's public key, in hexadecimal.
     pub key: String,
     /// Time of its last push, in microseconds since the Unix epoch.
     pub heard_us: u64,
 }
 
-/// A machine that wants to be a spoke. Any machine on the network can put itself on this list.
+/// A machine whose push was rejected. Any machine on the network can add itself to this list.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Refused {
-    /// The name that it asks for.
+    /// The requested name.
     pub name: String,
-    /// The public key that it has proved, in hexadecimal.
+    /// The machine's verified public key, in hexadecimal.
     pub key: String,
-    /// The hub's answer.
+    /// The reason for the rejection.
     pub reason: String,
-    /// If only a grant is missing, the command that gives it.
+    /// The command that adds the missing grant, if that is the only problem.
     pub command: Option<String>,
     /// Time of the first refusal, in microseconds since the Unix epoch.
     pub since_us: u64,
@@ -60,7 +60,7 @@ pub struct Link {
     pub since_us: u64,
     /// Why nothing is being delivered.
     pub reason: Option<String>,
-    /// If only a grant is missing, the command that gives it on the hub.
+    /// The command to run on the hub to add the missing grant, if that is the only problem.
     pub command: Option<String>,
 }
 

@@ -3,10 +3,10 @@
 use crate::{Link, LinkState, Refused, SpokeShown};
 use althing_context::{Problem, Problems, words};
 
-/// A hub that is upgraded or started again is back within this time.
+/// Grace period before a hub outage is reported, long enough for an upgrade or restart.
 const AWAY_US_MAX: u64 = 600_000_000;
 
-/// A spoke asks every two seconds.
+/// Time without a push after which a spoke is considered offline. Spokes poll every two seconds.
 const UNHEARD_US_MAX: u64 = 60_000_000;
 
 pub(crate) fn all(link: Option<&Link>, refusals: &[Refused], now_us: u64) -> Problems {
@@ -16,7 +16,7 @@ pub(crate) fn all(link: Option<&Link>, refusals: &[Refused], now_us: u64) -> Pro
     Problems { present: of_hub.into_iter().chain(refusals.iter().map(refused)).collect(), pending }
 }
 
-/// The problem for a spoke whose sensors are silent, if the spoke fell silent with them.
+/// For a spoke with silent sensors, returns a problem if the spoke itself has also stopped pushing.
 pub fn away(SpokeShown { name, heard_us, .. }: &SpokeShown, now_us: u64) -> Option<Problem> {
     let id = format!("spoke-away-{name}");
     let title = format!("The spoke {name} is offline");

@@ -1,4 +1,4 @@
-//! The spoke: pushes its readings, and carries out the commands in the answers.
+//! The spoke's loop: pushes readings, and executes the commands in the responses.
 
 mod hub;
 
@@ -18,15 +18,15 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// Without readings, a spoke asks for commands this often.
+/// Interval for polling commands when there are no readings to push.
 const ASK_EVERY: Duration = Duration::from_secs(2);
 /// The minimum time between wake-ups, however busy the log is.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// The wait after a failure doubles from the first value to the second.
+/// Exponential backoff after a failure.
 const RETRY: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(8));
-/// The response timeouts for a push without a parcel, and with one.
+/// Response timeouts for pushes without and with a payload.
 const ANSWER_WAIT: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(300)];
-/// A refusal is not signed, so any machine on the way may have written it.
+/// Truncation limit for error responses, which are unsigned and so could be forged in transit.
 const REASON_CHARS_MAX: usize = 600;
 
 pub(crate) struct Spoke {
@@ -74,12 +74,12 @@ impl Spoke {
                 Some(error),
             );
             sleep(self.retry.pause()).await;
-            // A clock that was far ahead may have been set since.
+            // Recover in case the clock was far ahead and has since been corrected.
             self.sent_us = self.sent_us.min(now_us());
         }
     }
 
-    /// Delivers until something fails. The first push has no readings: they go only to a hub that has proved its key.
+    /// Pushes until an error occurs. The first push is empty, so that readings only go to an authenticated hub.
     async fn converse(&mut self) -> Result<Infallible> {
         let hub = self.options.greet().await?;
         let mut mark = self.push(&hub, None, &[]).await?;
@@ -105,7 +105,7 @@ impl Spoke {
             mark = self.push(&hub, delivery, &bytes).await?;
             due = Instant::now() + ASK_EVERY;
             if mark != expected {
-                // Two copies of one memory card would undo each other's mark without a pause.
+                // Pause, or two spokes cloned from one memory card would reset each other's cursor in a tight loop.
                 sleep(ASK_EVERY).await;
                 outbox = self.outbox(mark.as_ref()).await?;
             }
@@ -115,7 +115,7 @@ impl Spoke {
         }
     }
 
-    /// The readings that a hub with `mark` lacks.
+    /// Creates an outbox for the readings after the hub's cursor, `mark`.
     async fn outbox(&self, mark: Option<&Mark>) -> Result<Outbox> {
         let CommandStore { realm, secret } = &self.store;
         let node = althing_readings::node_name(realm, &secret.public(), &self.wish).await?;
@@ -139,7 +139,7 @@ impl Spoke {
         Delivery { from, to, bytes: bytes.len(), hash: letter::hash(bytes) }
     }
 
-    /// Sends one push, and executes the commands in the answer. Returns the hub's mark.
+    /// Sends one push, executes the commands in the response, and returns the hub's cursor.
     async fn push(
         &mut self,
         hub: &HubIdentity,
@@ -174,7 +174,7 @@ impl Spoke {
         Ok(answer.mark)
     }
 
-    /// Notes the state for the owner, and logs each change once.
+    /// Updates the link status shown to the owner, and logs each change once.
     fn set_link_state(&self, state: LinkState, error: Option<Error>) {
         let reason = error.as_ref().map(|error| on_one_line(&error.message, REASON_CHARS_MAX));
         let mut link = self.link.lock();
@@ -192,7 +192,7 @@ impl Spoke {
                 tracing::info!(hub = link.url, "sending the hub the readings that it is missing")
             }
         }
-        // People copy this command, so it never comes from the network.
+        // Build the command locally. Users copy and run it, so it must never come from the network.
         let command = grant_command(&self.store.secret.public(), &link.name);
         link.command = error.is_some_and(|error| error.mentions(&command)).then_some(command);
         if link.state != state {

@@ -1,4 +1,4 @@
-//! Real realms for hub and spoke, and a real HTTP server between them that can lose or repeat answers.
+//! Test harness with real hub and spoke realms, linked by an HTTP server that can drop or replay responses.
 
 mod commands;
 mod delivery;
@@ -25,7 +25,7 @@ struct Machine {
     node: TestNode,
     realm: Arc<Realm>,
     secret: SecretKey,
-    /// The commands that its board has got.
+    /// The commands that this machine's board has received.
     obeyed: Arc<Mutex<Vec<Command>>>,
 }
 
@@ -40,7 +40,7 @@ impl Machine {
         Self { realm: Arc::clone(&node.realm), secret: key(n), node, obeyed: Arc::default() }
     }
 
-    /// Its board has LEDs up to 7.
+    /// Starts the service with a fake board that has LEDs 0 to 7.
     fn start(&self, role: Role, name: &str) -> Arc<Spokes> {
         let obeyed = Arc::clone(&self.obeyed);
         let obey: Obey = Arc::new(move |command: &Command| {
@@ -77,7 +77,7 @@ impl Machine {
         self.submit(sys::grant(&grant)).await;
     }
 
-    /// Entries that some key signed. The log also gets checkpoints, at times of its own.
+    /// Counts signed log entries, ignoring checkpoints, which are added at unpredictable times.
     async fn signed_entries(&self) -> usize {
         let entries = self.realm.entries(1, u64::MAX, usize::MAX).await.unwrap();
         let entries = entries.into_iter().filter_map(|entry| entry.entry);
@@ -115,7 +115,7 @@ async fn receive(hub: &Spokes, body: Vec<u8>) -> Result<Vec<u8>> {
     hub.hub().unwrap().receive(stream::iter([Ok(body)]), PATIENCE).await
 }
 
-/// The machine at the hub's address.
+/// The test server that listens on the hub's address.
 struct Line {
     address: HubAddress,
     end: Arc<Mutex<End>>,
@@ -124,11 +124,11 @@ struct Line {
 #[derive(Default)]
 struct End {
     hub: Option<Arc<Spokes>>,
-    /// How many more answers with commands to drop.
+    /// Number of upcoming responses with commands to drop.
     loses: usize,
-    /// The last answer with commands.
+    /// The last response that contained commands.
     kept: Option<Vec<u8>>,
-    /// Whether `kept` takes the place of each answer.
+    /// Whether to replay `kept` instead of each real response.
     repeats: bool,
 }
 

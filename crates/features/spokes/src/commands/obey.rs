@@ -16,21 +16,21 @@ use tokio::time::{Instant, sleep};
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The retry delay after a realm error.
 const RETRY: Duration = Duration::from_secs(1);
-/// How often the leader tidies up.
+/// How often the leader removes expired commands and old records.
 const SWEEP_EVERY: Duration = Duration::from_secs(5);
-/// Records of one machine.
+/// Maximum command records kept per machine.
 pub(super) const RECORDS_MAX: usize = 32;
 /// A record is deleted a day after its command was sent.
 pub(super) const RECORD_AGE_US_MAX: u64 = 86_400_000_000;
 
-/// Carries out one command, unless it is late.
+/// Executes a command, unless its deadline has passed.
 pub(crate) async fn carry_out(
     obey: Option<&Obey>,
     ClaimedCommand { id, command, until }: ClaimedCommand,
 ) -> Report {
     let obey = obey.map(Arc::clone);
     let says = command.to_string();
-    // The time is read on the thread that acts: the wait for a thread counts too.
+    // Check the deadline on the blocking thread, to include time spent waiting for that thread.
     let done = blocking(move || {
         if Instant::now() >= until {
             return Ok(false);
@@ -73,7 +73,7 @@ async fn follow(
     obey: &Obey,
     unrecorded: &mut Option<Report>,
 ) -> Result<Infallible> {
-    // The claim tells all nodes that this machine has a board, also if no plugin measures.
+    // Claiming a name advertises that this machine has a board, even if no plugin records readings.
     let node = claim(&store.realm, &store.secret, wish).await?;
     let mut applied = store.realm.applied();
     loop {
@@ -93,7 +93,7 @@ async fn follow(
     }
 }
 
-/// While this node leads, drops late commands and deletes old records.
+/// Periodically removes expired commands and old records while this node is the leader.
 pub(crate) async fn sweep(store: CommandStore) {
     loop {
         sleep(SWEEP_EVERY).await;

@@ -21,7 +21,7 @@ use std::sync::Arc;
 const WITHIN_MS_DEFAULT: u64 = 30_000;
 /// If a machine has claimed a command and not reported this long after its deadline, the result is unknown.
 const REPORT_US_MAX: u64 = 30_000_000;
-/// Commands of one list.
+/// Maximum commands per listing.
 const LISTED_MAX: usize = 100;
 
 /// A sound for the buzzer.
@@ -32,9 +32,9 @@ pub struct BeepInput {
     pub node: String,
     /// The pitch, 20 to 20,000. Default: 880.
     pub frequency_hz: Option<u32>,
-    /// The length, 1 to 10,000. Default: 200.
+    /// The duration, 1 to 10,000. Default: 200.
     pub duration_ms: Option<u32>,
-    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
+    /// The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
@@ -44,9 +44,9 @@ pub struct BeepInput {
 pub struct FanInput {
     /// The machine: a member with a board, or a spoke.
     pub node: String,
-    /// From 0, off, to 1. Null gives the fan back to the plugins.
+    /// The speed, from 0 (off) to 1. Null returns control to the plugins.
     pub speed: Option<f64>,
-    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
+    /// The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
@@ -58,13 +58,13 @@ pub struct LedInput {
     pub node: String,
     /// The position of the LED in its row, from 0.
     pub index: u8,
-    /// Like `#ff8000`. Null gives the LED back to the plugins.
+    /// A colour such as `#ff8000`. Null returns control to the plugins.
     pub colour: Option<String>,
-    /// If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000.
+    /// The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000.
     pub within_ms: Option<u64>,
 }
 
-/// One command.
+/// The command to look up.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShowInput {
@@ -72,11 +72,11 @@ pub struct ShowInput {
     pub node: String,
     /// `buzzer`, `fan` or `led/INDEX`.
     pub device: String,
-    /// The id that the sender got.
+    /// The id returned when the command was sent.
     pub id: u64,
 }
 
-/// Which commands.
+/// A filter for the command list.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -84,27 +84,27 @@ pub struct ListInput {
     pub node: Option<String>,
 }
 
-/// A command that is waiting for its machine.
+/// A command queued for delivery.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Sent {
-    /// The index of its entry. `query:command.show.v1` returns the result.
+    /// The command's id, which is its log index. Pass it to `query:command.show.v1` for the result.
     pub id: u64,
 }
 
 /// A command, and its progress.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CommandShown {
-    /// The index of its entry.
+    /// The command's id, which is its log index.
     pub id: u64,
     /// The machine.
     pub node: String,
     /// `buzzer`, `fan` or `led/INDEX`.
     pub device: String,
-    /// The command in words. Empty if it was replaced.
+    /// A description of the command. Empty if it was replaced.
     pub says: String,
     /// `waiting` and `taken` are temporary. `done`, `failed`, `late`, `replaced` and `unknown` are final.
     pub state: CommandState,
-    /// Why it was not carried out.
+    /// Why the command was not executed.
     pub reason: Option<String>,
     /// When it was sent, by the log's clock, in microseconds since the Unix epoch.
     pub sent_us: Option<u64>,
@@ -113,7 +113,7 @@ pub struct CommandShown {
 /// A machine that accepts commands.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Target {
-    /// The name with which its series begin.
+    /// The machine's name, as used in its series.
     pub name: String,
     /// Whether it is a spoke rather than a member.
     pub is_spoke: bool,
@@ -186,7 +186,8 @@ fn plan(node: &str, command: Command, within_ms: Option<u64>) -> Result<Vec<v1::
     Ok(vec![sys::put(store::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
 }
 
-/// No machine name starts with a hyphen, and such a key would sort before the range that `store::waiting` reads.
+/// Validates a machine name. A leading hyphen is never valid, and would sort before the range that `store::waiting`
+/// reads.
 fn name(node: &str) -> Result<&str> {
     if is_name(node) && !node.starts_with('-') {
         return Ok(node);
@@ -247,7 +248,7 @@ impl CommandStore {
         Ok(Commands { machines, commands })
     }
 
-    /// The newest first.
+    /// Returns pending and past commands, newest first.
     async fn commands(&self, context: &Context, node: Option<String>) -> Result<Vec<CommandShown>> {
         let (view, (_, now_us)) = (self.realm.view(context.read).await?, self.realm.grants()?);
         let read = blocking(move || {

@@ -1,7 +1,7 @@
-//! The keys of commands.
+//! Key-value storage for commands.
 //!
 //! ```text
-//! /commands/NODE/DEVICE         the command that waits for this device. Its id is the entry that wrote it
+//! /commands/NODE/DEVICE         the pending command for this device. Its id is its log index
 //! /commands/.history/NODE/ID    the record of a command that is no longer pending
 //! ```
 //!
@@ -23,12 +23,12 @@ use tokio::time::Instant;
 /// The maximum number of keys per scan.
 const SCAN_KEYS_MAX: usize = 4_096;
 
-/// The value of a command's key, as JSON.
+/// A pending command, stored as JSON.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct CommandRequest {
     pub(super) command: Command,
-    /// From the time of the entry, by the log's clock.
+    /// Timeout, measured from the timestamp of the command's log entry.
     pub(super) within_ms: u64,
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct Record {
     pub(super) node: String,
     pub(super) id: u64,
     pub(super) asked: CommandRequest,
-    /// None if the log had lost the entry, or was not asked yet.
+    /// When the command was sent. `None` if not looked up yet, or if its log entry was compacted.
     pub(super) sent_us: Option<u64>,
     pub(super) state: CommandState,
     pub(super) reason: Option<String>,
@@ -72,14 +72,14 @@ pub(super) fn record_key(node: &str, id: u64) -> String {
     format!("{ROOT}/.history/{node}/{id:020}")
 }
 
-/// The commands that wait for `node`, or for any machine, in the order in which they were sent.
+/// Returns the pending commands for `node`, or for all machines, oldest first.
 pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Record>> {
     let prefix = format!("{ROOT}/{}", node.map(|node| format!("{node}/")).unwrap_or_default());
-    // A dot comes before all digits and letters, so this start leaves the records out.
+    // Start at `0` to skip `.history`, since a dot sorts before digits and letters.
     let mut found = read(view, &prefix, Some(&format!("{prefix}0")), |at, stored| {
         let asked: CommandRequest = serde_json::from_slice(&stored.value).ok()?;
         let (node, device) = at.strip_prefix(ROOT)?.strip_prefix('/')?.split_once('/')?;
-        // The grant was for the key, so the value must not name another device.
+        // The grant only covered this key, so the command must target the key's device.
         let is_command = is_name(node) && device == asked.command.device() && asked.check().is_ok();
         let node = node.to_owned();
         let id = stored.modify;
@@ -116,7 +116,7 @@ fn read<T>(
     Ok(found)
 }
 
-/// Changes the keys of commands in the name of this node.
+/// Updates stored commands on behalf of this node.
 #[derive(Clone)]
 pub(crate) struct CommandStore {
     pub(crate) realm: Arc<Realm>,
@@ -152,7 +152,7 @@ impl CommandStore {
         self.change(Some((&key, record.id)), vec![v1::Op::delete(key.as_str()), put(record)]).await
     }
 
-    /// Records the result of a command that was taken for `node`. A second report changes nothing.
+    /// Records the result of a command claimed for `node`. Duplicate reports are ignored.
     pub(crate) async fn finish(&self, node: &str, report: &Report) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         let key = record_key(node, report.id);
@@ -167,8 +167,8 @@ impl CommandStore {
         self.change(Some((&key, stored.modify)), vec![record]).await.map(drop)
     }
 
-    /// Applies `ops` unless the key of `unchanged` has changed since its entry. Returns the new entry's index if it
-    /// did.
+    /// Applies `ops` if the key in `unchanged` is still at the given revision. Returns the log index if they were
+    /// applied.
     pub(super) async fn change(
         &self,
         unchanged: Option<(&str, u64)>,

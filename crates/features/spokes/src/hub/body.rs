@@ -1,4 +1,4 @@
-//! Reads the body of a push no further than the hub has agreed to.
+//! Reads a push body incrementally, up to the size that the hub has accepted.
 
 use crate::letter;
 use althing_protocol::{Error, Result};
@@ -8,7 +8,7 @@ use tokio::time::timeout;
 
 pub(super) struct Body<S> {
     pieces: S,
-    /// Read and not taken yet. It exceeds the wanted bytes by one piece at most.
+    /// Bytes read but not yet consumed. Exceeds the requested size by at most one chunk.
     buffer: Vec<u8>,
 }
 
@@ -28,7 +28,7 @@ impl<B: AsRef<[u8]>, S: Stream<Item = Result<B>> + Unpin> Body<S> {
         timeout(patience, read).await.map_err(|_| slow(patience))?
     }
 
-    /// The rest, which must have exactly `bytes`.
+    /// Reads the rest of the body, which must be exactly `bytes` long.
     pub(super) async fn rest(mut self, bytes: usize, patience: Duration) -> Result<Vec<u8>> {
         timeout(patience, self.fill(bytes + 1)).await.map_err(|_| slow(patience))??;
         if self.buffer.len() == bytes {

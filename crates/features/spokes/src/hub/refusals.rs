@@ -1,14 +1,15 @@
-//! Recently refused machines, for the hub's owner. Kept only in memory, so that a stranger cannot make the hub write.
+//! Tracks recently rejected machines for the hub's owner. In memory only, so that unauthorised peers cannot cause
+//! writes.
 
 use crate::{Refused, grant_command};
 use althing_protocol::{Kind, PublicKey, Result};
 
-/// Machines on the list. The first ones stay, so a flood of keys cannot push a real spoke off.
+/// Maximum machines tracked. Earlier entries are kept, so a flood of keys cannot evict a real spoke.
 const REFUSED_MAX: usize = 8;
-/// A spoke that runs asks again much sooner.
+/// How long a rejection is kept. A running spoke retries much sooner.
 const REMEMBERED_US: u64 = 60_000_000;
 
-/// Each machine, with the time of its last refusal.
+/// Rejected machines, each with the time of its last rejection.
 #[derive(Default)]
 pub(super) struct Refusals(Vec<(Refused, u64)>);
 
@@ -51,7 +52,7 @@ mod tests {
     use althing_protocol::Error;
 
     #[test]
-    fn the_first_machines_stay_until_they_are_admitted_or_silent() {
+    fn earliest_rejections_are_kept_until_admitted_or_expired() {
         let mut refusals = Refusals::default();
         let denied = Err(Error::denied("no"));
         for n in 0..100 {

@@ -1,6 +1,6 @@
 //! Identifies a spoke's hub by its configured address and one key.
 //!
-//! The key is the configured one. Without that, it is the key that answered first at this address.
+//! If no key is configured, the first key seen at the address is pinned (trust on first use).
 
 use crate::letter::{Greeting, PUSH};
 use althing_client::{Endpoint, Token, write_secret};
@@ -12,7 +12,7 @@ use std::{fmt, fs, str::FromStr};
 
 /// The timeout for `GET /push`.
 const GREETING_WAIT: Duration = Duration::from_secs(10);
-/// The size limit of its response, in bytes.
+/// Maximum size of the `GET /push` response.
 const GREETING_BYTES_MAX: usize = 4 << 10;
 
 /// Host and port of a hub.
@@ -49,14 +49,14 @@ impl HubAddress {
     }
 }
 
-/// The hub of a spoke.
+/// A spoke's hub settings.
 #[derive(Clone, Debug)]
 pub struct HubOptions {
-    /// Where it is.
+    /// The hub's address.
     pub address: HubAddress,
-    /// The key of its node, if the owner names it.
+    /// The hub node's public key, if configured.
     pub key: Option<PublicKey>,
-    /// The file in which the spoke keeps address and key after the first contact.
+    /// The file in which the hub's address and key are pinned on first contact.
     pub pin_file: PathBuf,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct HubIdentity {
 }
 
 impl HubOptions {
-    /// Asks the machine at the address for its key and its realm.
+    /// Requests the hub's key and realm id.
     pub(super) async fn greet(&self) -> Result<HubIdentity> {
         let endpoint = self.address.endpoint();
         let asked = async { endpoint.get(PUSH).await?.all(GREETING_BYTES_MAX).await };
@@ -111,7 +111,7 @@ impl HubOptions {
         Ok(())
     }
 
-    /// The key of the first contact. An owner who writes another address may mean another hub.
+    /// Returns the pinned key. Ignores it if the configured address has changed, since that may be a different hub.
     fn pinned(&self) -> Result<Option<PublicKey>> {
         let what = format!("file {}", self.pin_file.display());
         let damaged = |why: &dyn fmt::Display| {
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_as_people_write_them() {
+    fn parses_common_address_formats() {
         for text in ["http://hub.lan:3000/push", " HTTP://Hub.lan:3000/push/ ", "hub.lan:3000"] {
             assert_eq!(text.parse::<HubAddress>().unwrap().to_string(), "http://hub.lan:3000/push");
         }

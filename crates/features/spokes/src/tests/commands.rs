@@ -1,4 +1,4 @@
-//! Commands are carried out once at most, and their senders learn the result.
+//! Tests that commands run at most once, and that senders can see the result.
 
 use super::*;
 
@@ -73,7 +73,7 @@ async fn a_restarted_spoke_does_not_get_a_command_twice() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_commands_than_an_answer_holds_arrive_and_late_ones_are_dropped() {
+async fn commands_span_multiple_responses_and_expired_ones_are_dropped() {
     let ((_hub, at_hub), spoke, line) = pair().await;
     let late = send(&at_hub, "beep", json!({"node": "shed", "within_ms": 1})).await;
     let mut id = 0;
@@ -88,7 +88,7 @@ async fn more_commands_than_an_answer_holds_arrive_and_late_ones_are_dropped() {
 }
 
 #[tokio::test]
-async fn a_grant_covers_one_device_and_errors_name_bad_input() {
+async fn grants_are_per_device_and_errors_identify_invalid_input() {
     let member = Machine::new(HUB).await;
     let node = member.start(Role::Voter, "hall");
     let subject = format!("key:{}", key(7).public());
@@ -147,7 +147,7 @@ async fn unclaimed_commands_expire_and_old_records_are_deleted() {
 }
 
 #[tokio::test]
-async fn an_older_realm_names_the_missing_grant_and_still_takes_pushes() {
+async fn older_realm_reports_the_missing_grant_and_still_accepts_pushes() {
     let hub = Machine::with_grants(HUB, althing_readings::grants()).await;
     hub.admit(SPOKE, "shed").await;
     let node = hub.start(Role::Hub, "hall");

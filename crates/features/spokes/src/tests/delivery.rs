@@ -1,4 +1,4 @@
-//! Readings reach the hub, whatever happens to either side.
+//! Tests that readings reach the hub despite failures on either side.
 
 use super::*;
 use althing_readings::Recorder;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 const HOUR_US: u64 = 3_600_000_000;
 
-/// Gives the spoke the history of the hours before `end_us`.
+/// Fills the spoke with `hours` of history ending at `end_us`.
 async fn fill(spoke: &Machine, end_us: u64, hours: u64, series: u64) {
     transfer::claim(&spoke.realm, &spoke.secret, "shed").await.unwrap();
     let times_us: Vec<_> = (end_us - hours * HOUR_US..end_us).step_by(5_000_000).collect();
@@ -22,7 +22,7 @@ async fn fill(spoke: &Machine, end_us: u64, hours: u64, series: u64) {
     }
 }
 
-/// Waits until the hub draws the same charts as the spoke, and has the same readings.
+/// Waits until the hub's readings and history match the spoke's.
 async fn until_same(hub: &Arc<Spokes>, spoke: &Arc<Spokes>) {
     let to_us = now_us() + 1;
     let all = async |node| {
@@ -39,7 +39,7 @@ async fn until_same(hub: &Arc<Spokes>, spoke: &Arc<Spokes>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_day_of_readings_arrives_once_granted_without_writes_on_the_spoke() {
+async fn backlog_is_delivered_after_the_grant_without_writes_on_the_spoke() {
     let hub = Machine::new(HUB).await;
     let spoke = Machine::new(SPOKE).await;
     fill(&spoke, now_us(), 24, 2).await;
@@ -61,7 +61,7 @@ async fn a_day_of_readings_arrives_once_granted_without_writes_on_the_spoke() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_gets_all_again() {
+async fn delivery_survives_restarts_log_compaction_and_hub_state_loss() {
     let hub = Machine::new(HUB).await;
     let spoke = Machine::new(SPOKE).await;
     hub.admit(SPOKE, "shed").await;
@@ -104,7 +104,7 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
     line.plug(Some(&at_hub));
     until_same(&at_hub, &at_spoke).await;
 
-    // The hub deletes old history while the spoke is away.
+    // The hub expires old history even while the spoke is offline.
     at_spoke.node.stop().await;
     let raw = async || {
         let view = anew.realm.view(Freshness::Linearizable).await.unwrap();
@@ -118,14 +118,14 @@ async fn restarts_and_a_cut_log_lose_nothing_and_a_hub_that_has_lost_its_state_g
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cursor_from_another_history_is_ignored() {
+async fn cursor_from_a_diverged_log_is_ignored() {
     let hub = Machine::new(HUB).await;
     let spoke = Machine::new(SPOKE).await;
     hub.admit(SPOKE, "shed").await;
     let at_hub = hub.start(Role::Hub, "hall");
     receive(&at_hub, pushes::sealed(SPOKE, &hub, &pushes::empty("shed"))).await.unwrap();
     fill(&spoke, now_us(), 1, 1).await;
-    // The spoke went back to a backup, and its log has reached this index again.
+    // Simulate a spoke that was restored from a backup and has reached the same log index again.
     let index = *spoke.realm.applied().borrow();
     let mark = Mark { realm: spoke.realm.id().to_string(), index, time_us: Some(5) };
     receive(&at_hub, pushes::with_parcel(&hub, mark, &[1])).await.unwrap();
@@ -133,7 +133,7 @@ async fn a_cursor_from_another_history_is_ignored() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_hub_at_the_same_address_gets_nothing() {
+async fn readings_are_not_sent_to_a_different_hub_at_the_same_address() {
     let hub = Machine::new(HUB).await;
     let spoke = Machine::new(SPOKE).await;
     let other = Machine::new(9).await;

@@ -1,4 +1,4 @@
-//! Pushes that a hub refuses.
+//! Tests that the hub rejects invalid pushes.
 
 use super::*;
 use crate::hub::{HEADS_MAX, SPOKES_MAX};
@@ -23,7 +23,7 @@ fn mark() -> Mark {
     Mark { realm: "r".into(), index: 1, time_us: None }
 }
 
-/// A hub with a board, which has admitted `shed`.
+/// Starts a hub that has a board and has admitted the spoke `shed`.
 async fn hub() -> (Machine, Arc<Spokes>) {
     let hub = Machine::new(HUB).await;
     transfer::claim(&hub.realm, &hub.secret, "hall").await.unwrap();
@@ -34,7 +34,7 @@ async fn hub() -> (Machine, Arc<Spokes>) {
 }
 
 #[tokio::test]
-async fn a_bad_push_is_refused_with_its_reason_and_costs_no_entry() {
+async fn invalid_push_is_rejected_with_a_reason_and_no_log_entry() {
     let (hub, at_hub) = hub().await;
     hub.admit(7, "").await;
     let written = hub.signed_entries().await;
@@ -74,7 +74,7 @@ async fn a_bad_push_is_refused_with_its_reason_and_costs_no_entry() {
 }
 
 #[tokio::test]
-async fn a_restarted_hub_never_accepts_a_parcel_twice() {
+async fn hub_rejects_replayed_pushes_after_a_restart() {
     let (hub, at_hub) = hub().await;
     let push = with_parcel(&hub, mark(), &[1]);
     receive(&at_hub, push.clone()).await.unwrap();
@@ -83,7 +83,7 @@ async fn a_restarted_hub_never_accepts_a_parcel_twice() {
 }
 
 #[tokio::test]
-async fn the_hub_reads_no_parcel_of_a_stranger_and_none_with_a_million_values() {
+async fn hub_does_not_read_unauthorised_or_oversized_payloads() {
     let (hub, at_hub) = hub().await;
     for (n, name, bytes, reason) in
         [(SPOKE, "shed", 2_000_000, "the limit is"), (8, "attic", 9, "grant")]
@@ -114,7 +114,7 @@ async fn stalled_pushes_are_limited_and_time_out() {
 }
 
 #[tokio::test]
-async fn a_key_with_a_wide_grant_gets_a_limited_number_of_names() {
+async fn spoke_names_are_limited_even_with_a_broad_grant() {
     let (hub, at_hub) = hub().await;
     hub.admit(7, "").await;
     for n in 1..=SPOKES_MAX {
@@ -126,7 +126,7 @@ async fn a_key_with_a_wide_grant_gets_a_limited_number_of_names() {
 }
 
 #[test]
-fn a_tampered_head_is_rejected() {
+fn tampered_header_is_rejected() {
     let whole = letter::seal(&key(SPOKE), Default::default(), &empty("shed")).unwrap();
     assert!(
         letter::open::<Push>(&whole).is_ok() && letter::open::<letter::Answer>(&whole).is_err()
@@ -142,7 +142,7 @@ fn a_tampered_head_is_rejected() {
 }
 
 #[test]
-fn the_longest_reports_fit_into_a_head() {
+fn maximum_size_reports_fit_in_a_header() {
     let reason = Some("𝄞".repeat(200));
     let report = crate::commands::Report { id: u64::MAX, state: CommandState::Failed, reason };
     let push = Push { reports: vec![report; letter::ORDERS_MAX], ..empty("shed") };

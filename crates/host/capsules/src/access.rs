@@ -1,4 +1,4 @@
-//! The grants that capsules need.
+//! Grants required for capsule operations.
 
 use crate::path::{NODES, RESERVED};
 use althing_operations::Context;
@@ -25,12 +25,12 @@ pub fn write_need(path: &str, client_signs: bool) -> RequiredGrant {
     need(if client_signs { SEAL } else { "put" }, path)
 }
 
-/// Whether the caller may use `method` at `path`, by the grants that this node knows now.
+/// Returns whether the caller may use `method` at `path`, according to this node's local grants.
 pub(crate) fn may(context: &Context, method: &str, path: &str) -> bool {
     context.authority.allow(&context.caller, &need(method, path)).is_ok()
 }
 
-/// A node prepares a write before any key signs, and bytes take disk space then. So the caller needs a grant.
+/// Checks that the caller may prepare a write. This needs a grant, since it uses disk space before anything is signed.
 pub(crate) async fn allow_preparing(
     realm: &Realm,
     context: &Context,
@@ -40,7 +40,7 @@ pub(crate) async fn allow_preparing(
     if may(context, SEAL, path) {
         return Ok(());
     }
-    // The usual denial suggests a grant for the write, which would undo the reservation.
+    // For reserved paths, replace the usual error, whose suggested grant would defeat the reservation.
     context.allow(&need(method, path)).await.map_err(|error| match realm.grants() {
         Ok((grants, now_us)) if grants.is_reserved(&need(SEAL, path), now_us) => {
             error.at("if another key signs the write, a grant for sys/seal on this path is enough; otherwise")
@@ -49,7 +49,7 @@ pub(crate) async fn allow_preparing(
     })
 }
 
-/// The grants of a new realm. They reserve policies and keys for `owners`, and give nodes their own prefix.
+/// Returns a new realm's grants, which reserve policies and keys for `owners`, and give nodes their own prefix.
 pub fn grants(owners: &[PublicKey]) -> Vec<v1::Grant> {
     let grant = |subject, method: &str, prefix: &str| v1::Grant {
         subject,
@@ -63,7 +63,7 @@ pub fn grants(owners: &[PublicKey]) -> Vec<v1::Grant> {
     owners.chain([grant(format!("role:{NODE_ROLE}"), OF_NODES, NODES)]).collect()
 }
 
-/// The commands that give an older realm these grants. There are none if the realm lacks nothing.
+/// Returns the commands that add any of the default [`grants`] that an older realm lacks.
 pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     let Ok((grants, now_us)) = realm.grants() else { return Vec::new() };
     let mut commands = Vec::new();

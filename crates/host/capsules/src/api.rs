@@ -29,7 +29,7 @@ pub use crate::{Checked, Collected, Concluded, Drained, Health, Report, Rule};
 
 use althing_operations::{Nothing, Op};
 
-/// Reads a piece of a capsule.
+/// Reads a byte range of a capsule.
 pub const CAPSULE_READ: Op<ReadInput, Piece> = Op::new("query:capsule.read.v1");
 /// Describes a capsule.
 pub const CAPSULE_STAT: Op<StatInput, Stat> = Op::new("query:capsule.stat.v1");
@@ -47,38 +47,38 @@ pub const CAPSULE_REMOVE: Op<RemoveInput, Concluded> = Op::new("action:capsule.r
 pub const CAPSULE_CONFIRM: Op<ConfirmInput, Nothing> = Op::new("action:capsule.confirm.v1");
 /// Explains where a capsule is stored, and why.
 pub const CAPSULE_EXPLAIN: Op<ExplainInput, Explanation> = Op::new("query:capsule.explain.v1");
-/// Reports on the store of each member.
+/// Reports each member's storage status.
 pub const CAPSULE_STATUS: Op<Nothing, Answers<Report>> = Op::new("query:capsule.status.v1");
 /// Reports whether all capsules are intact.
 pub const CAPSULE_HEALTH: Op<Nothing, Health> = Op::new("query:capsule.health.v1");
 /// Moves the data off a member.
 pub const CAPSULE_DRAIN: Op<DrainInput, Drained> = Op::new("action:capsule.drain.v1");
-/// Has each member read its chunks.
+/// Verifies the chunks on every member.
 pub const CAPSULE_VERIFY: Op<VerifyInput, Answers<Checked>> = Op::new("action:capsule.verify.v1");
-/// Has each member delete unused chunks.
+/// Deletes unused chunks on every member.
 pub const CAPSULE_GC: Op<Nothing, Answers<Collected>> = Op::new("action:capsule.gc.v1");
 /// Takes a snapshot of a folder.
 pub const FOLDER_SNAPSHOT: Op<SnapshotTakeInput, Concluded> = Op::new("action:folder.snapshot.v1");
 /// Removes a snapshot of a folder.
 pub const FOLDER_REMOVE_SNAPSHOT: Op<SnapshotRemoveInput, Concluded> =
     Op::new("action:folder.remove_snapshot.v1");
-/// Sets or ends a schedule of snapshots.
+/// Sets or removes a snapshot schedule.
 pub const FOLDER_SCHEDULE_SNAPSHOTS: Op<SnapshotScheduleInput, Concluded> =
     Op::new("action:folder.schedule_snapshots.v1");
 /// Lists snapshots and schedules.
 pub const FOLDER_SNAPSHOTS: Op<SnapshotListInput, FolderSnapshots> =
     Op::new("query:folder.snapshots.v1");
-/// Makes a new realm key.
+/// Generates a new realm key.
 pub const KEYS_ROTATE: Op<RotateInput, Concluded> = Op::new("action:keys.rotate.v1");
 /// Exports the realm keys in plaintext.
 pub const KEYS_EXPORT: Op<Nothing, Export> = Op::new("action:keys.export.v1");
-/// Brings exported realm keys back.
+/// Imports previously exported realm keys.
 pub const KEYS_IMPORT: Op<ImportInput, Concluded> = Op::new("action:keys.import.v1");
-/// Tries a placement program.
+/// Dry-runs a placement program.
 pub const PLACEMENT_TEST: Op<PlacementTestInput, Forecasts> = Op::new("query:placement.test.v1");
 /// Sets the policy of a prefix.
 pub const POLICY_SET: Op<PolicySetInput, Concluded> = Op::new("action:policy.set.v1");
-/// Tries a policy.
+/// Dry-runs a policy.
 pub const POLICY_TEST: Op<PolicySetInput, Trial> = Op::new("action:policy.test.v1");
 /// Removes the policy of a prefix.
 pub const POLICY_REMOVE: Op<PolicyRemoveInput, Concluded> = Op::new("action:policy.remove.v1");
@@ -86,11 +86,11 @@ pub const POLICY_REMOVE: Op<PolicyRemoveInput, Concluded> = Op::new("action:poli
 pub const POLICY_GET: Op<PolicyGetInput, Rule> = Op::new("query:policy.get.v1");
 /// Lists all policies.
 pub const POLICY_LIST: Op<Nothing, Policies> = Op::new("query:policy.list.v1");
-/// Lists the files whose position cannot be removed.
+/// Lists the files whose location metadata cannot be stripped.
 pub const SHARE_CHECK: Op<ShareCheckInput, WithheldFiles> = Op::new("query:share.check.v1");
 /// Lists versions in the trash.
 pub const TRASH_LIST: Op<TrashListInput, TrashPage> = Op::new("query:trash.list.v1");
-/// Brings versions back.
+/// Restores versions from the trash.
 pub const TRASH_UNDELETE: Op<UndeleteInput, TrashStep> = Op::new("action:trash.undelete.v1");
 /// Destroys versions in the trash.
 pub const TRASH_EMPTY: Op<EmptyInput, TrashStep> = Op::new("action:trash.empty.v1");

@@ -22,11 +22,11 @@ pub enum Wanted {
     Deleted,
 }
 
-/// A capsule of a backup.
+/// A capsule stored in a backup.
 pub struct Archived {
-    /// Its path.
+    /// The capsule's path.
     pub path: String,
-    /// The time of its put, in microseconds since the Unix epoch.
+    /// When the capsule was written, in microseconds since the Unix epoch.
     pub modified_us: u64,
     /// Whether it was in the trash.
     pub is_deleted: bool,
@@ -35,8 +35,8 @@ pub struct Archived {
 }
 
 impl Archived {
-    /// The capsules at `top` and below it. `exposed` is the output of
-    /// [`Capsules::exposed_keys`](crate::Capsules::exposed_keys). Sidecars and the realm's own files are left out.
+    /// Lists the capsules at or under `top`, excluding sidecars and system files. `exposed` is the output of
+    /// [`Capsules::exposed_keys`](crate::Capsules::exposed_keys).
     ///
     /// # Errors
     /// When the keys are damaged, or the state cannot be read.
@@ -65,7 +65,7 @@ impl Archived {
 
     fn deleted(view: &View, keys: &Arc<Keys>, top: &str) -> Result<Vec<Self>> {
         let mut newest = BTreeMap::new();
-        // The keys of the trash sort by age, so a later version replaces an earlier one.
+        // Trash keys sort oldest first, so the newest version wins.
         kv::each(view, VERSIONS, None, |key, stored| {
             if let Some(position) = Position::of_key(&key)
                 && let Some(record) = Record::open_any(keys, &key, &stored.value)?
@@ -91,15 +91,16 @@ impl Archived {
         }
     }
 
-    /// The names of its chunks. Until [`open_lists`](Self::open_lists), a list stands for its chunks.
+    /// Returns the capsule's chunk hashes. Chunk lists are not expanded until [`open_lists`](Self::open_lists) is
+    /// called.
     pub fn chunks(&self) -> impl Iterator<Item = Hash> {
         self.links.iter().map(|link| link.name)
     }
 
-    /// Replaces each list with its chunks. `stored` returns the bytes of a chunk.
+    /// Expands each chunk list into its chunks. `stored` loads a chunk's bytes.
     ///
     /// # Errors
-    /// Those of `stored`. The capsule is unchanged then.
+    /// Returns any error from `stored`, leaving the capsule unchanged.
     pub fn open_lists(&mut self, stored: impl Fn(Hash) -> Result<Vec<u8>>) -> Result<()> {
         let mut leaves = Vec::new();
         for link in &self.links {
@@ -112,7 +113,7 @@ impl Archived {
         Ok(())
     }
 
-    /// The original bytes, chunk by chunk.
+    /// Reads the original content, chunk by chunk.
     pub fn read(
         &self,
         stored: impl Fn(Hash) -> Result<Vec<u8>>,

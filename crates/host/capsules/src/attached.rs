@@ -11,11 +11,11 @@ use std::ops::ControlFlow;
 
 pub use althing_protocol::capsules::attached as split;
 
-/// The part of a key between the path and the name of the attached key.
+/// The key component that separates a path from its attached key names.
 pub const PART: &str = ".vdfs";
-/// Each writer of attached keys also writes the key of this name. So one condition guards them all.
+/// Name of a key that is rewritten with every change to attached keys, so that one condition guards them all.
 pub const HEAD: &str = "entry";
-/// Attached keys of one path. One transaction deletes them at two paths, and writes them at one.
+/// Maximum attached keys per path. A move must delete two sets and write one in a single transaction.
 pub const KEYS_MAX: usize = (TXN_OPS_MAX - 2) / 3;
 
 /// The key that is attached to `path` under `name`.
@@ -23,7 +23,7 @@ pub fn key(path: &str, name: &str) -> String {
     format!("{path}/{PART}/{name}")
 }
 
-/// The names of the keys that were attached to `path` in the log entry `since`, or later. Blocks.
+/// Returns the names of the keys attached to `path` at or after log index `since`. Blocks.
 pub fn names(view: &View, path: &str, since: u64) -> Result<Vec<String>> {
     let prefix = key(path, "");
     let mut names = Vec::new();
@@ -53,7 +53,7 @@ impl Capsules {
     /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
     ///
     /// # Errors
-    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` is in a mount.
+    /// Fails if this node lacks the realm keys. Returns `conflict` if `from` has attached keys and `to` is in a mount.
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
         let revision = kv::revision(view, &head)?;
@@ -64,7 +64,7 @@ impl Capsules {
         let names = names(view, from, owner.create)?;
         if !names.is_empty() && mount::is_mounted(view, to)? {
             let sealed = kv::get(view, &head)?.map(|it| it.value).unwrap_or_default();
-            // Beside its head, each entry has a key with its id.
+            // Every entry has two attached keys: its head and its id.
             if names.len() == 2
                 && keys.unseal(head.as_bytes(), &sealed)?.is_some_and(is_only_indexed)
             {

@@ -18,14 +18,14 @@ pub use crate::store::{Refill, Root};
 /// Maximum size of a stored chunk.
 pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
 
-/// The chunks referenced by the records of one state. No collection deletes them while this value lives.
+/// The chunks referenced by one state. They are protected from garbage collection until this is dropped.
 pub struct Needed {
     roots: Arc<Roots>,
     _hold: Arc<Hold>,
 }
 
 impl Needed {
-    /// Calls `take` once per root: copies and versions of a file share their roots. Blocks.
+    /// Calls `take` once per distinct root. Copies and versions of a file share roots. Blocks.
     ///
     /// # Errors
     /// When the temporary file or `take` fails.
@@ -40,7 +40,7 @@ impl Needed {
 }
 
 impl Capsules {
-    /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
+    /// Waits until all records deleted as of the `read` freshness have been added to the trash.
     ///
     /// # Errors
     /// When the realm is not accepting writes.
@@ -48,7 +48,7 @@ impl Capsules {
         self.trash.fill(read).await
     }
 
-    /// The realm keys in the clear. None in a realm that never had a capsule. Blocks.
+    /// Returns the realm keys in plaintext, or `None` if the realm has never stored a capsule. Blocks.
     ///
     /// # Errors
     /// `conflict` when no member has the keys, `unavailable` while this node is waiting for them.
@@ -56,11 +56,11 @@ impl Capsules {
         Ok(self.keyring.get(view)?.map(|keys| keys.expose()))
     }
 
-    /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
-    /// the moment, so it sees the hold. A temporary file goes into the folder `scratch`. Blocks.
+    /// Pins the chunks of all capsules in a [`Moment`](althing_realm::Moment)'s view. Garbage collection waits for the
+    /// `Moment`, so it sees the pins. Creates a temporary file in `scratch`. Blocks.
     pub fn needed(&self, view: &View, scratch: &Path) -> Result<Needed> {
         let mut roots = Roots::new(scratch)?;
-        // As in a collection, seals are not checked: a key that is lost now may come back.
+        // Like garbage collection, skip seal checks, since a missing key may be recovered later.
         each_record(view, |_, _, links| {
             links.iter().try_for_each(|link| roots.insert(Root::of(link)))
         })?;
@@ -68,10 +68,10 @@ impl Capsules {
         Ok(Needed { _hold: self.store.ledger.hold_state(Arc::clone(&roots)), roots })
     }
 
-    /// The names of `root` and of the chunks that it lists. None if no member has the list.
+    /// Returns the hashes of `root` and the chunks that it lists, or `None` if no member has the list.
     ///
     /// # Errors
-    /// `unavailable` when a silent member may have the list.
+    /// Returns `unavailable` if an unreachable member may have the list.
     pub async fn chunks_of(&self, root: Root) -> Result<Option<Vec<Hash>>> {
         let Root { name, is_list } = root;
         let leaves = self.store.leaves(root.link()).await?;
@@ -82,12 +82,12 @@ impl Capsules {
     /// The stored bytes of a chunk, from copies or shards on any members. None if the chunk is lost.
     ///
     /// # Errors
-    /// `unavailable` when a silent member may have the chunk.
+    /// Returns `unavailable` if an unreachable member may have the chunk.
     pub async fn stored_chunk(&self, name: Hash) -> Result<Option<Vec<u8>>> {
         Ok(self.store.get(name).await?.map(Vec::from))
     }
 
-    /// The paths of the capsules in `view` that have one of `roots`. Blocks.
+    /// Returns the paths of the capsules in `view` that reference any of `roots`. Blocks.
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
         let mut paths = Vec::new();
         let keys = self.keyring.get(view).ok().flatten();
@@ -110,8 +110,8 @@ pub(crate) fn keys_of(exposed: &[u8]) -> Result<Keys> {
         .ok_or_else(|| Error::invalid("realm keys: are damaged in the backup; use another backup"))
 }
 
-/// Leaves the output of [`Capsules::exposed_keys`] in the folder of capsules of the stopped node with the key `node`.
-/// At its start, the node wraps the keys for the members. Blocks.
+/// Writes the output of [`Capsules::exposed_keys`] to the capsule directory of the stopped `node`. On startup, the node
+/// wraps the keys for all members. Blocks.
 ///
 /// # Errors
 /// When the keys are damaged, or the disk fails.

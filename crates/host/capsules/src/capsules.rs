@@ -1,4 +1,4 @@
-//! The handle of the capsules on one node.
+//! The per-node capsule service.
 
 use crate::{
     BucketOptions,
@@ -21,36 +21,36 @@ use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-/// The settings of one node.
+/// A node's capsule storage settings.
 #[derive(Clone)]
 pub struct Options {
-    /// The absolute path of the folder for chunks and caches. It is made when the first chunk comes.
+    /// Absolute path of the directory for chunks and caches. Created when the first chunk is stored.
     pub dir: PathBuf,
-    /// Folders of saved snapshots, whose chunks must stay.
+    /// Directories of saved snapshots, whose chunks must not be garbage collected.
     pub snapshot_dirs: Vec<PathBuf>,
-    /// A bucket for the chunks, in place of the disk.
+    /// A bucket to store chunks in, instead of the local disk.
     pub bucket: Option<BucketOptions>,
-    /// Chunks and cache leave this much of the disk free.
+    /// Minimum disk space that chunks and the cache must leave free.
     pub free_bytes_min: u64,
-    /// The size of the cache for the results of transforms.
+    /// Capacity of the transform result cache.
     pub cache_bytes: u64,
-    /// Chains of transforms that run at once for reads, and as many for puts.
+    /// Maximum concurrent transform chains, counted separately for reads and writes.
     pub chains_max: usize,
-    /// The speed of repairs, moves and scrubs. None for no limit.
+    /// Rate limit for repairs, moves and scrubs, or `None` for no limit.
     pub background_bytes_per_second: Option<u64>,
-    /// After this time of silence, other members take the place of a member.
+    /// How long a member can be unreachable before its data is rebuilt on other members.
     pub gone_after: Duration,
-    /// Whether the other members collect without this one while it is silent.
+    /// Whether other members may run garbage collection while this one is offline.
     pub is_often_off: bool,
     /// How long a placement program's answer must stay the same before data moves.
     pub steady_for: Duration,
-    /// The time between two collections. None for never.
+    /// Garbage collection interval, or `None` to disable it.
     pub collect_every: Option<Duration>,
-    /// The time between two scrubs. None for never.
+    /// Scrub interval, or `None` to disable scrubbing.
     pub scrub_every: Option<Duration>,
 }
 
-/// The capsules of a realm, on one node. Only the methods that take a context check the caller's grants.
+/// A node's handle to the realm's capsules. Only methods that take a context check the caller's grants.
 pub struct Capsules {
     pub(crate) realm: Arc<Realm>,
     pub(crate) options: Options,
@@ -74,10 +74,10 @@ althing_realm::prove_send_sync! { Capsules {
 } }
 
 impl Capsules {
-    /// Serves the other nodes, and starts the work in the background.
+    /// Starts the peer service and background tasks.
     ///
     /// # Errors
-    /// When the folder or the settings of the bucket cannot be used.
+    /// Fails if the directory or bucket settings are unusable.
     pub fn start(context: NodeContext, options: Options) -> Result<Arc<Self>> {
         let realm = &Arc::clone(&context.realm);
         let node = context.key.clone();
@@ -121,17 +121,17 @@ impl Capsules {
         Ok(capsules)
     }
 
-    /// The realm that has the records.
+    /// Returns the realm that stores the capsule records.
     pub fn realm(&self) -> &Arc<Realm> {
         &self.realm
     }
 
-    /// Name, help text and value of each counter of this node.
+    /// Returns the name, help text and value of each metrics counter.
     pub fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         self.store.counters.all()
     }
 
-    /// Reads a state that is as fresh as `read`, off the reactor.
+    /// Runs `reader` on a blocking thread, with a view that meets the `read` freshness.
     pub async fn inspect<T: Send + 'static>(
         self: &Arc<Self>,
         read: Freshness,
@@ -141,7 +141,7 @@ impl Capsules {
     }
 }
 
-/// The node's house module queries capsule problems directly.
+/// Does not report problems here, because the node's `house` module queries them directly.
 impl Feature for Capsules {
     fn name(&self) -> &'static str {
         "capsules"

@@ -1,4 +1,4 @@
-//! The second step of a write: a transaction that a node has prepared, and that the caller's key signs.
+//! The commit phase of a write: a transaction prepared by a node and signed with the caller's key.
 
 use crate::{
     Capsules, VersionId, attached,
@@ -25,23 +25,23 @@ use std::{
     time::Instant,
 };
 
-/// Writes that happen together or not at all. The chunks of its records stay for as long as the change lives.
+/// An atomic set of writes. The chunks that it references are protected from GC until it is dropped.
 #[derive(Default)]
 #[must_use = "nothing changes before `Capsules::commit`"]
 pub struct Change {
-    /// A second condition on a key does not replace the first one.
+    /// Expected revisions. This is a set, so that multiple conditions on one key are all kept.
     expected: BTreeSet<(String, u64)>,
     /// None deletes the key.
     pub(crate) writes: BTreeMap<String, Option<Vec<u8>>>,
     holds: Vec<Arc<Hold>>,
-    /// If the change began as the put or copy of one capsule, the version that it writes.
+    /// The version being written, if this change is a put or copy of a single capsule.
     pub version_id: VersionId,
-    /// The target of that put or copy, so that later steps need not read the state again.
+    /// The cached destination of a put or copy, so that later steps need not read the state again.
     pub(crate) target: Option<Box<Target>>,
 }
 
 impl Change {
-    /// If there is a `revision`, the change happens only while `path` has it. An absent key has revision 0.
+    /// Makes the change conditional on `path` being at `revision`, if given. A missing key has revision 0.
     pub fn expect(mut self, path: &str, revision: Option<u64>) -> Self {
         self.expected.extend(revision.map(|revision| (path.to_owned(), revision)));
         self
@@ -59,7 +59,7 @@ impl Change {
         self
     }
 
-    /// Adds all of `later`. If both write one path, `later` wins.
+    /// Merges `later` into this change. If both write the same path, `later` wins.
     pub fn and(mut self, later: Self) -> Self {
         self.expected.extend(later.expected);
         self.writes.extend(later.writes);
@@ -72,13 +72,13 @@ impl Change {
         self
     }
 
-    /// A collection that skips this node after this entry may miss a hold of this change.
+    /// Returns the log index after which a GC run that skipped this node could have missed this change's holds.
     fn unwitnessed_since(&self) -> Option<u64> {
         self.holds.iter().map(|hold| hold.unwitnessed_since).min()
     }
 
-    /// Checks that the chunks of the change are still there. The check before a write keeps a broken record out of
-    /// the log. Only the check after the write proves that the record is whole.
+    /// Checks that GC cannot have deleted the change's chunks. Checking before the write keeps broken records out of
+    /// the log, but only the check afterwards proves that the record is intact.
     async fn check_holds(&self, realm: &Realm, read: Freshness) -> Result<()> {
         passed_over::check(realm, read, self.unwitnessed_since()).await
     }
@@ -110,7 +110,7 @@ impl Change {
         vec![if is_mounted { capsules::write(&txn) } else { sys::txn(&txn) }]
     }
 
-    /// The same transaction, as the input of `action:kv.txn.v1`.
+    /// Encodes the change as input for `action:kv.txn.v1`.
     fn input(&self) -> Value {
         let conditions =
             self.expected.iter().map(|(key, revision)| json!({ "key": key, "modify": revision }));
@@ -121,7 +121,7 @@ impl Change {
         json!({ "conditions": conditions.collect::<Value>(), "success": success.collect::<Value>() })
     }
 
-    /// The entry that made the change.
+    /// Returns the change's log index, or a conflict error if a condition failed.
     async fn entry(&self, realm: &Realm, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
         let outcome = outcomes.pop().unwrap_or_default();
         let index = outcome.index;
@@ -139,7 +139,7 @@ impl Change {
         )))
     }
 
-    /// The paths that lack their expected revision after the entry `index`, or may lack it.
+    /// Returns the paths that may not be at their expected revision as of log entry `index`.
     async fn changed_paths(&self, realm: &Realm, index: u64) -> Result<Vec<String>> {
         let view = realm.view(Freshness::AtLeast(index)).await?;
         let expected = self.expected.clone();
@@ -173,7 +173,7 @@ pub struct Concluded {
     /// Index of the entry that made the change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
-    /// Present if the input said `sign`. Nothing has changed yet.
+    /// The transaction to sign, if the input set `sign`. Nothing has been written yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unsigned: Option<Unsigned>,
 }
@@ -183,14 +183,14 @@ pub struct Concluded {
 pub struct Unsigned {
     /// The input for `action:kv.txn.v1`.
     pub txn: Value,
-    /// Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`.
+    /// The action to submit `txn` to, if not the default: `action:capsule.write.v1` for paths in a mount like `/zfs`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<String>,
-    /// The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node.
+    /// The ticket to pass to `action:capsule.confirm.v1` on the same node, after submitting the transaction.
     pub ticket: String,
 }
 
-/// Changes that may still enter the log, by ticket. Their chunks must stay.
+/// Changes that may still be committed, keyed by ticket. Protects their chunks from GC.
 #[derive(Default)]
 pub(crate) struct Pending(Mutex<HashMap<String, (Instant, Change)>>);
 
@@ -207,7 +207,7 @@ impl Pending {
         Ok(ticket)
     }
 
-    /// Ends the hold of a change. Success proves that no collection took the chunks before the record was written.
+    /// Releases a change's chunks. Success proves that GC did not delete them before the record was written.
     pub(crate) async fn confirm(&self, realm: &Realm, ticket: &str) -> Result<()> {
         let (_, change) = self.0.lock().remove(ticket).ok_or_else(|| {
             Error::not_found(
@@ -224,7 +224,7 @@ impl Pending {
 }
 
 impl Capsules {
-    /// Commits a change with the key that this node keeps for the caller. Returns the index of the entry.
+    /// Commits a change, signed with the caller's key held by this node. Returns the log index.
     ///
     /// # Errors
     /// `conflict` when a path does not have the expected revision, and any error from the realm.
@@ -233,7 +233,7 @@ impl Capsules {
         change.check_holds(&self.realm, Freshness::Local).await?;
         let this = Arc::clone(self);
         let context = context.clone();
-        // A task, because the holds must outlast a client that hangs up.
+        // Spawn a task so that the chunks stay protected even if the client disconnects.
         let commit = async move {
             match context.authority.submit(&context.caller, instructions).await {
                 // The entry may still be committed.

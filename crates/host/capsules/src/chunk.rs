@@ -1,4 +1,4 @@
-//! The bytes of chunks. `docs/internals/stored-formats.md` describes them.
+//! The stored chunk format, described in `docs/internals/stored-formats.md`.
 
 use crate::{
     keys::{Keys, LABEL_BYTES, TAG_BYTES},
@@ -13,7 +13,7 @@ use std::borrow::Cow;
 pub(crate) use althing_protocol::capsules::{Link, Print};
 
 const VERSION: u8 = 1;
-/// Version, kind, compression, encryption.
+/// Header size: one byte each for version, kind, compression and encryption.
 const HEAD_BYTES: usize = 4;
 const DATA: u8 = 0;
 const LIST: u8 = 1;
@@ -24,18 +24,18 @@ const AES: u8 = 1;
 const CHACHA: u8 = 2;
 const LIST_HEAD: [u8; HEAD_BYTES] = [VERSION, LIST, PLAIN, PLAIN];
 const ZSTD_LEVEL: i32 = 1;
-/// If this much from the middle of a chunk does not shrink, the chunk is stored as it is.
+/// Size of the trial sample from the middle of a chunk. If it does not shrink, the chunk is stored uncompressed.
 const SAMPLE_BYTES: usize = 16 << 10;
 /// Maximum size of a stored chunk.
 pub(crate) const STORED_BYTES_MAX: usize = HEAD_BYTES + LABEL_BYTES + CHUNK_BYTES_MAX + TAG_BYTES;
 
-/// The part of a policy that says how chunks are stored.
+/// The policy settings that control chunk encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Packing {
     pub(crate) compression: Compression,
     pub(crate) encryption: Encryption,
     pub(crate) dedupe: bool,
-    /// Whether only chunks of this compression and cipher are shared. A placement program has named one of them.
+    /// Whether deduplication requires the same compression and cipher, because a placement program specified one.
     pub(crate) is_exact: bool,
 }
 
@@ -52,7 +52,8 @@ impl Packing {
         self.encryption != Encryption::None
     }
 
-    /// An encrypted capsule must never share an unencrypted chunk, so their fingerprints differ.
+    /// Computes the deduplication fingerprint. It depends on encryption, so encrypted capsules never reuse plaintext
+    /// chunks.
     pub(crate) fn print(self, keys: &Keys, plain: &[u8]) -> Option<Print> {
         let purpose = match (self.is_exact, self.encrypts()) {
             (true, _) => &format!("{:?} {:?} chunk", self.compression, self.encryption),
@@ -98,12 +99,12 @@ fn algorithm(encryption: u8) -> Option<&'static Algorithm> {
     }
 }
 
-/// Unencrypted chunks are salted too, so that a put never recreates a name that a collection is about to delete.
+/// Adds a random salt to an unencrypted chunk, so that a put never recreates a hash that GC is about to delete.
 fn salted(head: [u8; HEAD_BYTES], payload: &[u8]) -> Vec<u8> {
     [&head[..], &rand::random::<[u8; LABEL_BYTES]>(), payload].concat()
 }
 
-/// The `size` bytes of plaintext in a stored chunk. Unless `stored` is shared, it is decrypted in place.
+/// Decodes a stored chunk to `size` bytes of plaintext. Decrypts in place unless `stored` is shared.
 pub(crate) fn unpack(keys: &Keys, stored: impl Into<Bytes>, size: u64) -> Result<Bytes> {
     let mut stored = BytesMut::from(stored.into());
     let unreadable = || Error::internal("chunk: is damaged, or a newer Althing wrote it");
@@ -131,7 +132,7 @@ pub(crate) fn unpack(keys: &Keys, stored: impl Into<Bytes>, size: u64) -> Result
     plain.filter(|plain| plain.len() == size).ok_or_else(unreadable)
 }
 
-/// A chunk that lists other chunks. It is not encrypted: a node needs no key to find the chunks that are in use.
+/// Encodes a chunk list. It is unencrypted, so that nodes can find live chunks without a key.
 pub(crate) fn pack_list(links: &[Link]) -> Vec<u8> {
     salted(LIST_HEAD, &Link::encode_all(links))
 }

@@ -1,4 +1,4 @@
-//! How many more bytes of files the keepers can take with the default placement.
+//! Estimates the remaining storage capacity under the default placement.
 
 use crate::{
     decide::usable,
@@ -6,33 +6,34 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
-/// Space is low below the stored bytes divided by this, which is a fifth of the total.
+/// Space is low when less than `stored / LOW_DIVISOR` is free, which is a fifth of the total.
 const LOW_DIVISOR: u64 = 4;
-/// Data moves only if free space grows by this fraction, which exceeds the error in the members' reports.
+/// Rebalancing must increase free space by `1 / GAIN_DIVISOR`, which exceeds the error in members' reports.
 const GAIN_DIVISOR: u64 = 8;
 const GAIN_BYTES_MIN: u64 = 4 << 20;
 
 /// The capacity of a realm. Sizes count files, not their copies. `u64::MAX` means unlimited.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Capacity {
-    /// The copies that a file should get: one on each keeper, and at most three.
+    /// Target number of copies per file: one per keeper, up to three.
     pub copies: usize,
-    /// The files with the default placement, before compression and dedupe. The trash counts too.
+    /// Total size of files with default placement, including the trash, before compression and deduplication.
     pub stored_bytes: u64,
     /// The current free space.
     pub free_bytes: u64,
-    /// The room once the files have moved to where they fit best.
+    /// The free space after optimal rebalancing.
     pub balanced_bytes: u64,
     /// The current free space for files with only two copies.
     pub two_copies_bytes: u64,
-    /// The room after the join of a keeper whose disk is large enough for all files.
+    /// The free space after adding a keeper with a disk large enough for all files.
     pub grown_bytes: u64,
-    /// The keeper with the least room.
+    /// The id of the keeper with the least free space.
     pub fullest: u64,
 }
 
 impl Capacity {
-    /// `free` has the keepers that count, and `loads` the bytes that the default placement gives each member.
+    /// Computes the capacity from each eligible keeper's `free` space, and the bytes assigned to each member in
+    /// `loads`.
     pub(super) fn of(
         free: &BTreeMap<u64, u64>,
         loads: &BTreeMap<u64, u64>,
@@ -58,7 +59,7 @@ impl Capacity {
         room_bytes < self.stored_bytes / LOW_DIVISOR
     }
 
-    /// Whether moving files would raise the room enough to be worth it.
+    /// Returns whether rebalancing would free enough space to be worthwhile.
     pub fn gains_by_moving(&self) -> bool {
         let gain = self.balanced_bytes.saturating_sub(self.free_bytes);
         gain > GAIN_BYTES_MIN.max(self.free_bytes / GAIN_DIVISOR)

@@ -1,5 +1,5 @@
-//! Whether a membership may end. The mark of a leaving member makes the others fetch its parts and read theirs back.
-//! That can take hours, so each request waits only for a while, and renews the mark.
+//! Drains a member before removal. Marking it as leaving makes the others fetch its parts and verify their own. That
+//! can take hours, so each request waits briefly and renews the mark.
 
 use super::{Drained, Presence};
 use crate::Capsules;
@@ -9,14 +9,14 @@ use althing_realm::Freshness;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// How long one request waits.
+/// How long one request waits for the drain to finish.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// Work that has made no progress for this long is stuck.
 const STANDSTILL: Duration = Duration::from_secs(5);
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 impl Capsules {
-    /// Returns once no file depends on `member`.
+    /// Drains `member`, returning once no file depends on it.
     ///
     /// # Errors
     /// `conflict`, with the cause [`Cause::HandingOver`] or [`Cause::WouldLoseFiles`].
@@ -39,7 +39,7 @@ impl Capsules {
             let stands_still = changed.elapsed() >= STANDSTILL;
             let is_busy = health.left_bytes + health.to_check + health.to_decide > 0;
             let is_stuck = stands_still && (!is_busy || obstacle(member, &drained).is_some());
-            // One good copy is enough if the others cannot be made now, unless only room is missing.
+            // If repair is stuck, one good copy is enough, unless the only obstacle is a lack of space.
             if drained.dependent + drained.homeless == 0 && (is_done || is_stuck) {
                 return Ok(());
             }
@@ -54,15 +54,15 @@ impl Capsules {
         }
     }
 
-    /// Lets `member` take data again, because it stays after all.
+    /// Cancels a drain, so that `member` can receive data again.
     pub async fn cancel_hand_over(&self, member: u64) {
-        // The mark also expires on its own.
+        // Failure is harmless, since the leaving mark expires anyway.
         if let Err(error) = self.records.unmark_leaving(member).await {
             tracing::debug!(%error, member, "the member still counts as leaving");
         }
     }
 
-    /// Makes a new realm key, if a removed member knows the newest one.
+    /// Rotates the realm key if a removed member has the current one.
     pub async fn rotate_after_removal(&self) -> Result<()> {
         self.keyring.rotate_after_removal(Freshness::Linearizable).await
     }

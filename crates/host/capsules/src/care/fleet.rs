@@ -1,4 +1,4 @@
-//! The members as repair sees them. The leader records the members that are gone, so all nodes agree.
+//! Member availability for repair. The leader records which members are offline, so that all nodes agree.
 
 use super::{census::Shape, space};
 use crate::{
@@ -21,22 +21,22 @@ use std::{
 };
 
 const ROSTER: &str = "/.althing/nodes/roster";
-/// A member counts as leaving for this long after the last request. So a command that was stopped leaves no mark.
+/// A member's leaving status expires this long after the last request, so an aborted command has no lasting effect.
 const LEAVING_US: u64 = 120_000_000;
 
-/// The members that get no data for the time being.
+/// Members that are temporarily excluded from receiving data.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Roster {
     pub(super) gone: BTreeSet<u64>,
-    /// Members that answer again. They keep their parts until the leader has decided again.
+    /// Members that are back online. They keep their parts until the leader has re-evaluated placement.
     pub(super) returning: BTreeSet<u64>,
-    /// The expiry time of each member's leaving mark.
+    /// When each member's leaving status expires.
     pub(super) leaving: BTreeMap<u64, u64>,
 }
 
 impl Roster {
-    /// The roster, and its revision. The next change replaces a value that cannot be read. Blocks.
+    /// Reads the roster and its revision. A corrupt value is treated as empty, and replaced on the next change. Blocks.
     fn get(view: &View) -> Result<(Self, u64)> {
         let read = |stored: kv::Stored| {
             (json::decode(ROSTER, &stored.value).unwrap_or_default(), stored.modify)
@@ -60,23 +60,23 @@ impl Roster {
 pub(crate) struct Fleet {
     /// All members that support capsules, in the order in which they become keepers.
     pub(super) members: Vec<u64>,
-    /// Those of them that offer to keep chunks.
+    /// The members that offer to store chunks.
     pub(super) willing: Vec<u64>,
     /// The members that are expected to be offline often.
     pub(super) often_off: Vec<u64>,
-    /// The members whose release does not place by free space.
+    /// Members running a release that does not support placement by free space.
     pub(super) older: Vec<u64>,
     pub(super) roster: Roster,
 }
 
 impl Fleet {
-    /// Blocks.
+    /// Builds the fleet from `members` and the stored roster. Blocks.
     pub(super) fn read(view: &View, members: &[v1::Member]) -> Result<Self> {
         let Placement { members, willing, often_off, older } = Placement::of(members);
         Ok(Self { members, willing, often_off, older, roster: Roster::get(view)?.0 })
     }
 
-    /// Where a capsule belongs: `layout`, or else the first keepers that are not absent.
+    /// Returns `layout`, or else the implicit layout: the first keepers that are not absent.
     pub(crate) fn resolve(&self, layout: Option<&Layout>) -> Layout {
         layout.cloned().unwrap_or_else(|| {
             let mut members = self.willing.clone();
@@ -88,7 +88,7 @@ impl Fleet {
         })
     }
 
-    /// The copies of the default while no member is gone, apart from those that are often off.
+    /// Returns the default number of copies. Offline keepers still count, unless they are marked as often off.
     pub(super) fn default_copies(&self) -> usize {
         self.willing
             .iter()
@@ -111,17 +111,17 @@ impl Fleet {
         shape.copies.is_some_and(|copies| layout.members.len() < copies.min(self.default_copies()))
     }
 
-    /// An older leader would move each capsule that was placed by room back to the first keepers.
+    /// Returns whether all live members support placement by free space. An older leader would undo such placements.
     pub(super) fn is_upgraded(&self) -> bool {
         !self.older.iter().any(|member| self.is_there(*member))
     }
 
-    /// Whether a collection may go on without `member`. An older release checks for that only if it is often off.
+    /// Returns whether GC may skip `member`. Older releases only check for being skipped if marked as often off.
     pub(crate) fn may_pass_over(&self, member: u64) -> bool {
         self.often_off.contains(&member) || !(self.is_there(member) || self.older.contains(&member))
     }
 
-    /// False if `member` is leaving, has left, or offers no room any more.
+    /// Returns false if `member` is leaving, has left, or no longer offers storage.
     pub(super) fn stays(&self, member: u64) -> bool {
         self.willing.contains(&member) && !self.roster.leaving.contains_key(&member)
     }
@@ -130,12 +130,12 @@ impl Fleet {
         self.roster.leaving.keys().any(|member| self.willing.contains(member))
     }
 
-    /// Whether `member` is a member, and is not gone.
+    /// Returns whether `member` belongs to the realm and is not marked as gone.
     pub(super) fn is_there(&self, member: u64) -> bool {
         self.members.contains(&member) && !self.roster.gone.contains(&member)
     }
 
-    /// Layouts leave an absent member out only for the time being, so such a member keeps its parts.
+    /// Returns whether `member` may delete surplus parts. Absent members keep theirs, as their exclusion is temporary.
     pub(super) fn may_shed(&self, member: u64) -> bool {
         !self.roster.is_absent(member) && !self.roster.returning.contains(&member)
     }
@@ -158,12 +158,12 @@ fn offers(member: &v1::Member) -> bool {
 }
 
 impl Records {
-    /// Blocks.
+    /// Returns member availability as of `view`. Blocks.
     pub(crate) fn fleet(&self, view: &View) -> Result<Fleet> {
         Fleet::read(view, &self.realm.members()?)
     }
 
-    /// The members that offer to keep chunks, as a placement program sees them. Blocks.
+    /// Returns the storage members in the form passed to placement programs. Blocks.
     pub(crate) fn nodes(&self, view: &View) -> Result<Vec<NodeFacts>> {
         let (roster, _) = Roster::get(view)?;
         let facts = |member: v1::Member| {
@@ -177,7 +177,7 @@ impl Records {
         Ok(self.realm.members()?.into_iter().filter(offers).map(facts).collect())
     }
 
-    /// Makes the layouts leave `member` out, for the next minute at least.
+    /// Excludes `member` from layouts for at least the next minute.
     pub(crate) async fn mark_leaving(self: &Arc<Self>, member: u64) -> Result<()> {
         self.catch_up(Freshness::Linearizable).await?;
         if !self.realm.members()?.iter().any(|known| known.id == member) {
@@ -198,7 +198,7 @@ impl Records {
         mark.await.map_err(|error| Error::unavailable(error.message))
     }
 
-    /// Lets `member` take data again at once.
+    /// Clears the leaving status, so that `member` can receive data again immediately.
     pub(super) async fn unmark_leaving(self: &Arc<Self>, member: u64) -> Result<()> {
         self.change_roster(move |roster| {
             roster.returning.extend(roster.leaving.remove(&member).map(|_| member));
@@ -222,7 +222,7 @@ impl Records {
     }
 }
 
-/// The leader writes down the members that are gone, and those that are back.
+/// On the leader, records which members have gone offline or returned.
 pub(super) async fn watch_members(
     records: &Arc<Records>,
     store: &Store,
@@ -238,7 +238,7 @@ pub(super) async fn watch_members(
     records.catch_up(Freshness::Local).await?;
     let members = store.placement()?.members;
     let mut silences = records.realm.silences().await?;
-    // A new leader has not observed any silence yet, so a member is back only if it responds.
+    // A new leader has no failure history, so require a response before treating a member as back.
     let mut back = Vec::from_iter(records.index().census.fleet.roster.gone.clone());
     back.retain(|member| !silences.contains_key(member));
     let question = Question::Doubt { ids: Vec::new() };
@@ -263,7 +263,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_next_member_stands_in_for_a_keeper_that_is_gone() {
+    fn next_member_replaces_an_offline_keeper() {
         let keepers = |members, gone| Fleet::of(members, gone).resolve(None).members;
         assert_eq!(keepers(&[1, 2, 3, 4], &[]), [1, 2, 3]);
         assert_eq!(keepers(&[1, 2, 3, 4], &[2]), [1, 3, 4]);
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_stays_gone_under_a_new_leader_until_it_answers() {
+    fn member_remains_offline_after_a_leader_change_until_it_responds() {
         let mut roster = Roster::default();
         let limit = Duration::from_secs(600);
         roster.note_silences(&[(2, limit), (3, limit / 2)].into(), limit);

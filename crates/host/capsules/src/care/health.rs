@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The state of a capsule. A later state is worse.
+/// A capsule's health, ordered from best to worst.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -14,9 +14,9 @@ pub enum State {
     /// All copies or shards are present.
     #[default]
     Whole,
-    /// Copies or shards are missing, and members are making new ones.
+    /// Copies or shards are missing, and are being rebuilt.
     BeingRepaired,
-    /// Copies or shards are missing, and no member can make new ones now. The capsule is readable.
+    /// Copies or shards are missing, and cannot currently be rebuilt. The capsule is still readable.
     Degraded,
     /// The responding members have too few copies or shards to rebuild the capsule.
     Lost,
@@ -33,7 +33,7 @@ impl fmt::Display for State {
     }
 }
 
-/// The health of all capsules of the realm.
+/// The overall health of the realm's capsules.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "CapsuleHealth")]
 pub struct Health {
@@ -43,7 +43,7 @@ pub struct Health {
     pub is_settled: bool,
     /// The number of capsules, including held ones. A capsule with several paths counts once.
     pub capsules: u64,
-    /// The sum of their sizes.
+    /// The total size of all capsules.
     pub bytes: u64,
     /// The capsules that are degraded.
     pub degraded: Affected,
@@ -63,42 +63,42 @@ pub struct Health {
     pub surplus: u64,
     /// Bytes that the running repairs and moves have processed, summed over the members.
     pub done_bytes: u64,
-    /// Bytes that they have yet to process.
+    /// Bytes that running repairs and moves have yet to process.
     pub left_bytes: u64,
-    /// The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left.
+    /// Estimated time until the slowest member finishes. Null if unknown, or if no work remains.
     pub seconds_left: Option<u64>,
     /// The rate limit of the responding node. Null for no limit.
     pub bytes_per_second_max: Option<u64>,
-    /// The members, in the order of their numbers.
+    /// The members, sorted by id.
     pub members: Vec<MemberHealth>,
     /// The most frequent warnings of placement programs.
     pub warnings: Vec<Warning>,
 }
 
-/// The capsules that are in one state.
+/// The capsules in a given health state.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AffectedCapsules")]
 pub struct Affected {
-    /// Their number.
+    /// The number of capsules.
     pub count: u64,
-    /// Up to 100 of their paths. A held capsule has the path of its first hold.
+    /// Up to 100 capsule paths. Held capsules use the path at which they were first held.
     pub paths: Vec<String>,
 }
 
-/// One member's share of the health report.
+/// One member's section of the health report.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberHealth {
-    /// The number of the member.
+    /// The member's id.
     pub member: u64,
-    /// Whether the member takes part.
+    /// The member's availability.
     pub state: Presence,
-    /// Bytes of capsules that the member has yet to obtain or to read back.
+    /// Capsule bytes that the member still has to fetch or verify.
     pub left_bytes: u64,
     /// Why the member is not responding or not making progress.
     pub obstacle: Option<String>,
 }
 
-/// Whether a member takes part.
+/// A member's availability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "MemberPresence")]
@@ -107,37 +107,37 @@ pub enum Presence {
     Answers,
     /// The member is not responding, and the others are still waiting for it.
     Silent,
-    /// The member has been offline for so long that other members take its place.
+    /// The member has been offline long enough for other members to replace it.
     Gone,
     /// The member is handing its data over.
     Leaving,
 }
 
-/// A warning of a placement program.
+/// A warning about a placement program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "PlacementWarning")]
 pub struct Warning {
     /// The id of the program.
     pub program: String,
-    /// Why its decision was not applied.
+    /// Why the program's decision was not applied.
     pub warning: String,
-    /// The capsules with this warning.
+    /// The number of capsules with this warning.
     pub count: u64,
-    /// The path of one of them.
+    /// The path of one affected capsule.
     pub path: String,
 }
 
-/// How far a member has handed its data over.
+/// The progress of draining a member.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Drained {
     /// Capsules that would be lost without the member.
     pub dependent: u64,
-    /// Capsules that would be short of a copy, because no other member has room.
+    /// Capsules that would lose a copy because no other member has enough space.
     #[serde(skip)]
     pub homeless: u64,
     /// The health of all capsules.
     pub health: Health,
-    /// Whether this node itself refuses a removal that would lose files. An older node does not.
+    /// Whether this node rejects member removals that would lose files. Older releases do not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_guarded: bool,
 }

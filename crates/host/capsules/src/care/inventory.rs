@@ -1,4 +1,4 @@
-//! The capsules of a stopped node, compared with the files on its disk. No key is needed for this.
+//! Checks a stopped node's capsules against the files on its disk. Does not need the realm keys.
 
 use super::known::each_record;
 use crate::{
@@ -10,17 +10,16 @@ use althing_protocol::Result;
 use althing_realm::View;
 use std::path::Path;
 
-/// The capsules in a state.
+/// The result of checking capsules against a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
-    /// Paths and holds that have a capsule.
+    /// The number of paths and holds that reference a capsule.
     pub capsules: u64,
-    /// The paths of those with a chunk of which this disk has neither a copy nor a shard.
+    /// Paths of capsules that have a chunk with no copy or shard on this disk.
     pub incomplete: Vec<String>,
 }
 
-/// Looks in the folder `dir` for the file of each chunk in `view`. Reads only the chunks that list other chunks, and
-/// asks no bucket. Blocks.
+/// Checks that each chunk in `view` has a file in `dir`. Only reads chunk lists, and never queries a bucket. Blocks.
 ///
 /// # Errors
 /// When the state or the disk cannot be read.
@@ -28,7 +27,7 @@ pub fn inventory(dir: &Path, view: &View) -> Result<Inventory> {
     let disk = Disk::new(dir.to_owned(), 0);
     let mut found = Inventory::default();
     each_record(view, |path, _, links| {
-        // Without a key, a capsule in the trash has no path to show.
+        // Skip trashed capsules, whose paths cannot be read without the realm keys.
         if Position::of_key(path).is_some() {
             return Ok(());
         }

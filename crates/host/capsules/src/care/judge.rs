@@ -22,7 +22,7 @@ const WARNINGS_MAX: usize = 16;
 type Backlogs = BTreeMap<u64, Result<RepairBacklog>>;
 
 impl Care {
-    /// The health, and the capsules that depend on the member that is `leaving`.
+    /// Polls the members for overall health, and counts the capsules that depend on the `leaving` member.
     pub(crate) async fn survey_members(
         self: &Arc<Self>,
         read: Freshness,
@@ -31,7 +31,7 @@ impl Care {
         self.records.keyring.check_is_member()?;
         let index = self.records.realm.view(read).await?.applied().index;
         self.records.catch_up(Freshness::AtLeast(index)).await?;
-        // A move that ends while the members answer leaves a surplus that they have not seen yet.
+        // A move that finishes during polling creates surplus parts that the responses do not include.
         let (was_moving, row_changes) = {
             let census = &self.records.index().census;
             (census.moving.len() > 0, census.row_changes)
@@ -52,7 +52,7 @@ impl Care {
     }
 }
 
-/// The state of the capsules with `shape`, if each member that passes `has` has its parts.
+/// Returns the health of capsules with `shape`, assuming that members matching `has` hold their parts.
 pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) -> State {
     let of = |layout: Option<&Layout>| {
         let resolved = fleet.resolve(layout);
@@ -150,7 +150,7 @@ impl<'a> Verdicts<'a> {
             verdicts.add(State::BeingRepaired, &backlog.repairing);
             verdicts.add(State::Degraded, &backlog.stuck);
             verdicts.add(State::Lost, &backlog.damaged);
-            // If all members answer again, the next try will tell.
+            // If all members are now responding, the failure may be stale, so wait for the next repair attempt.
             if backlogs.values().any(Result::is_err) {
                 verdicts.add(State::Lost, &backlog.unreadable);
             }
@@ -216,8 +216,8 @@ fn warnings(census: &Census) -> Vec<Warning> {
     shown.collect()
 }
 
-/// The capsules that are readable with the member `leaving`, and perhaps not without it. A member with work left
-/// counts as empty, because it does not name all capsules that it lacks.
+/// Counts capsules that may become unreadable without `leaving`. Members with pending work are treated as empty,
+/// because they do not list every missing capsule.
 fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
     let is_done = |member| {
         let backlog = backlogs.get(&member).and_then(|backlog| backlog.as_ref().ok());
@@ -225,7 +225,7 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
         stays && backlog.is_some_and(|it| it.to_check + it.to_obtain == 0)
     };
     let depends = |shape: &Shape| {
-        // The first keepers have left the member out already, and may not have the data yet.
+        // The implicit layout already excludes the leaving member, but its replacement may not have the data yet.
         let was_there = |layout: &Option<Layout>| {
             layout.as_ref().is_none_or(|it| it.members.contains(&leaving))
         };
@@ -233,18 +233,18 @@ fn dependent(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
         let is_member = |member| census.fleet.members.contains(&member);
         let is_readable =
             shape.layout.is_none() || state(&census.fleet, shape, &is_member) != State::Lost;
-        // During a put of the default placement, any keeper may have stood in.
+        // With default placement, any keeper may have received the data as a substitute during the put.
         (shape.is_default() || was_there(&shape.layout) || from.is_some_and(was_there))
             && is_readable
             && spare(&census.fleet.resolve(shape.layout.as_ref()), is_done) < 0
     };
-    // During a put, a silent member may have stood in for one of the layout.
+    // An unreachable member may hold data that it received as a substitute during a put.
     let is_silent = backlogs.get(&leaving).is_some_and(Result::is_err);
     let missing = backlogs.values().flatten().filter(|_| is_silent).map(|it| it.unreadable.count());
     missing.fold(census.count(depends), u64::max)
 }
 
-/// The capsules of the default placement whose copy on the running keeper `leaving` fits on no other member.
+/// Counts default-placement capsules whose copy on the online keeper `leaving` does not fit on any other member.
 fn homeless(census: &Census, backlogs: &Backlogs, leaving: u64) -> u64 {
     let keepers = &census.fleet.willing;
     if !keepers.contains(&leaving) || !backlogs.get(&leaving).is_some_and(Result::is_ok) {

@@ -1,4 +1,4 @@
-//! Reads the records and the row of a capsule that the census names.
+//! Loads the records and layout override for indexed capsules.
 
 use super::{Name, Place, Row, row};
 use crate::{
@@ -17,22 +17,22 @@ use althing_realm::{Freshness, View, kv};
 use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
 use uuid::Uuid;
 
-/// Capsules that are read from the state at once. Their rows fit into one transaction.
+/// Capsules loaded per page. Their layout overrides fit in one transaction.
 pub(super) const PAGE_CAPSULES: usize = 64;
-/// Names of one capsule that count for its layout.
+/// Maximum number of a capsule's names considered when choosing its layout.
 const NAMES_MAX: usize = 64;
 
-/// A capsule in one state.
+/// A capsule's records and layout, as of one view.
 pub(super) struct Known {
     pub(super) id: Uuid,
-    /// The records with their paths. Empty if the capsule is gone.
+    /// The records and their paths. Empty if the capsule was deleted.
     pub(super) records: Vec<(Path, Record)>,
-    /// The row in force, which may come from the first record.
+    /// The effective placement: the stored override, or else that of the first record.
     pub(super) row: Row,
-    /// The revision of the row's key. 0 if there is no such key.
+    /// Revision of the stored override, or 0 if there is none.
     pub(super) revision: u64,
     pub(super) layout: Layout,
-    /// The last entry of the state.
+    /// The view's log index.
     pub(super) index: u64,
     keys: Arc<Keys>,
 }
@@ -45,7 +45,7 @@ impl Known {
             .await
     }
 
-    /// Blocks.
+    /// Reads the capsules `ids` from `view`. Blocks.
     pub(super) fn read_in(records: &Records, view: &View, ids: Vec<Uuid>) -> Result<Vec<Self>> {
         let missing = || Error::unavailable("realm keys: have not reached this node yet");
         let keys = records.keyring.get(view)?.ok_or_else(missing)?;
@@ -61,15 +61,15 @@ impl Known {
         ids.into_iter().map(read).collect()
     }
 
-    /// The links of the records. Copies of a capsule have the same links.
+    /// Returns the records' links, deduplicated because copies of a capsule share them.
     pub(super) fn links(&self) -> Vec<Link> {
         let mut seen = HashSet::new();
         let all = self.records.iter().flat_map(|(_, record)| &record.links);
         all.copied().filter(|link| seen.insert(link.name)).collect()
     }
 
-    /// The change that puts `row` in force. A row that only repeats the record is not stored.
-    /// If the capsule is gone, the change deletes its row.
+    /// Builds a change that stores `row` as the layout override. Deletes the override instead if it matches the
+    /// records, or if the capsule no longer exists.
     pub(super) fn replace_row(&self, row: &Row) -> Result<Change> {
         let key = row::key(self.id);
         let change = Change::default().expect(&key, Some(self.revision));
@@ -79,7 +79,7 @@ impl Known {
         Ok(change.put(&key, self.keys.seal(key.as_bytes(), &json::encode(row))?))
     }
 
-    /// The part of the chunk `link` that the layout gives `member`.
+    /// Returns the copy or shard of `link` that the layout assigns to `member`.
     pub(super) fn part(&self, link: &Link, member: u64) -> Option<Part> {
         let (_, form) = self.layout.forms(link.is_list).find(|(holder, _)| *holder == member)?;
         Some(Part { name: link.name, form })
@@ -103,7 +103,7 @@ fn records_of(
             }
             Place::Trash(position) => trash::record(view, keys, position)?,
         };
-        // The state may be ahead of the census.
+        // Check the id, since the view may be newer than the index.
         records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
     }
     Ok(records)

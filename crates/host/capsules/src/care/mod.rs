@@ -1,15 +1,15 @@
 //! Background maintenance that keeps capsules intact.
 //!
 //! ```text
-//!   all nodes    repair/   obtains the parts that the layouts give this node, and replaces damaged ones
-//!                surplus   deletes the parts that they give other members
+//!   all nodes    repair/   fetches the parts assigned to this node, and replaces damaged ones
+//!                surplus   deletes parts that are assigned elsewhere
 //!                collect/  deletes chunks that nothing needs; saved: the capsules in snapshots
-//!                space     free space; reads: the reads of a day
-//!   the leader   fleet     records the members that are gone
-//!                review/   decides again, begins moves and records their end; step: whether data moves now
-//!                balance/  the same for the default placement; rooms: its choice of members
+//!                space     free space; reads: daily read counts
+//!   the leader   fleet     records which members are offline
+//!                review/   reruns placement programs, starts and completes moves; step: when to move
+//!                balance/  rebalances the default placement; rooms: chooses members by free space
 //!   on request   departure  whether a member can leave without data loss
-//!   state        row       the layout in force; census, queue, known: all capsules, and their work
+//!   state        row       layout overrides; census, queue, known: the capsule index and work queues
 //!   reports      judge     computes the realm's health from each member's repair backlog
 //!                report    the status of this node's store
 //!                redundancy  the effect of losing some members; capacity: how much more fits
@@ -80,9 +80,9 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 /// Interval for polling for new work.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// After a failure, the pause doubles up to this many times its usual length.
+/// Maximum backoff after failures, as a multiple of the normal interval.
 const BACKOFF_MAX: u32 = 16;
-/// Interval for polling for rare work.
+/// Poll interval for infrequent tasks.
 const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(5);
 const SCHEDULE_POLL_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -148,7 +148,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "watching the members", POLL_INTERVAL, |this| async move {
         fleet::watch_members(&this.records, &this.store, this.options.gone_after).await
     });
-    // One task writes all rows, so no two of its transactions get in each other's way.
+    // A single task writes all layout overrides, so that their transactions never conflict.
     repeat(tasks, care, "deciding on layouts", POLL_INTERVAL, |care| async move {
         let reviewed = Arc::clone(&care.reviewer).write_layouts().await;
         reviewed.and(care.balancer.balance(&care).await)
@@ -171,7 +171,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         SLOW_POLL_INTERVAL,
         Collector::clear_leftovers,
     );
-    // Members see the trash from the entry that gave them their role, and the trash outlasts the log.
+    // Trash visibility starts at the entry that granted a role. Persist that, since the trash outlives the log.
     repeat(tasks, capsules, "recording when roles began", POLL_INTERVAL, |this| async move {
         althing_realm::access::record_joins(&this.realm, &this.tasks.0.key).await
     });
@@ -226,7 +226,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
                 continue;
             };
             althing_context::note_error(&error);
-            // An election fails a round or two. A persistent fault is logged once.
+            // Elections cause a failure or two, so only log persistent faults, and only once.
             if backoff == 8 {
                 let reason = error.message;
                 tracing::warn!(reason, "capsules: {work} failed; the node will keep trying");
@@ -236,7 +236,7 @@ fn repeat<P: Send + Sync + 'static, F: Future<Output = Result<()>> + Send>(
     });
 }
 
-/// Does `work` if the file `stamp` is older than `every`. So a machine that starts each morning keeps its schedule.
+/// Runs `work` if the `stamp` file is older than `every`, so that the schedule survives daily restarts.
 async fn if_due<T>(
     records: &Arc<Records>,
     stamp: PathBuf,
@@ -251,7 +251,7 @@ async fn if_due<T>(
     match done.map(|done| done.elapsed()) {
         Ok(Ok(age)) if age < every => return Ok(()),
         Ok(Ok(_)) => drop(work.await?),
-        // There is no stamp yet, or the clock went back. The interval begins now.
+        // The stamp is missing or the clock went backwards, so restart the interval.
         _ => {}
     }
     blocking(move || write_whole(&stamp, b"")).await
@@ -268,7 +268,7 @@ impl Pace {
         Self { bytes_per_second, free_at: Mutex::new(Instant::now()) }
     }
 
-    /// The time that the work took counts towards the pause, so the work reaches the rate.
+    /// Throttles after processing `bytes`. Time spent working counts towards the delay, so the full rate is achievable.
     async fn spend(&self, bytes: u64) {
         let Some(rate) = self.bytes_per_second else { return };
         let until = {

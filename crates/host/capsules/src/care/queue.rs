@@ -1,20 +1,20 @@
-//! Capsules that wait for a kind of work. After a start, all capsules do.
+//! A work queue of capsules. After startup, every capsule is queued.
 
 use crate::packed::{Packed, PackedMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use uuid::Uuid;
 
-/// Stamps are unique in the process, so work that outlives a queue cannot complete an item in the next one.
+/// Process-wide sequence counter, so that a ticket from a replaced queue cannot complete an item in the new one.
 static STAMPS: AtomicU64 = AtomicU64::new(0);
 
-/// A capsule stays queued while it is processed. Queuing it again invalidates the ticket.
+/// A handle to an item, which stays queued while being processed. Requeuing the capsule invalidates it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ticket {
     pub(super) id: Uuid,
     stamp: Mark,
 }
 
-/// A moment in the order of all pushes.
+/// A position in the global sequence of queue insertions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Mark(u64);
 
@@ -25,7 +25,7 @@ impl Mark {
 }
 
 struct Slot<T> {
-    /// The first push and the last one.
+    /// When the item was first queued. `stamp` is when it was last queued.
     since: Mark,
     stamp: Mark,
     work: T,
@@ -34,7 +34,7 @@ struct Slot<T> {
 impl<T: Packed> Packed for Slot<T> {
     fn pack(&self, out: &mut Vec<u8>) {
         self.since.0.pack(out);
-        // Mostly 0, which takes one byte.
+        // The delta is usually 0, which encodes to one byte.
         (self.stamp.0 - self.since.0).pack(out);
         self.work.pack(out);
     }
@@ -65,7 +65,7 @@ impl<T: Packed> Queue<T> {
         self.0.get(id.as_bytes()).map(|slot| slot.since)
     }
 
-    /// The capsules that have waited since before `mark`. A busy realm always has newer ones.
+    /// Returns the capsules queued before `mark`, ignoring the newer ones that a busy realm always has.
     pub(super) fn before(&self, mark: Mark) -> impl Iterator<Item = Uuid> {
         self.0.by_uuid(Uuid::nil()).filter(move |(_, slot)| slot.since < mark).map(|(id, _)| id)
     }
@@ -74,18 +74,18 @@ impl<T: Packed> Queue<T> {
         self.0.remove(id.as_bytes()).map(|slot| slot.work)
     }
 
-    /// The tickets that follow the capsule `after`.
+    /// Returns up to `count` tickets, starting after the capsule `after`.
     pub(super) fn page(&self, after: Option<Uuid>, count: usize) -> Vec<Ticket> {
         let rest = self.0.by_uuid(after.unwrap_or_default()).filter(|(id, _)| Some(*id) != after);
         rest.take(count).map(|(id, slot)| Ticket { id, stamp: slot.stamp }).collect()
     }
 
-    /// None if the ticket is out of date.
+    /// Returns the queued work, or `None` if the ticket is stale.
     pub(super) fn get(&self, ticket: Ticket) -> Option<T> {
         self.slot(ticket).map(|slot| slot.work)
     }
 
-    /// Does nothing if the ticket is out of date.
+    /// Modifies the queued work, unless the ticket is stale.
     pub(super) fn update(&mut self, ticket: Ticket, change: impl FnOnce(&mut T)) {
         if let Some(mut slot) = self.slot(ticket) {
             change(&mut slot.work);
@@ -93,13 +93,13 @@ impl<T: Packed> Queue<T> {
         }
     }
 
-    /// None if the ticket is out of date.
+    /// Removes and returns the queued work, unless the ticket is stale.
     pub(super) fn finish(&mut self, ticket: Ticket) -> Option<T> {
         self.slot(ticket)?;
         self.remove(ticket.id)
     }
 
-    /// Does nothing if the capsule was last queued after `mark`.
+    /// Removes the capsule, unless it was requeued after `mark`.
     pub(super) fn finish_before(&mut self, id: Uuid, mark: Mark) {
         if self.0.get(id.as_bytes()).is_some_and(|slot| slot.stamp < mark) {
             self.remove(id);

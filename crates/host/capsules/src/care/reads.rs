@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 pub(super) const DAY: Duration = Duration::from_hours(24);
-/// Capsules whose reads a node counts in one day. Their counts fit into one frame.
+/// Maximum capsules tracked per day, so that the counts fit in one network frame.
 const COUNTED_MAX: usize = 16_384;
 
 struct Reads {
@@ -43,7 +43,7 @@ impl Reads {
         *count = count.saturating_add(1);
     }
 
-    /// The reads of today, and the share of yesterday that lies in the last 24 hours.
+    /// Estimates reads in the last 24 hours from today's counts plus a proportion of yesterday's.
     fn of_last_day(&mut self, now: Instant) -> Vec<(Uuid, u32)> {
         self.turn(now);
         let share = 1.0 - (now - self.morning).div_duration_f64(DAY);
@@ -68,12 +68,12 @@ impl ReadCounts {
         self.0.lock().note(record.details.id, Instant::now());
     }
 
-    /// The reads of the last day.
+    /// Returns this node's read counts for the last 24 hours.
     pub(crate) fn of_this_node(&self) -> Vec<(Uuid, u32)> {
         self.0.lock().of_last_day(Instant::now())
     }
 
-    /// The reads of the last day on all members that answer.
+    /// Sums the last 24 hours' read counts over all responding members.
     pub(crate) async fn of_all_members(&self, store: &Store) -> HashMap<Uuid, u32> {
         let mut all = HashMap::<Uuid, u32>::new();
         let own = async { Ok(self.of_this_node()) }.boxed();
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hot_capsule_outlasts_a_backup_and_cools_within_two_days() {
+    fn hot_read_count_survives_a_backup_scan_and_decays_within_two_days() {
         let mut reads = Reads::default();
         let hot = Uuid::max();
         let start = reads.morning;

@@ -1,4 +1,4 @@
-//! Estimates the effect of losing some members. Works on census shapes, so a million capsules cost no more than ten.
+//! Estimates the effect of losing some members. Capsules are grouped by layout, so a million cost no more than ten.
 
 use super::{Capacity, Fleet, census::Shape, fleet::spare};
 use crate::{Capsules, Layout, limits::COPIES_MAX, store::Placement};
@@ -13,18 +13,18 @@ use std::{
 /// A member's report on its own store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Holding {
-    /// The capsules of which it may lack a part that it should have.
+    /// Number of capsules for which the member may be missing an assigned part.
     pub lacking: u64,
-    /// How many of those could not be rebuilt from the responding members at the last attempt.
+    /// Number of `lacking` capsules that could not be rebuilt from responding members on the last attempt.
     pub unobtainable: u64,
-    /// Capsules in which it has found a chunk that no member has.
+    /// Number of capsules found to have a chunk that is missing on all members.
     pub damaged: u64,
-    /// Whether it takes new chunks.
+    /// Whether the member has space for new chunks.
     pub has_room: bool,
     /// Free bytes, or `u64::MAX` if unlimited. None for an older node or a missing disk.
     #[serde(default)]
     pub room_bytes: Option<u64>,
-    /// The bytes that it should have, and has no room for.
+    /// Bytes assigned to the member that it lacks the space to store.
     #[serde(default)]
     pub blocked_bytes: u64,
 }
@@ -35,9 +35,9 @@ pub struct Redundancy {
     fleet: Fleet,
     /// The number of capsules with each shape.
     shapes: Vec<(Arc<Shape>, u64)>,
-    /// The number of members from which a placement program can choose, by the room that they have last reported.
+    /// Number of members available to placement programs, based on their last reported free space.
     candidates: usize,
-    /// The bytes that the default placement gives each member, and the size of those capsules together.
+    /// Bytes assigned to each member by default placement. `stored_bytes` is the total size of those capsules.
     loads: BTreeMap<u64, u64>,
     stored_bytes: u64,
     /// This node's free space, keyed by its member id.
@@ -47,22 +47,22 @@ pub struct Redundancy {
 /// The effect of losing some members. Includes capsules in the trash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exposure {
-    /// Capsules that no other member can have.
+    /// Number of capsules that would certainly be lost.
     pub lost: u64,
-    /// Upper bound on further losses: the other members that should have these capsules are silent or lack parts.
+    /// Upper bound on additional losses, where the remaining holders are unreachable or missing parts.
     pub at_risk: u64,
     /// Capsules that the responding members cannot serve, including lost ones.
     pub unreadable: u64,
-    /// How many of those no member can serve, even if all respond.
+    /// Number of `unreadable` capsules that would remain so even if all members responded.
     pub damaged: u64,
-    /// Whether too few keepers with room answer for a put.
+    /// Whether puts would fail because too few reachable keepers have free space.
     pub refuses_puts: bool,
-    /// The same, for one of the layouts that placement programs have chosen.
+    /// Like `refuses_puts`, but for any layout chosen by a placement program.
     pub refuses_placed_puts: bool,
 }
 
 impl Capsules {
-    /// The layouts of all capsules, as this node knows them.
+    /// Returns this node's view of all capsule layouts.
     pub async fn redundancy(self: &Arc<Self>) -> Result<Redundancy> {
         if self.realm.observes() {
             return Ok(Redundancy::default());
@@ -85,7 +85,7 @@ impl Capsules {
         read.await
     }
 
-    /// The state of this node's store, once the node has noted the capsules up to entry `index`.
+    /// Reports this node's storage status, after indexing capsules up to log entry `index`.
     pub async fn holding(self: &Arc<Self>, index: u64) -> Result<Holding> {
         let backlog = self.care.repair_backlog(index).await?;
         blocking_with(self, move |this| {
@@ -115,7 +115,7 @@ impl Redundancy {
         self.shapes.iter().any(|(shape, _)| shape.is_default()).then_some(keeper)
     }
 
-    /// The capacity of the keepers among `answering`. None if there are none, or one has not reported.
+    /// Returns the capacity of the keepers in `answering`, or `None` if there are none or any has not reported.
     pub fn capacity(&self, answering: &BTreeMap<u64, Option<Holding>>) -> Option<Capacity> {
         let fleet = &self.fleet;
         let mut free = BTreeMap::new();
@@ -125,13 +125,14 @@ impl Redundancy {
             let room = self.own_room.get(id).copied().or_else(|| word.as_ref()?.room_bytes)?;
             let blocked_bytes = word.map_or(0, |word| word.blocked_bytes);
             loads.entry(*id).and_modify(|load| *load = load.saturating_sub(blocked_bytes));
-            // Puts do not wait for a full machine that is often off.
+            // Ignore a full machine that is often off, since puts do not depend on it.
             if room > 0 || !fleet.often_off.contains(id) {
                 free.insert(*id, room);
             }
         }
         let now = Capacity::of(&free, &loads, self.stored_bytes);
-        // No file moves to a machine that is often off, so its free space must not delay the warning.
+        // Rebalancing never targets machines that are often off, so their free space must not delay the low-space
+        // warning.
         for (_, room) in free.iter_mut().filter(|(id, _)| fleet.often_off.contains(id)) {
             *room = now.free_bytes.min(*room);
         }
@@ -139,15 +140,15 @@ impl Redundancy {
         (!free.is_empty()).then_some(Capacity { balanced_bytes, ..now })
     }
 
-    /// A member whose release keeps the realm from using all of its keepers.
+    /// Returns a member whose old release prevents the realm from using all its keepers.
     pub fn held_back_by(&self) -> Option<u64> {
         let fleet = &self.fleet;
         let older = fleet.older.iter().copied().find(|id| fleet.is_there(*id));
         older.filter(|_| fleet.willing.len() > COPIES_MAX)
     }
 
-    /// The effect of losing the `absent` members for good. `answering` holds the responding members, each with its
-    /// report, if any.
+    /// Estimates the effect of permanently losing the `absent` members. `answering` maps responding members to their
+    /// reports.
     pub fn without(
         &self,
         absent: &BTreeSet<u64>,
@@ -165,7 +166,7 @@ impl Redundancy {
         let takers = if self.fleet.is_upgraded() { willing.len() } else { COPIES_MAX };
         let takers = case.takers(&willing[..willing.len().min(takers)]);
         let placement = Placement { willing, members, older, often_off };
-        // Before any member has reported its label, there is nothing to judge.
+        // Do not report failing puts until at least one member has published its storage label.
         exposure.refuses_puts = !placement.members.is_empty()
             && takers < placement.copies_needed(|id| !case.answers(id), |id| !case.has_room(id));
         let placed = self.shapes.iter().filter(|(shape, _)| !shape.is_default());
@@ -178,7 +179,7 @@ impl Redundancy {
     }
 }
 
-/// The members of [`Redundancy::without`].
+/// The failure scenario evaluated by [`Redundancy::without`].
 struct Case<'a> {
     fleet: &'a Fleet,
     absent: &'a BTreeSet<u64>,
@@ -195,14 +196,14 @@ impl Case<'_> {
         if !is_readable {
             exposure.unreadable += count;
         }
-        // During a put, any member that keeps chunks may have stood in for one of the layout.
+        // Any storage member may have received parts as a substitute during a put.
         let mut concerned = holders().chain(self.fleet.willing.iter().copied());
         let is_lost_already = !suffice(&possible, |id| self.is_member(id));
         if is_lost_already || !concerned.any(|id| self.absent.contains(&id)) {
             return;
         }
         if !suffice(&possible, |id| self.stays(id)) {
-            // Parts that the layout's members report missing may be on such a substitute.
+            // Parts that the layout's members report as missing may be on a substitute member.
             let words = holders().filter(|_| shape.layout.is_some());
             let gaps = words.filter_map(|id| self.holding(id)).map(|holding| holding.lacking);
             let gaps = gaps.fold(0, u64::saturating_add).min(count);
@@ -216,7 +217,7 @@ impl Case<'_> {
         }
     }
 
-    /// A layout says only where a capsule should be. A member that has tried to fetch it knows better.
+    /// Corrects the estimate using repair results, since layouts only describe where data should be.
     fn correct_by_repair(&self, exposure: &mut Exposure) {
         let words = || self.answering.values().flatten();
         exposure.damaged = words().map(|word| word.damaged).max().unwrap_or(0);
@@ -233,7 +234,7 @@ impl Case<'_> {
         }
     }
 
-    /// How many of `members` can take a put.
+    /// Counts the `members` that can accept a put.
     fn takers(&self, members: &[u64]) -> usize {
         members.iter().filter(|id| self.answers(**id) && self.has_room(**id)).count()
     }
@@ -254,7 +255,7 @@ impl Case<'_> {
         self.answering.get(&id).copied().flatten()
     }
 
-    /// A member that has not reported may lack everything.
+    /// Returns how many capsules the member may be missing. Assumes all of them if it has not reported.
     fn lacking(&self, id: u64) -> u64 {
         self.holding(id).map_or(u64::MAX, |holding| holding.lacking)
     }
@@ -263,7 +264,7 @@ impl Case<'_> {
         self.holding(id).is_none_or(|holding| holding.has_room)
     }
 
-    /// `layout`, or for the default all members that are or may have been keepers.
+    /// Returns `layout`, or for the implicit layout, every member that may ever have been a keeper.
     fn widest(&self, layout: Option<&Layout>) -> Layout {
         layout.cloned().unwrap_or(Layout { stripe: None, members: self.fleet.willing.clone() })
     }
@@ -275,12 +276,12 @@ fn sources(shape: &Shape) -> impl Iterator<Item = Option<&Layout>> {
     before.chain([shape.layout.as_ref()])
 }
 
-/// Whether the members that pass `gives` are enough for one of `layouts`.
+/// Returns whether the members matching `gives` can reconstruct the data under any of `layouts`.
 fn suffice(layouts: &[Layout], gives: impl Fn(u64) -> bool) -> bool {
     layouts.iter().any(|layout| spare(layout, &gives) >= 0)
 }
 
-/// The fewest members that can take a put with `layout`. Whole copies on two members stand in for shards.
+/// Returns the minimum members needed for a put with `layout`. Two full copies can substitute for shards.
 fn takers_needed(layout: &Layout) -> usize {
     if layout.stripe.is_some() { 2 } else { layout.members.len() / 2 + 1 }
 }
@@ -339,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_counts_only_if_its_member_answers_and_says_that_it_is_complete() {
+    fn copy_counts_only_if_its_member_reports_being_complete() {
         let at_risk = |other: Option<Option<Holding>>| {
             let mut answering = whole(&[1]);
             answering.extend(other.map(|word| (2, word)));

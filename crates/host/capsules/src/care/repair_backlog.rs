@@ -1,4 +1,4 @@
-//! The work that one node has left. Health is made of the backlogs of all members.
+//! A node's pending repair work. Overall health is computed from all members' backlogs.
 
 use super::{Care, census::Job, queue::Mark};
 use althing_protocol::Result;
@@ -26,9 +26,9 @@ pub(crate) struct RepairBacklog {
     pub(super) left_bytes: u64,
     pub(super) seconds_left: Option<u64>,
     pub(super) obstacle: Option<String>,
-    /// Capsules whose parts this node is fetching again. Moves do not count.
+    /// Capsules that this node is repairing, excluding moves.
     pub(super) repairing: Sample,
-    /// The same, if the last try failed.
+    /// Capsules whose last repair attempt failed.
     pub(super) stuck: Sample,
     /// Capsules with a chunk that the responding members could not rebuild.
     pub(super) unreadable: Sample,
@@ -37,10 +37,10 @@ pub(crate) struct RepairBacklog {
     /// Capsules that this node cannot fetch, because its disk is full or missing.
     #[serde(default)]
     pub(super) blocked: Sample,
-    /// The part of `left_bytes` that belongs to other capsules.
+    /// The portion of `left_bytes` for capsules that are not `blocked`.
     #[serde(default)]
     pub(super) unblocked_bytes: u64,
-    /// The capsules among `to_obtain` whose parts are all here, and are only being read back.
+    /// Number of `to_obtain` capsules that are fully stored and only await verification.
     #[serde(default)]
     pub(super) to_read_back: u64,
 }
@@ -80,7 +80,7 @@ impl Care {
         while self.has_due(mark) && Instant::now() < until {
             sleep(CHECK_POLL_INTERVAL).await;
         }
-        // This comes first: a capsule that is decided meanwhile then counts as moving.
+        // Count undecided capsules first, so that one decided in between is still counted as moving.
         let undecided = self.balancer.undecided().await?;
         let backlog = blocking_with(self, move |this| Ok(this.backlog_at(mark))).await?;
         Ok(RepairBacklog { to_decide: backlog.to_decide + undecided, ..backlog })
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sample_counts_the_capsules_that_it_does_not_name() {
+    fn sample_count_includes_omitted_capsules() {
         let sample: Sample = (0..NAMED_MAX as u128 + 5).map(Uuid::from_u128).collect();
         assert_eq!((sample.ids.len(), sample.more), (NAMED_MAX, 5));
     }

@@ -1,4 +1,4 @@
-//! The state of one node's store, for people and metrics.
+//! A node's storage status, for display and metrics.
 
 use super::{State, judge};
 use crate::{Capsules, Health, Layout, halted, trash};
@@ -20,14 +20,14 @@ pub struct Report {
     pub paths: u64,
     /// Bytes of the capsules at all paths, before compression and dedupe.
     pub bytes: u64,
-    /// Whether this node is a keeper: the default placement gives it copies.
+    /// Whether this node is a keeper, meaning that it stores copies under the default placement.
     pub keeps: bool,
-    /// Capsules of which a placement program has given this node copies or shards.
+    /// Capsules for which a placement program assigned copies or shards to this node.
     #[serde(default)]
     pub placed: u64,
     /// Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete.
     pub to_fill: u64,
-    /// Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes.
+    /// Capsules whose transformed size and ETag the leader has yet to compute. 0 on other nodes.
     pub to_measure: u64,
     /// Capsules in which this node found a chunk that no node has.
     pub damaged: u64,
@@ -40,16 +40,16 @@ pub struct Report {
     /// Capsules that are being moved to another layout.
     #[serde(default)]
     pub moving: u64,
-    /// Bytes of capsules that this node has yet to obtain or to read back.
+    /// Capsule bytes that this node still has to fetch or verify.
     #[serde(default)]
     pub left_bytes: u64,
     /// Copies and shards that this node has yet to delete.
     #[serde(default)]
     pub surplus: u64,
-    /// Versions that the trash and the snapshots of folders keep.
+    /// The number of versions in the trash and folder snapshots.
     #[serde(default)]
     pub trash_versions: u64,
-    /// Bytes of the versions that the trash and the snapshots keep, before compression and dedupe.
+    /// The size of the versions in the trash and snapshots, before compression and deduplication.
     #[serde(default)]
     pub trash_bytes: u64,
     /// When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch.
@@ -57,16 +57,16 @@ pub struct Report {
     pub trash_cut_us: Option<u64>,
     /// Uploads that are in progress or waiting to be resumed.
     pub uploads: u64,
-    /// Bytes in the cache of results.
+    /// The size of the transform result cache.
     pub cache_bytes: u64,
     /// Free space on the disk, in bytes. Null if the system does not report it.
     pub free_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.
     pub full: bool,
-    /// Whether enough other keepers have room, so that a full disk here costs nothing.
+    /// Whether enough other keepers have free space to compensate if this disk is full.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_stand_ins: bool,
-    /// Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
+    /// Whether the capsule directory differs from the one previously used, for example because its disk is not mounted.
     #[serde(default)]
     pub is_other_disk: bool,
     /// The number of realm keys that this node has.
@@ -75,13 +75,13 @@ pub struct Report {
     pub needs_import: bool,
     /// Whether a former member has the newest realm key. `althing realm-keys rotate` creates a new one.
     pub needs_rotation: bool,
-    /// Whether the counts of capsules may be out of date, as after a start or without the realm keys.
+    /// Whether the capsule counts may be stale, for example after startup or while the realm keys are missing.
     #[serde(default)]
     pub is_stale: bool,
 }
 
 impl Capsules {
-    /// The health of all capsules. Asks all members.
+    /// Queries all members and returns the overall capsule health.
     ///
     /// # Errors
     /// When the realm has stopped, or this node is not a member.
@@ -89,7 +89,7 @@ impl Capsules {
         Ok(self.care.survey_members(read, None).await?.health)
     }
 
-    /// The state of this node's store. No other node is asked.
+    /// Returns this node's storage status without contacting other nodes.
     ///
     /// # Errors
     /// When the realm has stopped.
@@ -111,7 +111,7 @@ impl Capsules {
         if report.needs_import { Ok(report) } else { noted.map(|()| report) }
     }
 
-    /// Counts what the catalog holds now. Only the caller knows whether that is up to date.
+    /// Builds a report from the current catalog. The caller indicates whether the catalog is stale.
     async fn report_from_catalog(self: &Arc<Self>, is_stale: bool) -> Result<Report> {
         let report = self.inspect(Freshness::Local, move |this, view| {
             let keys = this.keyring.get(view);
@@ -164,7 +164,7 @@ impl Capsules {
     }
 }
 
-/// Number and bytes of the capsules in mounts. They have no keys, so the catalog does not count them.
+/// Returns the count and size of capsules in mounts, which the catalog omits because they are not stored as keys.
 fn mounted(view: &View) -> Result<(u64, u64)> {
     let mut sum = (0, 0_u64);
     for mount in mounts(view).map_err(halted)? {

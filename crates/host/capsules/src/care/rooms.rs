@@ -1,4 +1,4 @@
-//! The default placement: three copies, on keepers chosen with their free space as the weight.
+//! The default placement: three copies, on keepers weighted by free space.
 
 use super::{Fleet, Row, space};
 use crate::{
@@ -13,18 +13,18 @@ use althing_realm::View;
 use std::{cmp::Reverse, collections::BTreeMap};
 use uuid::Uuid;
 
-/// The keepers that can get data, as of their last reports.
+/// The available keepers and their last reported free space.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Rooms {
     pub(crate) fleet: Fleet,
-    /// The bytes that each keeper can still take. Absent keepers are left out.
+    /// Free bytes per keeper, excluding absent keepers.
     pub(super) free: BTreeMap<u64, u64>,
     /// False while any keeper has not reported its free space, and so counts as unlimited.
     pub(super) are_reported: bool,
 }
 
 impl Records {
-    /// Blocks.
+    /// Returns the available keepers and their free space. Blocks.
     pub(crate) fn rooms(&self, view: &View) -> Result<Rooms> {
         let members = self.realm.members()?;
         let fleet = Fleet::read(view, &members)?;
@@ -36,7 +36,7 @@ impl Records {
 }
 
 impl Rooms {
-    /// Whether new capsules need layouts of their own. Otherwise they go to the first keepers.
+    /// Returns whether new capsules need an explicit layout, instead of defaulting to the first keepers.
     pub(crate) fn has_choice(&self) -> bool {
         self.fleet.willing.len() > COPIES_MAX
             && self.fleet.is_upgraded()
@@ -44,7 +44,7 @@ impl Rooms {
             && !self.free.is_empty()
     }
 
-    /// The layout of a new capsule. If too few keepers have room, the put tries those with the most.
+    /// Chooses a new capsule's layout. If too few keepers have enough space, falls back to those with the most.
     pub(crate) fn layout(&self, seed: Uuid, size: u64, silent: &[u64]) -> Layout {
         let mut members = self.takers(seed, size, silent);
         members.truncate(COPIES_MAX);
@@ -52,24 +52,24 @@ impl Rooms {
             members = self.roomiest();
             members.truncate(COPIES_MIN);
         }
-        // Capsules on the same members then have the same shape.
+        // Sort so that capsules on the same members have equal layouts.
         members.sort_unstable();
         Layout::copies(members)
     }
 
-    /// The layout of a capsule that no program places. None for the first keepers.
+    /// Returns the layout to use when no program decides. `None` means the implicit layout on the first keepers.
     pub(crate) fn fallback(&self, row: &Row, record: &Record) -> Option<Layout> {
         if row.is_default() {
             return row.layout().cloned();
         }
-        // The answer must stay the same during a failing program's grace period.
+        // Reuse the pending layout, so that the result is stable during a failing program's grace period.
         let earlier = row.next.as_ref().filter(|next| next.warning.is_some() && self.has_choice());
         let earlier = earlier.and_then(|next| next.layout.clone());
         earlier
             .or_else(|| self.has_choice().then(|| self.layout(seed_of(record), record.size(), &[])))
     }
 
-    /// The keepers with room for `size` bytes, the best first.
+    /// Returns the keepers with space for `size` bytes, best first.
     pub(super) fn takers(&self, seed: Uuid, size: u64, silent: &[u64]) -> Vec<u64> {
         let steady = self.free.iter().filter(|(id, _)| !self.fleet.often_off.contains(id));
         let usable = usable(steady.map(|(_, free)| *free), COPIES_MAX);
@@ -85,7 +85,7 @@ impl Rooms {
         takers.into_iter().map(|(id, _)| *id).collect()
     }
 
-    /// All keepers that are not absent, the one with the most room first.
+    /// Returns the available keepers, in descending order of free space.
     pub(super) fn roomiest(&self) -> Vec<u64> {
         let mut keepers: Vec<_> = self.free.keys().copied().collect();
         keepers.sort_by_key(|id| Reverse(self.free[id]));
@@ -96,13 +96,13 @@ impl Rooms {
         self.free.iter().filter(|(_, free)| **free == 0).map(|(id, _)| *id).collect()
     }
 
-    /// Whether too few keepers have room to do without the full ones.
+    /// Returns whether too few keepers have free space for a full set of copies.
     pub(super) fn are_scarce(&self) -> bool {
         self.free.values().filter(|free| **free > 0).count() < COPIES_MAX
     }
 }
 
-/// Capsules with the same first chunk get the same seed, and so move together.
+/// Derives the placement seed. Capsules that share a first chunk get the same seed, so they move together.
 pub(super) fn seed_of(record: &Record) -> Uuid {
     let first = record.links.first().filter(|link| !link.is_list).map(|link| link.name);
     let name = first.or_else(|| record.details.hash.parse().ok());

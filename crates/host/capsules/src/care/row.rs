@@ -1,6 +1,6 @@
-//! The current layout. A record stores the layout chosen at its put; a row written by the leader overrides it.
+//! Layout overrides. A record stores the layout chosen at write time, and the leader can override it with a [`Row`].
 //!
-//! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
+//! Overrides are keyed by UUID, so a capsule keeps its layout when it is copied, renamed or held.
 
 use crate::{
     Layout,
@@ -14,33 +14,33 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// A capsule's row is stored at this prefix followed by its UUID.
+/// Key prefix for layout overrides, followed by the capsule's UUID.
 pub(crate) const LAYOUTS: &str = "/.althing/nodes/layouts/";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
-    /// None for the first keepers.
+    /// The explicit placement, or `None` for the implicit layout on the first keepers.
     pub(crate) placed: Option<Placed>,
-    /// Present until each member of the layout has read its parts back.
+    /// The source of a move in progress. Cleared once every target member has verified its parts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moving_from: Option<Source>,
-    /// Present while the placement program returns a different answer that has not been stable for long enough.
+    /// A different layout proposed by the placement program, pending until it has been stable for long enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) next: Option<Next>,
 }
 
-/// The last layout that was complete.
+/// The source of a move: the last fully stored layout.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Source {
-    /// None for the first keepers.
+    /// The source layout, or `None` for the implicit one on the first keepers.
     pub(super) layout: Option<Layout>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Next {
-    /// None for the first keepers.
+    /// The proposed layout, or `None` for the implicit one on the first keepers.
     pub(super) layout: Option<Layout>,
-    /// The time of the first such answer, by the leader's clock. A new leader goes on from there.
+    /// When this layout was first proposed, by the leader's clock. Persists across leader changes.
     pub(super) since_us: u64,
     pub(super) warning: Option<Fault>,
 }
@@ -59,12 +59,12 @@ impl Fault {
 }
 
 impl Row {
-    /// A capsule's implicit row, used until the leader writes one.
+    /// Returns the placement stored in `record`, which applies until the leader overrides it.
     pub(super) fn of(record: &Record) -> Self {
         Self { placed: record.details.placed.clone(), ..Self::default() }
     }
 
-    /// The row in force for `record`. Blocks.
+    /// Returns the effective placement for `record`, including any override. Blocks.
     pub(crate) fn in_force(keyring: &Keyring, view: &View, record: &Record) -> Result<Self> {
         let row = match keyring.get(view)? {
             Some(keys) => Self::get(view, &keys, record.details.id)?.0,
@@ -73,7 +73,7 @@ impl Row {
         Ok(row.unwrap_or_else(|| Self::of(record)))
     }
 
-    /// None for the first keepers.
+    /// Returns the explicit layout, or `None` for the implicit one on the first keepers.
     pub(crate) fn layout(&self) -> Option<&Layout> {
         self.placed.as_ref()?.layout.as_ref()
     }
@@ -83,7 +83,7 @@ impl Row {
         self.placed.as_ref().is_none_or(Placed::is_default)
     }
 
-    /// The draw for a program's next decision on the capsule `id`.
+    /// Returns the member selection parameters for the next placement decision on capsule `id`.
     pub(crate) fn draw(&self, id: Uuid) -> Draw<'_> {
         let by_size = self.placed.as_ref().is_none_or(|it| it.is_default() || it.by_size);
         Draw { seed: id, old: self.layout(), silent: &[], by_size }
@@ -98,12 +98,12 @@ impl Row {
         key.strip_prefix(LAYOUTS)?.parse().ok()
     }
 
-    /// None if no node has sealed `value` for this key.
+    /// Unseals a stored override. Returns `None` unless a node sealed `value` for this key.
     pub(crate) fn open(keys: &Keys, key: &str, value: &[u8]) -> Option<Self> {
         json::decode(key, &keys.unseal(key.as_bytes(), value).ok()??).ok()
     }
 
-    /// The row of the capsule `id`, and the revision of its key. Blocks.
+    /// Reads the layout override for capsule `id`, and its revision. Blocks.
     pub(super) fn get(view: &View, keys: &Keys, id: Uuid) -> Result<(Option<Self>, u64)> {
         let key = key(id);
         let open = |stored: kv::Stored| (Self::open(keys, &key, &stored.value), stored.modify);

@@ -1,4 +1,4 @@
-//! The capsules in saved snapshots. No key is needed for this.
+//! Finds the capsules referenced by saved snapshots. Does not need the realm keys.
 
 use crate::{
     Options,
@@ -45,7 +45,7 @@ pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
     Ok(all)
 }
 
-/// The paths of the capsules in `snapshot` of which the stopped node `member` lacks a chunk.
+/// Returns the paths of capsules in `snapshot` that are missing chunks on the stopped node `member`.
 ///
 /// # Errors
 /// When the snapshot or the store cannot be read.

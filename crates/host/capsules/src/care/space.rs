@@ -18,9 +18,9 @@ const REOPEN_BYTES_MAX: u64 = 64 << 20;
 const REOPEN_DIVISOR: u64 = 64;
 /// Each report costs a log entry, so the free space must first change by this fraction.
 const STEP_DIVISOR: u64 = 16;
-/// Some file systems change their size a little all the time, so the label has only its first bits.
+/// Significant bits kept in the size label, because some file systems' sizes fluctuate slightly.
 const SIZE_BITS: u32 = 5;
-/// The folders of the store that hold parts.
+/// The store's subdirectories for copies and shards.
 const FOLDERS: [&str; 2] = ["chunks", "shards"];
 
 /// The creation time of each folder that exists, if the file system records it.
@@ -35,7 +35,7 @@ fn step(free: u64, said: Option<u64>, size: u64) -> u64 {
     }
 }
 
-/// The room that `member` has last reported.
+/// Returns the free space last reported by `member`.
 pub(super) fn reported(member: &v1::Member) -> Option<u64> {
     member.labels.iter().find(|label| label.name == LABEL)?.value.parse().ok()
 }
@@ -71,12 +71,12 @@ impl DiskWatch {
         .await
     }
 
-    /// If a folder of parts is gone, new or back, all capsules need a check. Blocks.
+    /// Rechecks all capsules if a storage directory has disappeared, been replaced or reappeared. Blocks.
     pub(super) fn notice_new_disk(&self) {
         for (name, before) in FOLDERS.iter().zip(self.births.lock().iter_mut()) {
             let folder = fs::metadata(self.options.dir.join(name)).ok();
             let birth = folder.map(|it| it.created().unwrap_or(std::time::UNIX_EPOCH));
-            // A folder that comes back may bring parts that a running repair has not seen.
+            // A directory that reappears may contain parts that a running repair has not seen.
             if before.is_some_and(|before| before != birth) {
                 self.records.index().census.check_where(|_| true);
             }
@@ -86,7 +86,8 @@ impl DiskWatch {
         }
     }
 
-    /// With up to three keepers and no placement program, nobody needs the label until a disk is full. Blocks.
+    /// Publishes the free space label. With at most three keepers and no placement program, waits until a disk is full.
+    /// Blocks.
     fn report_space(&self, has_programs: bool) -> Result<()> {
         let realm = &self.records.realm;
         let free = self.store.local_chunks.offered_bytes();

@@ -1,4 +1,4 @@
-//! Computes the next row from a placement program's answer: data moves now, later or not at all.
+//! Decides whether a placement program's result moves data now, later or not at all.
 
 use super::{
     Fleet, Row,
@@ -10,18 +10,18 @@ use crate::{Layout, decide::Placed};
 pub(super) struct Situation<'a> {
     pub(super) fleet: &'a Fleet,
     pub(super) now_us: u64,
-    /// How long an answer must stay the same.
+    /// How long a placement result must be stable before data moves.
     pub(super) steady_us: u64,
 }
 
 impl Situation<'_> {
-    /// The row after `answer`. None stands for a policy without a placement program.
+    /// Applies a placement result to `row`. `answer` is `None` if the policy has no placement program.
     pub(super) fn step(&self, row: &Row, answer: Option<Placed>, is_blocked: bool) -> Row {
         let old = row.placed.as_ref();
         let new = answer.as_ref();
         let target = new.and_then(|placed| placed.layout.clone());
         if target.as_ref() == row.layout() {
-            // Facts change all the time. The row changes only if a later step needs to know.
+            // Placement inputs change constantly, so only store changes that affect later decisions.
             let is_news =
                 !same_origin(old, new) || Fault::of(old) != Fault::of(new) || self.is_outdated(old);
             let placed = if is_news { answer } else { row.placed.clone() };
@@ -31,7 +31,7 @@ impl Situation<'_> {
         let since_us = earlier.map_or(self.now_us, |next| next.since_us);
         let warning = Fault::of(new);
         let is_due = self.now_us >= since_us.saturating_add(self.steady_us);
-        // A failing program may be fixed soon, so only a member that leaves for good skips the wait.
+        // A failing program may be fixed soon, so wait unless a member is leaving permanently.
         let is_urgent = warning.is_none()
             && (is_blocked
                 || !same_origin(old, new)
@@ -45,7 +45,7 @@ impl Situation<'_> {
         Row { next: Some(Next { layout: target, since_us, warning }), ..row.clone() }
     }
 
-    /// The members that `layout` can lose now.
+    /// Returns how many more member failures `layout` can tolerate.
     pub(super) fn tolerance(&self, layout: Option<&Layout>) -> isize {
         spare(&self.fleet.resolve(layout), |member| self.fleet.is_there(member))
     }
@@ -58,7 +58,7 @@ impl Situation<'_> {
         row.layout().is_some_and(|layout| layout.members.iter().any(|id| !self.fleet.is_there(*id)))
     }
 
-    /// Whether `target` makes up for a member that is gone. A move to such a member would never end.
+    /// Returns whether `target` compensates for an offline member. A move to that member would never finish.
     fn gains_by(&self, row: &Row, target: Option<&Layout>) -> bool {
         self.misses_member(row)
             && (row.moving_from.is_some() || self.tolerance(target) > self.tolerance(row.layout()))
@@ -72,10 +72,10 @@ impl Situation<'_> {
     }
 }
 
-/// Whether the same program gave both answers with the same arguments.
+/// Returns whether both placements came from the same program and arguments.
 fn same_origin(old: Option<&Placed>, new: Option<&Placed>) -> bool {
     match (old, new) {
-        // If the program could not run at first, its first answer counts as a change.
+        // The first successful decision after an initial failure counts as a change.
         (Some(old), Some(new)) => {
             old.origin == new.origin && (old.decision.is_some() || new.decision.is_none())
         }
@@ -90,7 +90,7 @@ mod tests {
 
     const DAY_US: u64 = 86_400_000_000;
 
-    /// An answer of the program `origin`. Without members, the program has failed.
+    /// Builds a placement result from the program `origin`. Empty `members` represents a failure.
     fn answer(origin: &str, members: &[u64]) -> Placed {
         let stripe = Some(Stripe { data: 2, parity: 1 });
         Placed {
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_answer_moves_data_only_after_a_stable_day() {
+    fn changed_placement_moves_data_only_after_being_stable_for_a_day() {
         let fleet = Fleet::of(&[1, 2, 3, 4, 5], &[]);
         let ask =
             |now_us, row: &Row, members| step(&fleet, now_us, row, Some(answer("a", members)));
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_policy_and_a_gone_member_move_at_once_but_a_failing_program_does_not() {
+    fn new_policy_or_offline_member_moves_data_immediately_but_failure_does_not() {
         let moves = |members, gone, answer| {
             step(&Fleet::of(members, gone), 0, &coded(), answer).moving_from.is_some()
         };
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_move_that_gets_another_target_remembers_the_last_complete_layout() {
+    fn retargeted_move_keeps_the_last_complete_layout_as_its_source() {
         let fleet = Fleet::of(&[1, 2, 3, 4, 5], &[]);
         let first = step(&fleet, 0, &coded(), Some(answer("b", &[1, 2, 4])));
         let second = step(&fleet, 0, &first, Some(answer("c", &[1, 2, 5])));

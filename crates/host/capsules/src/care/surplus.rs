@@ -29,7 +29,7 @@ use std::{
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
-/// A pass reads all records. The pause after it is this many times the duration of that read.
+/// Delay between passes, as a multiple of the time that a pass takes to read all records.
 const PAUSE_FACTOR: u32 = 20;
 
 pub(super) struct Surplus {
@@ -61,8 +61,7 @@ impl Surplus {
         self.parts.lock().new.extend(parts);
     }
 
-    /// Returns a filter that excludes parts whose form every current layout assigns to this node. A pass uses memory
-    /// for each part.
+    /// Returns a filter that skips parts that every current layout would assign to this node, to save memory in a pass.
     pub(super) fn doubts(&self) -> impl Fn(Part) -> bool + use<> {
         let me = self.records.realm.me();
         let census = &self.records.index().census;
@@ -72,19 +71,19 @@ impl Surplus {
         move |part| places.iter().any(|it| *it != Some((me, part.form)))
     }
 
-    /// No part is deleted as surplus while the result lives. None during a long pass.
+    /// Pauses surplus deletion until the guard is dropped. Returns `None` if a running pass takes too long.
     pub(super) async fn try_pause(&self) -> Option<impl Drop> {
         timeout(ANSWER_WAIT, self.turn.lock()).await.ok()
     }
 
-    /// A transfer may take hours, so the parts that wait for one do not count.
+    /// Counts pending surplus parts, excluding those held by transfers, which may take hours.
     pub(super) fn count(&self) -> u64 {
         let parts = self.parts.lock();
         (parts.new.len() + parts.taken) as u64
     }
 }
 
-/// The claim of one capsule on a chunk.
+/// One capsule's reference to a chunk.
 #[derive(Clone)]
 struct Claim {
     id: Uuid,
@@ -102,7 +101,7 @@ struct Pass {
     held: HashSet<Part>,
     /// Parts whose replacements are not all stored yet.
     early: Vec<Part>,
-    /// Members that did not answer, or lacked a part. They are not asked again in this pass.
+    /// Members that did not respond or were missing a part. Skipped for the rest of this pass.
     failed: HashSet<u64>,
 }
 
@@ -174,14 +173,14 @@ impl Surplus {
             }
         }
         if !pass.freed.is_empty() {
-            // These capsules may share a chunk with the others, and then need its part again.
+            // Recheck unreadable capsules, which may share a chunk whose part was just deleted.
             let census = &mut self.records.index().census;
             unread.into_iter().for_each(|id| census.check(id));
         }
         Ok(pass)
     }
 
-    /// The claims on the chunks `names`, and the capsules whose lists of chunks cannot be read now.
+    /// Returns the references to the chunks in `names`, and the capsules whose chunk lists are currently unreadable.
     async fn claims(
         self: &Arc<Self>,
         view: View,
@@ -208,7 +207,7 @@ impl Surplus {
         Ok((claims, unread))
     }
 
-    /// The links of all records that are lists, or that name one of `names`. Blocks.
+    /// Returns all record links that point to a chunk list or to one of `names`. Blocks.
     fn linked(&self, view: &View, names: &HashSet<Hash>) -> Result<Vec<(Link, Claim)>> {
         let fleet = self.records.fleet(view)?;
         let mut linked = Vec::new();
@@ -228,11 +227,11 @@ impl Surplus {
                     (record.details.id, Some(Row::in_force(&self.records.keyring, view, &record)?))
                 }
                 Ok(None) => return Ok(()),
-                // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.
+                // The layout is unknown without the realm key, so treat the chunks as moving and keep all their parts.
                 Err(_) => (Uuid::nil(), None),
             };
             let layout = Arc::new(fleet.resolve(row.as_ref().and_then(Row::layout)));
-            // No copy is surplus while the capsule is short of one.
+            // Never treat a copy as surplus while the capsule is under-replicated.
             let is_settled = row.is_some_and(|row| {
                 row.is_settled()
                     && !(row.layout().is_some() && fleet.is_short(&Shape::of(&row), &layout))
@@ -244,7 +243,7 @@ impl Surplus {
         Ok(linked)
     }
 
-    /// Whether each member has just verified its part. A member with a bad part is told to repair it.
+    /// Asks each member to verify its part, and returns whether all are intact. Triggers repair of any bad part.
     async fn is_proven(&self, proofs: &Proofs, failed: &mut HashSet<u64>) -> bool {
         if proofs.keys().any(|(member, _)| failed.contains(member)) {
             return false;
@@ -267,7 +266,7 @@ impl Surplus {
         !proofs.keys().any(|(member, _)| failed.contains(member))
     }
 
-    /// Asks the other members to record their holds. Every chunk stays readable even without a silent member's holds.
+    /// Asks the other members to track chunks in use. Chunks stay readable even if a member does not respond.
     async fn call_witnesses(&self, pass: &mut Pass) -> Result<Vec<Line>> {
         let mut others = self.store.placement()?.members;
         let fleet = self.records.index().census.fleet.clone();
@@ -285,7 +284,8 @@ impl Surplus {
     }
 }
 
-/// None if `part` is not surplus on the member `me`. Unclaimed chunks are left to gc.
+/// Returns the remote parts to verify before deleting `part`, or `None` if it is not surplus on `me`. Unreferenced
+/// chunks are left to GC.
 fn proofs(me: u64, part: Part, claims: &[Claim]) -> Option<Proofs> {
     let mut proofs = Proofs::new();
     for claim in claims {
@@ -304,7 +304,7 @@ mod tests {
     use crate::Stripe;
 
     #[test]
-    fn a_copy_is_surplus_only_if_all_capsules_of_its_chunk_have_settled_elsewhere() {
+    fn copy_is_surplus_only_after_all_referencing_capsules_have_moved() {
         let claim = |stripe, members: &[u64], is_settled| {
             let layout = Arc::new(Layout { stripe, members: members.to_vec() });
             Claim { id: Uuid::nil(), layout, is_settled, is_list: false }

@@ -1,4 +1,4 @@
-//! The chunks that entries need: `contents/ID/NAME`, a directory for each capsule. All functions block.
+//! Stores the chunks needed by log entries at `contents/ID/NAME`, one directory per capsule. All functions block.
 //!
 //! The file `entry` in a directory holds the index of the last entry that opened the capsule. The directory's mtime is
 //! the time of the last use.
@@ -15,9 +15,9 @@ use std::{
 };
 
 const ENTRY: &str = "entry";
-/// A directory gets this name before it is deleted.
+/// Temporary name for a directory that is being deleted.
 const LEAVING: &str = "leaving";
-/// A capsule stays this long after its last use: its entry may be on the way, or a slow node may borrow it.
+/// How long to keep a capsule after its last use. Its log entry may be in flight, or a slow node may fetch it.
 pub(super) const GRACE: Duration = Duration::from_secs(10 * 60);
 
 pub(super) struct Folder {
@@ -26,7 +26,7 @@ pub(super) struct Folder {
     using: Mutex<()>,
 }
 
-/// Why a capsule is in the folder.
+/// The reason a capsule is being retained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Need {
     /// The log has an entry that opened the capsule.
@@ -53,14 +53,14 @@ impl Folder {
         result.map_err(failed(&self.dir))
     }
 
-    /// Notes a use, if the capsule is here.
+    /// Updates the capsule's last-use time, if it is stored here.
     pub(super) fn touch(&self, id: &Hash) -> Result<()> {
         let _using = self.using.lock();
         let touched = File::open(self.of(id)).and_then(|dir| dir.set_modified(SystemTime::now()));
         self.checked(if_exists(touched).map(drop))
     }
 
-    /// Notes durably that the entry `index` opens the capsule.
+    /// Durably records that log entry `index` opens the capsule.
     pub(super) fn note(&self, id: &Hash, index: u64) -> Result<()> {
         self.touch(id)?;
         if self.entry(id)? >= Some(index) {
@@ -74,7 +74,7 @@ impl Folder {
         Ok(text.and_then(|text| String::from_utf8(text).ok()?.parse().ok()))
     }
 
-    /// None if the chunk is missing or damaged. A file that cannot be read counts as damaged.
+    /// Reads a chunk. Returns `None` if it is missing, corrupt or unreadable.
     pub(super) fn get(&self, id: &Hash, name: &Hash) -> Option<Vec<u8>> {
         read_file(&self.file(id, name)).ok()?.filter(|bytes| Part::copy(*name).is(bytes))
     }
@@ -96,7 +96,7 @@ impl Folder {
         self.checked(flush(&self.of(id)).and_then(|()| flush(&self.dir)))
     }
 
-    /// A number that changes if somebody writes or deletes a chunk of the capsule. No chunk is read.
+    /// Returns a value that changes when any of the capsule's chunks is written or deleted. Reads only metadata.
     pub(super) fn stamp(&self, id: &Hash) -> Result<u64> {
         let mut stamp = 0_u64;
         for (name, file) in self.checked(named_by_hashes(&self.of(id)))? {
@@ -112,7 +112,7 @@ impl Folder {
         Ok(self.checked(named_by_hashes(&self.dir))?.map(|(id, _)| id).collect())
     }
 
-    /// The log begins with the entry `first_kept`.
+    /// Returns why the capsule must be retained. `first_kept` is the oldest index still in the log.
     pub(super) fn need(&self, id: &Hash, first_kept: u64) -> Result<Need> {
         if self.entry(id)? >= Some(first_kept) {
             return Ok(Need::Entry);
@@ -121,7 +121,7 @@ impl Folder {
         Ok(if used.elapsed().is_ok_and(|age| age >= GRACE) { Need::Nothing } else { Need::Recent })
     }
 
-    /// Deletes the capsule, unless it is needed by now.
+    /// Deletes the capsule, unless it has become needed again.
     pub(super) fn remove(&self, id: &Hash, first_kept: u64) -> Result<()> {
         let leaving = self.dir.join(LEAVING);
         let delete = || self.checked(if_exists(fs::remove_dir_all(&leaving)).map(drop));
@@ -130,7 +130,7 @@ impl Folder {
         if self.need(id, first_kept)? == Need::Nothing {
             self.checked(fs::rename(self.of(id), &leaving))?;
         }
-        // Apply does not wait while thousands of files are deleted.
+        // Release the lock first, so that applying entries is not blocked while thousands of files are deleted.
         drop(using);
         delete()
     }

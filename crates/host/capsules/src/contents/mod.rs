@@ -1,9 +1,9 @@
-//! The bytes that contracts read and write. `docs/internals/contents.md` has the reasons.
+//! Gives contracts read and write access to capsule contents. See `docs/internals/contents.md` for the design.
 //!
 //! ```text
 //!   quorum   the leader waits for the voters       stock    a member fetches and checks a whole capsule
 //!   read     a contract's reader                   write    a contract's writer
-//!   sources  finds chunks and keys                 serve    lends them to other nodes
+//!   sources  finds chunks and keys                 serve    serves them to other nodes
 //!   folder   the chunks that entries need          sweep    deletes them once those entries leave the log
 //! ```
 
@@ -30,29 +30,29 @@ use std::{
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
 };
 
-/// The method of `sys` whose grant gives an observer the realm keys and all chunks.
+/// The `sys` grant method that lets an observer fetch the realm keys and all chunks.
 pub const GET_KEYS: &str = "get_keys";
 
 /// Supplies chunks and keys to the entries that a node applies. Created before [`Capsules`], because a node replays
 /// entries at startup.
 pub struct Supplier {
     fellows: Fellows,
-    /// Set only on an observer.
+    /// Connection to the members. Only set on an observer.
     outside: Option<Arc<dyn Outside>>,
-    /// Weak, because the capsules hold the realm, and the realm holds the supplier.
+    /// Weak to avoid a reference cycle: `Capsules` owns the realm, which owns this supplier.
     capsules: OnceLock<Weak<Capsules>>,
-    /// The disk of the local store, without its reserve: apply cannot refuse a committed entry.
+    /// The local store's disk, ignoring its free space reserve, since committed entries must always be applied.
     local_chunks: Disk,
     folder: Folder,
     known: Known,
-    /// The source of the last chunk. It is asked first, so a dead member costs one wait.
+    /// Where the last chunk came from. Tried first, so that a dead member causes only one timeout.
     source: AtomicU64,
     stock: stock::Stock,
     asks: quorum::Asks,
 }
 
 impl Supplier {
-    /// Supplies the realm that is `opening`. `node` is this node's own key. An observer has an `outside`.
+    /// Creates a supplier for the realm being opened. `node` is this node's key, and `outside` is set for observers.
     pub fn open(
         opening: &Opening,
         node: SecretKey,
@@ -76,14 +76,14 @@ impl Supplier {
         supplier
     }
 
-    /// From now on, the supplier also reaches the store, and works in the background until `capsules` stop.
+    /// Connects the supplier to the store, and runs background cleanup until `capsules` stops.
     pub fn attach(self: &Arc<Self>, capsules: &Arc<Capsules>) {
         self.capsules.get_or_init(|| Arc::downgrade(capsules));
         let sweep = sweep::run(Arc::clone(self), Arc::clone(&capsules.realm));
         capsules.tasks.0.spawn("deleting the capsules of old entries", sweep);
     }
 
-    /// An observer has no store and no keyring.
+    /// Returns the capsule service. Fails on observers, which have no store or keyring.
     fn member(&self) -> Result<Arc<Capsules>> {
         let capsules = self.capsules.get().and_then(Weak::upgrade);
         let capsules = capsules.filter(|_| self.outside.is_none());

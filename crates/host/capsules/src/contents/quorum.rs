@@ -1,4 +1,4 @@
-//! The leader's part: no entry names a capsule before a quorum of the voters can read it.
+//! Ensures on the leader that a quorum of voters can read a capsule before any log entry references it.
 
 use super::{Supplier, serve::Request, stock::Order};
 use crate::{Capsules, record::Record, tasks::turn, wire::of_member};
@@ -21,7 +21,7 @@ use tokio::{
 const QUORUM_WAIT: Duration = Duration::from_secs(60);
 /// Delay before retrying an unreachable member.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
-/// Maximum pending requests to one member. Limited because pipes share the log's connection.
+/// Maximum pending requests per member, since they share a connection with log replication.
 const ASKS_MAX: usize = 8;
 
 /// Limits concurrent requests to each member.
@@ -62,7 +62,7 @@ struct Leader {
 }
 
 impl Leader {
-    /// Learners are asked too, so that they fetch ahead. Their answers do not count.
+    /// Waits for a quorum of `voters`. Learners are asked to prefetch too, but do not count.
     async fn wait_for(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let until = Instant::now() + QUORUM_WAIT;
         let mut members = voters.clone();
@@ -94,7 +94,7 @@ impl Leader {
         Err(Error { message, ..failures.pop().unwrap_or_else(|| Error::unavailable("")) })
     }
 
-    /// Asks until `member` is ready, cannot become ready, or the time is over.
+    /// Polls `member` until it is ready, fails permanently, or the deadline passes.
     async fn insist(&self, member: u64, until: Instant) -> Result<()> {
         let mut last = still_fetches();
         let ask_on = async {
@@ -114,7 +114,7 @@ impl Leader {
         answer.unwrap_or_else(|_| Err(last.retry_after_ms(5_000)))
     }
 
-    /// A started request continues after the leader stops waiting for it, so slow members fetch too.
+    /// Asks `member` to fetch the capsules. The request outlives the leader's wait, so slow members still fetch them.
     async fn ask(&self, member: u64) -> Result<bool> {
         if member == self.capsules.realm.me() {
             return self.supplier.has_soon(&self.order).await;

@@ -1,4 +1,4 @@
-//! A contract's reader. It holds no bytes: the machine keeps the one chunk that the contract is in.
+//! Reads capsule contents for a contract. Unbuffered, since the state machine caches the current chunk.
 
 use super::{Supplier, quorum::unsealed, sources::ChunkRequest};
 use crate::{chunk::Link, record::Record, store::within};
@@ -26,12 +26,12 @@ impl Reading {
         let Capsule { id, path, record, .. } = capsule;
         let thing = format!("capsule {path}");
         let links = match entry {
-            // The leader has checked the seal.
+            // For log entries, the leader has already verified the record's seal.
             Some(index) => {
                 patience.wait(&thing, || ready(supplier.folder.note(id, index)))?;
                 Record::claimed_links(record)
             }
-            // A forged record could name the chunks of any capsule.
+            // Verify the seal, since a forged record could reference any capsule's chunks.
             None => {
                 let open = |keys: Arc<_>| ready(Record::open(&keys, path.as_bytes(), record));
                 patience.wait(&thing, || supplier.with_keys(open))?.map(|record| record.links)
@@ -55,7 +55,7 @@ impl Reader for Reading {
     }
 }
 
-/// The link that has the byte at `offset`, and the offset of that byte in the link.
+/// Returns the link that contains `offset`, and the relative offset within it.
 fn locate(links: &[Link], offset: u64) -> Result<(Link, u64)> {
     let found = within(links, &(offset..offset + 1)).pop().map(|(link, part)| (link, part.start));
     found

@@ -8,7 +8,7 @@ use althing_realm::blocking_with;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The first frame of a pipe.
+/// A request, sent as the first frame on a peer stream.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) enum Request {
@@ -23,7 +23,7 @@ pub(super) enum Request {
 pub(super) async fn serve(supplier: Arc<Supplier>, pipe: Pipe) {
     let mut line = supplier.line(pipe);
     let outcome = supplier.answer(&mut line).await;
-    // The other node may have hung up.
+    // Ignore errors, since the peer may have disconnected.
     drop(line.end(outcome).await);
 }
 
@@ -53,7 +53,7 @@ impl Supplier {
         }
     }
 
-    /// The stored chunk `name` of the capsule `id`. None if it is lost. The caller checks the grant.
+    /// Returns the stored chunk `name` of capsule `id`, or `None` if it is lost. The caller must check the grant.
     ///
     /// # Errors
     /// `unavailable` if the chunk may be on a member that is not responding.
@@ -64,7 +64,7 @@ impl Supplier {
         }
     }
 
-    /// The realm keys, so that only `nodes` can read them. The caller checks the grant.
+    /// Returns the realm keys, encrypted for `nodes`. The caller must check the grant.
     ///
     /// # Errors
     /// `unavailable` if this node has no keys.

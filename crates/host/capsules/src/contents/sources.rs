@@ -13,30 +13,30 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use std::sync::{Arc, atomic::Ordering};
 
-/// Stands for this node's store among the sources. No member has this number.
+/// Source id for this node's own store. Never a valid member id.
 const STORE: u64 = 0;
 
 /// An observer's connection to the members.
 pub trait Outside: Send + Sync {
-    /// The stored chunk `name` of the capsule `id`, with its hash checked.
+    /// Fetches the stored chunk `name` of capsule `id`, and verifies its hash.
     fn chunk(&self, id: Hash, name: Hash) -> BoxFuture<'_, Result<Vec<u8>>>;
 
-    /// The realm keys, wrapped for `node`. `denied` only if the observer lacks the grant for them.
+    /// Fetches the realm keys, wrapped for `node`. Returns `denied` only if the observer lacks the grant.
     fn keys(&self, node: PublicKey) -> BoxFuture<'_, Result<Vec<u8>>>;
 }
 
-/// A capsule whose chunks are wanted.
+/// Identifies the capsule for which chunks are fetched.
 #[derive(Clone, Copy)]
 pub(super) struct ChunkRequest {
     pub(super) id: Hash,
-    /// Whether an entry needs the chunks, so that they stay in the folder.
+    /// Whether to retain the chunks locally because a log entry needs them.
     pub(super) stays: bool,
 }
 
 impl Supplier {
-    /// The plaintext of a chunk of data.
+    /// Fetches and decodes a data chunk.
     pub(super) async fn plain(self: &Arc<Self>, wanted: ChunkRequest, link: Link) -> Result<Bytes> {
-        // Unpacking works in place, so a try with other keys reads the chunk again.
+        // Decoding is in place, so retrying with other keys must reload the chunk.
         let mut stored = Some(self.stored(wanted, link).await?);
         let plain = self.with_keys(move |keys| {
             let this = Arc::clone(self);
@@ -52,7 +52,7 @@ impl Supplier {
         plain.await?.ok_or_else(|| keyless().at(format_args!("chunk {}", link.name)))
     }
 
-    /// The chunks of data that `link` stands for.
+    /// Expands `link` into its data chunks.
     pub(super) async fn leaves(
         self: &Arc<Self>,
         wanted: ChunkRequest,
@@ -82,7 +82,7 @@ impl Supplier {
         .await
     }
 
-    /// A whole copy in the folder or on the local store's disk.
+    /// Reads a full copy of the chunk from the contents directory or the local store.
     pub(super) async fn stored_here(
         self: &Arc<Self>,
         ChunkRequest { id, stays }: ChunkRequest,
@@ -95,7 +95,7 @@ impl Supplier {
             }
             let part = Part::copy(name);
             let Ok(Some(stored)) = this.local_chunks.get(part) else { return Ok(None) };
-            // Some file systems have no hard links.
+            // Fall back to copying, since some file systems do not support hard links.
             if stays && this.folder.link(&id, &name, &this.local_chunks.file(part)).is_err() {
                 this.folder.put(&id, &name, &stored)?;
             }
@@ -104,7 +104,7 @@ impl Supplier {
         .await
     }
 
-    /// None if all members say that they lack the chunk.
+    /// Fetches a chunk from other members. Returns `None` only if all of them report it missing.
     async fn stored_elsewhere(&self, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
         let mut sources = self.fellows.others();
         let last = self.source.load(Ordering::Relaxed);
@@ -156,7 +156,7 @@ impl Supplier {
         trouble.map_or(Ok(None), Err)
     }
 
-    /// Only the key `id`, with salts derived from `seed`.
+    /// Returns a key set containing only key `id`, with salts derived from `seed`.
     pub(super) async fn key(self: &Arc<Self>, id: &[u8], seed: Hash) -> Result<Keys> {
         let found = self.with_keys(|keys| std::future::ready(Ok(keys.seeded(id, seed)))).await?;
         found.ok_or_else(keyless)
@@ -175,7 +175,7 @@ impl Supplier {
         .await
     }
 
-    /// Asks every member, because a member that is behind may lack the newest key.
+    /// Fetches keys from every member, because a lagging one may lack the newest key.
     async fn learn_other_keys(self: &Arc<Self>) -> Result<()> {
         if let Some(outside) = &self.outside {
             return self.learn_wrapped(outside.keys(self.known.node()).await?.into()).await;
@@ -186,7 +186,7 @@ impl Supplier {
             learned.await.map_err(of_member(member))
         };
         let answers = futures::future::join_all(self.fellows.others().into_iter().map(learn)).await;
-        // A member must never treat a refusal as final: only an observer can do without the keys.
+        // Make every error retryable on a member, since only observers can proceed without the keys.
         let learned = answers.into_iter().collect::<Result<()>>();
         learned.map_err(|error| Error { kind: Kind::Unavailable, ..error })
     }

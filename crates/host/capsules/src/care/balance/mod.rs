@@ -1,12 +1,12 @@
 //! The leader keeps default-placement capsules on available members with free space.
 //!
 //! ```text
-//!   a member is gone, leaves or cannot fetch its copy ─> another one with room takes its place
-//!   a join, or little room                            ─> copies move to members whose room would go unused
-//!   a full member whose room new files need           ─> it gives up its copies of the trash
+//!   a member is offline, leaving or cannot fetch ─> a member with free space replaces it
+//!   a member joins, or space is low              ─> copies move to members with otherwise unusable space
+//!   new files need a full member's space         ─> that member drops its copies of trashed files
 //! ```
 //!
-//! A pass only writes rows. The moves themselves are those of any other layout.
+//! A rebalancing pass only writes layout overrides. The data then moves as for any other layout change.
 
 mod pass;
 mod plan;
@@ -28,13 +28,13 @@ use std::{
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// Exists from a join until no further move would help. The value is empty.
+/// Marker key with an empty value. Exists from when a member joins until rebalancing is complete.
 const AFTER_JOIN: &str = "/.althing/nodes/rebalancing";
 /// Interval for polling the members. Their labels reflect their disk usage within this time.
 const ASK_EVERY: Duration = Duration::from_millis(1_500);
 /// Work that has stalled for this long no longer blocks rebalancing.
 const STUCK_AFTER: Duration = Duration::from_secs(60);
-/// The pause after a pass that moved nothing is this many times as long as the pass.
+/// Delay after a pass that moved nothing, as a multiple of the pass's duration.
 const PAUSE_FACTOR: u32 = 20;
 
 pub(super) struct Balancer {
@@ -45,9 +45,10 @@ pub(super) struct Balancer {
 
 #[derive(Default)]
 struct Memory {
-    /// A keeper that is not among these has joined while this process ran. So an upgrade never looks like a join.
+    /// Keepers seen so far. Only those added while this process runs are new, so an upgrade is never mistaken for a
+    /// join.
     known: Vec<u64>,
-    /// The last pass, if it moved nothing, and the end of the pause after it.
+    /// If the last pass moved nothing, its inputs and the earliest time for the next pass.
     fruitless: Option<(Situation, Instant)>,
     asked: Option<Instant>,
     /// The members' remaining work at the last poll, and when it last changed.
@@ -58,7 +59,7 @@ struct Memory {
 #[derive(Clone, PartialEq)]
 struct Situation {
     planner: Planner,
-    /// The shapes whose capsules may have to move, with the number of those capsules.
+    /// Number of capsules that may need moving, grouped by [`Shape`].
     concerned: HashMap<Arc<Shape>, u64>,
     trash_versions: u64,
     moving: u64,
@@ -69,7 +70,7 @@ struct Situation {
 /// The members' progress reports.
 #[derive(Default)]
 struct Answers {
-    /// The members that have no room to fetch each capsule.
+    /// For each capsule, the members that lack the space to fetch it.
     blocked: BTreeMap<Uuid, Vec<u64>>,
     /// Whether the reported free space reflects all earlier moves.
     is_quiet: bool,
@@ -104,7 +105,7 @@ impl Balancer {
         let is_due = self.is_due(&situation);
         let wants_rebalancing = is_due && situation.planner.level.is_some();
         let Answers { blocked, is_quiet } = self.ask(care, wants_rebalancing).await?;
-        // Free space may have changed while the members answered.
+        // Reload, since free space may have changed while waiting for responses.
         let Some(situation) = self.situation().await? else { return Ok(()) };
 
         let mut planner = situation.planner.clone();
@@ -121,7 +122,7 @@ impl Balancer {
         Ok(())
     }
 
-    /// None on a follower, and in a realm without capsules.
+    /// Collects the rebalancing inputs. Returns `None` on a follower, or if there are no capsules.
     async fn situation(self: &Arc<Self>) -> Result<Option<Situation>> {
         if !self.records.realm.leads() || self.records.index().census.is_empty() {
             return Ok(None);
@@ -158,7 +159,7 @@ impl Balancer {
         self.memory.lock().fruitless.as_ref().is_some_and(|(tried, _)| tried == situation)
     }
 
-    /// A membership change skips the pause.
+    /// Returns whether another pass is due. A membership change bypasses the backoff.
     fn is_due(&self, situation: &Situation) -> bool {
         self.memory.lock().fruitless.as_ref().is_none_or(|(tried, rested)| {
             tried.planner.rooms.fleet != situation.planner.rooms.fleet
@@ -166,7 +167,7 @@ impl Balancer {
         })
     }
 
-    /// Persists a join for as long as it requires moves, so that they resume after a restart.
+    /// Persists a marker while a join still requires moves, so that rebalancing resumes after a restart.
     async fn note_join(&self, situation: &Situation) -> Result<()> {
         let Situation {
             planner: Planner { rooms, level, .. },
@@ -188,7 +189,8 @@ impl Balancer {
         Ok(())
     }
 
-    /// Polls the full members, or every keeper if `all` is set. Returns no answers if the last poll was too recent.
+    /// Polls the full members, or every keeper if `all` is set. Returns an empty result if the last poll was too
+    /// recent.
     async fn ask(&self, care: &Arc<Care>, all: bool) -> Result<Answers> {
         let rooms = self.records.inspect(Freshness::Local, Records::rooms).await?;
         let members = if all { rooms.roomiest() } else { rooms.full() };
@@ -218,7 +220,7 @@ impl Balancer {
     }
 }
 
-/// The members have not yet reported the room that these will take.
+/// Reserves space for moves in progress, which the members' reports do not reflect yet.
 fn book_running_moves(census: &Census, planner: &mut Planner) {
     for (shape, tally) in census.tally.iter().filter(|(shape, _)| shape.is_default()) {
         if let Some(source) = &shape.moving_from {
@@ -229,7 +231,7 @@ fn book_running_moves(census: &Census, planner: &mut Planner) {
     }
 }
 
-/// See [`Planner::level`]. Without a join, files move only once the room is low.
+/// Computes [`Planner::level`]. Unless a member has joined, rebalancing only starts when space is low.
 fn level(census: &Census, rooms: &Rooms, is_after_join: bool) -> Option<u64> {
     let (loads, stored_bytes) = census.default_loads();
     let capacity = Capacity::of(&rooms.free, &loads, stored_bytes);
@@ -238,7 +240,7 @@ fn level(census: &Census, rooms: &Rooms, is_after_join: bool) -> Option<u64> {
     (is_wanted && is_possible && capacity.gains_by_moving()).then_some(capacity.balanced_bytes)
 }
 
-/// The shapes whose smallest capsule would move. This lets most rounds skip scanning every capsule.
+/// Returns the shapes for which even a one-byte capsule would move. This lets most rounds skip the full scan.
 fn concerned(census: &Census, planner: &Planner, trash_versions: u64) -> HashMap<Arc<Shape>, u64> {
     let moves = |shape: &Shape, is_deleted| {
         planner

@@ -1,4 +1,4 @@
-//! One walk over the capsules, which writes a row for each move.
+//! A rebalancing pass: scans the capsules and writes a layout override for each one that should move.
 
 use super::{
     concerned,
@@ -22,7 +22,7 @@ use althing_realm::{Freshness, blocking_with};
 use std::{collections::BTreeMap, sync::Arc};
 use uuid::Uuid;
 
-/// Capsules that are looked at under one lock of the catalog.
+/// Maximum capsules examined per acquisition of the catalog lock.
 const SEARCHED_MAX: usize = 1_024;
 
 struct Pass<'a> {
@@ -33,7 +33,7 @@ struct Pass<'a> {
     moved: usize,
 }
 
-/// Places the `blocked` capsules, and all others too if `searches` is set. Returns the number of new rows.
+/// Reassigns the `blocked` capsules, or all capsules if `searches` is set. Returns the number of overrides written.
 pub(super) async fn run(
     records: &Arc<Records>,
     planner: Planner,
@@ -66,7 +66,7 @@ pub(super) async fn run(
     Ok(pass.moved)
 }
 
-/// The next capsules from `first` on that would move, and the capsule at which to go on.
+/// Finds the next capsules to move, starting at `first`. Also returns the id at which to resume.
 fn search(
     records: &Records,
     planner: &Planner,
@@ -117,7 +117,7 @@ impl Pass<'_> {
         self.planner.book(&from, &to, record.size());
         let source = (row.layout() != Some(&to)).then_some(Source { layout: Some(from) });
         let mut moving_from = row.moving_from.clone().or(source);
-        // A blocked member has no copy, whatever an earlier layout says.
+        // A blocked member never received its copy, so it cannot be a source.
         if let Some(Source { layout: Some(Layout { stripe: None, members }) }) = &mut moving_from {
             members.retain(|id| !blocked.contains(id));
         }

@@ -1,4 +1,4 @@
-//! Where a capsule of the default placement goes next. A copy stays where it is unless there is a reason to move it.
+//! Plans moves for capsules with default placement. Copies are only moved when necessary.
 
 use crate::{
     Layout,
@@ -8,38 +8,38 @@ use crate::{
 };
 use uuid::Uuid;
 
-/// The facts that the decisions of one pass share.
+/// State shared by all placement decisions in a pass.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Planner {
     pub(super) rooms: Rooms,
     pub(super) silent: Vec<u64>,
-    /// While rebalancing: the free space that the realm can achieve. New files cannot use a keeper's space beyond that,
-    /// so such a keeper takes copies from those with less.
+    /// The realm's achievable free space, set while rebalancing. A keeper's space above this level is unusable for new
+    /// files, so it takes copies from keepers below the level.
     pub(super) level: Option<u64>,
 }
 
-/// The facts of one capsule.
+/// The planner's inputs for one capsule.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'a> {
     pub(super) shape: &'a Shape,
     pub(super) seed: Uuid,
     pub(super) size: u64,
-    /// Whether it exists only in the trash, and will expire.
+    /// Whether the capsule exists only in the trash, and will expire.
     pub(super) is_deleted: bool,
-    /// The members that should have it, and have no room to fetch it.
+    /// Members that are assigned the capsule but lack the space to fetch it.
     pub(super) blocked: &'a [u64],
 }
 
 #[derive(Debug, PartialEq)]
 pub(super) struct Move {
-    /// The members that have the capsule, unless an earlier move is still under way.
+    /// The members that hold the capsule, unless an earlier move is still in progress.
     pub(super) from: Layout,
     pub(super) to: Layout,
     pub(super) is_thinned: bool,
 }
 
 impl Planner {
-    /// None if the capsule stays as it is.
+    /// Returns the capsule's next move, or `None` if no change is needed.
     pub(super) fn next(&self, subject: Subject<'_>) -> Option<Move> {
         let Subject { shape, is_deleted, blocked, .. } = subject;
         let was_thinned = shape.copies? < COPIES_MAX;
@@ -55,7 +55,7 @@ impl Planner {
             is_thinned = self.thin(subject.seed, &mut to);
         }
         is_thinned |= is_deleted && !blocked.is_empty() && to.len() == COPIES_MIN;
-        // The first keepers keep retrying on their own, which needs no row.
+        // No override is needed for the implicit layout, whose keepers retry on their own.
         let gains_nothing =
             shape.layout.is_none() && !is_thinned && to.iter().all(|id| home.contains(id));
         if gains_nothing || (to == home && is_thinned == was_thinned) {
@@ -80,14 +80,14 @@ impl Planner {
         self.rooms.free.contains_key(&member) && !self.silent.contains(&member)
     }
 
-    /// The present members of the capsule, sorted. None if it must stay with the first keepers.
+    /// Returns the capsule's current members, sorted, or `None` if it must keep the implicit layout.
     fn home(&self, shape: &Shape) -> Option<Vec<u64>> {
         let Rooms { fleet, free, .. } = &self.rooms;
         let mut home = match &shape.layout {
             Some(layout) => layout.members.clone(),
             None if !fleet.is_upgraded() => return None,
             None if fleet.willing.len() > COPIES_MAX && !self.rooms.has_choice() => return None,
-            // The next keeper would stand in for an absent one, whatever its room.
+            // Avoid `resolve`, which would substitute the next keeper for an absent one regardless of free space.
             None if free.len() > COPIES_MAX => fleet.willing[..COPIES_MAX].to_vec(),
             None => fleet.resolve(None).members,
         };
@@ -95,7 +95,7 @@ impl Planner {
         Some(home)
     }
 
-    /// `home` with absent and blocked members replaced. None if it is better to wait.
+    /// Replaces the absent and blocked members in `home`. Returns `None` if it is better to wait.
     fn mend(&self, subject: Subject<'_>, home: &[u64], copies: usize) -> Option<Vec<u64>> {
         let (Subject { shape, seed, size, blocked, .. }, fleet) = (subject, &self.rooms.fleet);
         let source = shape.moving_from.as_ref().map(|from| fleet.resolve(from.layout.as_ref()));
@@ -107,7 +107,7 @@ impl Planner {
 
         let is_fit = |id: &u64| self.rooms.free.contains_key(id) && !blocked.contains(id);
         let mut to: Vec<_> = home.iter().copied().filter(is_fit).collect();
-        // These members have their copies, and so need no room.
+        // The source members already hold copies, so they need no extra space.
         let earlier =
             source.filter(|it| it.stripe.is_none()).map(|it| it.members).unwrap_or_default();
         if to.len() < copies {
@@ -120,19 +120,19 @@ impl Planner {
                 && !self.silent.contains(id)
                 && !blocked.contains(id)
         };
-        // A copy that fits nowhere else stays, which keeps its member from leaving.
+        // Keep a copy on a leaving member if it fits nowhere else. This blocks that member's removal.
         let retiring = home.iter().chain(&earlier).copied().filter(is_retiring);
-        // If several are leaving, all removals but one may still be refused.
+        // If several members are leaving, count on only one removal, since the others may be rejected.
         let leaving = fleet.willing.iter().filter(|id| is_retiring(id)).count();
         let needed = copies.min(home.len()).min(self.rooms.free.len() + leaving.saturating_sub(1));
         fill(&mut to, needed, retiring);
 
-        // A gone member that nobody can replace may yet come back.
+        // Keep an offline member that cannot be replaced, since it may return.
         let all_stay = blocked.is_empty() && home.iter().all(|id| fleet.stays(*id));
         if all_stay && shape.moving_from.is_none() && to.iter().all(|id| home.contains(id)) {
             return Some(home.to_vec());
         }
-        // After a restore, the chunks may be on a member that has no room for a second copy.
+        // After a restore, the chunks may already be on a member that appears too full to take them.
         if to.is_empty() && blocked.is_empty() {
             to.extend(self.rooms.roomiest().first());
         }
@@ -158,7 +158,7 @@ impl Planner {
         members.sort_unstable();
     }
 
-    /// If new files need the room of a full member, takes such a member out of `members`. Returns whether it did.
+    /// Removes one full member from `members` if new files need its space. Returns whether one was removed.
     fn thin(&self, seed: Uuid, members: &mut Vec<u64>) -> bool {
         let full = self.rooms.full().into_iter().filter(|id| members.contains(id));
         let chosen =
@@ -168,7 +168,7 @@ impl Planner {
     }
 }
 
-/// Adds `candidates` until there are `count` different `members`.
+/// Adds `candidates` until `members` has `count` distinct entries.
 fn fill(members: &mut Vec<u64>, count: usize, candidates: impl Iterator<Item = u64>) {
     for id in candidates {
         if members.len() < count && !members.contains(&id) {

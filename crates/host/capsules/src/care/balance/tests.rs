@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 const FILE_BYTES: u64 = 1 << 20;
 
-/// Members 1, 2 and so on, each with room for the given number of files.
+/// Builds a planner for members 1, 2 and so on. `rooms` is each member's free space, in files.
 fn planner(rooms: &[u64], gone: &[u64]) -> Planner {
     let mut free = BTreeMap::from_iter((1..).zip(rooms.iter().map(|room| room * FILE_BYTES)));
     let fleet = Fleet::of(&free.keys().copied().collect::<Vec<_>>(), gone);
@@ -29,7 +29,7 @@ fn target(planner: &Planner, subject: Subject<'_>) -> Option<Vec<u64>> {
     planner.next(subject).map(|it| it.to.members)
 }
 
-/// Puts files for as long as they get three copies.
+/// Adds files until three copies no longer fit.
 fn fill(planner: &mut Planner, files: &mut Vec<Layout>) {
     loop {
         let layout =
@@ -76,7 +76,7 @@ fn unequal_disks_fill_evenly_and_a_join_moves_the_minimum() {
         fill(&mut after, &mut files);
         let best = usable(all.iter().copied(), 3);
         assert!(files.len() as u64 * 100 >= best * 97, "{} on {all:?}", files.len());
-        // The newcomer can take each later file only once. Earlier files must fill the rest of its share.
+        // The new member gets at most one copy of each later file, so moves must fill the rest of its share.
         assert!(
             moved <= newcomer.min(best).saturating_sub(best - stored) + 1,
             "{moved} on {all:?}"
@@ -85,7 +85,7 @@ fn unequal_disks_fill_evenly_and_a_join_moves_the_minimum() {
 }
 
 #[test]
-fn a_gone_or_blocked_member_is_replaced_only_by_one_with_room() {
+fn offline_or_blocked_member_is_only_replaced_by_one_with_free_space() {
     let file = shape(&[1, 2, 3]);
     assert_eq!(target(&planner(&[9, 9, 0, 0, 9], &[]), subject(&file)), None);
     assert_eq!(target(&planner(&[9, 9, 9, 0, 9], &[2]), subject(&file)), Some(vec![1, 3, 5]));
@@ -97,13 +97,13 @@ fn a_gone_or_blocked_member_is_replaced_only_by_one_with_room() {
 }
 
 #[test]
-fn a_file_waits_for_its_gone_members_but_not_for_removed_ones() {
+fn planner_waits_for_offline_members_but_not_removed_ones() {
     assert_eq!(target(&planner(&[9; 5], &[1, 2, 3]), subject(&shape(&[1, 2, 3]))), None);
     assert_eq!(target(&planner(&[0], &[]), subject(&shape(&[2, 3, 4]))), Some(vec![1]));
 }
 
 #[test]
-fn a_leaving_member_keeps_a_copy_that_has_no_other_place_unless_it_is_dead() {
+fn leaving_member_keeps_a_copy_that_fits_nowhere_else_unless_dead() {
     let mut planner = planner(&[9, 9, 9, 0], &[]);
     let file = shape(&[1, 2, 3]);
     planner.rooms.fleet.roster.leaving.insert(3, u64::MAX);
@@ -122,7 +122,7 @@ fn two_leaving_members_do_not_assume_each_others_removal() {
 }
 
 #[test]
-fn the_trash_gives_up_one_copy_if_its_room_is_needed_and_an_undelete_asks_for_it_again() {
+fn trashed_file_drops_a_copy_when_space_is_low_and_regains_it_on_undelete() {
     let first_keepers = Shape::of(&Row::default());
     let deleted = |shape| Subject { is_deleted: true, ..subject(shape) };
     assert_eq!(target(&planner(&[9, 9, 0], &[]), deleted(&first_keepers)), Some(vec![1, 2]));
@@ -135,7 +135,7 @@ fn the_trash_gives_up_one_copy_if_its_room_is_needed_and_an_undelete_asks_for_it
 }
 
 #[test]
-fn files_on_the_first_keepers_get_no_layout_with_an_older_member() {
+fn implicit_layouts_are_kept_while_a_member_runs_an_older_release() {
     let mut planner = planner(&[9; 5], &[2]);
     let first_keepers = Shape::of(&Row::default());
     assert!(planner.next(subject(&first_keepers)).is_some());

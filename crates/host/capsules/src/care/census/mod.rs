@@ -1,4 +1,5 @@
-//! All capsules by UUID, held ones too, with their layouts and the work that they need. The catalog keeps it current.
+//! In-memory index of all capsules (including held ones) by UUID, with layouts and pending work. Updated by the
+//! catalog.
 
 mod name;
 #[cfg(test)]
@@ -29,13 +30,13 @@ use std::{
 };
 use uuid::Uuid;
 
-/// The part of a row that health needs. Many capsules have one shape, so health costs little for a million.
+/// The placement state needed for health checks. Many capsules share one shape, so checks scale to millions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Shape {
-    /// None for the first keepers.
+    /// The explicit layout, or `None` for the implicit one on the first keepers.
     pub(super) layout: Option<Layout>,
     pub(super) moving_from: Option<Source>,
-    /// If the default placement chooses the members, the copies that it aims for.
+    /// Target number of copies, if the capsule uses default placement.
     pub(super) copies: Option<usize>,
     /// Whether a placement program was consulted, even if it failed.
     pub(super) is_placed: bool,
@@ -62,24 +63,24 @@ impl Shape {
     }
 }
 
-/// The capsules that have one shape.
+/// Totals for the capsules that share a [`Shape`].
 #[derive(Clone, Copy, Default)]
 pub(super) struct Tally {
     pub(super) count: u64,
     pub(super) bytes: u64,
 }
 
-/// The parts of a capsule that this node has yet to obtain or to read back.
+/// Pending work to fetch or verify a capsule's parts on this node.
 #[derive(Default)]
 pub(super) struct Job {
-    /// Bytes of the capsule in these parts.
+    /// Capsule bytes that remain to be processed.
     pub(super) left_bytes: u64,
-    /// Whether the parts that are here must be read, too.
+    /// Whether parts that are already stored locally must also be verified.
     pub(super) reads_back: bool,
     pub(super) is_move: bool,
-    /// Whether all parts are here, and only have to be read.
+    /// Whether all parts are stored locally, so that only verification remains.
     pub(super) has_all: bool,
-    /// Whether the last try failed.
+    /// Whether the last attempt failed.
     pub(super) is_stuck: bool,
     /// Whether the responding members had too few parts to rebuild a chunk.
     pub(super) is_unreadable: bool,
@@ -87,7 +88,7 @@ pub(super) struct Job {
 
 packed_fields!(Job { left_bytes, reads_back, is_move, has_all, is_stuck, is_unreadable });
 
-/// A capsule that has a name, a row, or both.
+/// Index entry for a capsule that has a record, a layout override, or both.
 #[derive(Default)]
 struct Entry {
     record: Option<Named>,
@@ -96,11 +97,11 @@ struct Entry {
 
 packed_fields!(Entry { record, row });
 
-/// The record of a capsule that has a name.
+/// Summary of a referenced capsule's record.
 struct Named {
     size: u64,
     shape: Number,
-    /// Most capsules have only one name.
+    /// Stored inline, since most capsules have only one name.
     first_name: ShortName,
 }
 
@@ -108,19 +109,19 @@ packed_fields!(Named { size, shape, first_name });
 
 struct RowFacts {
     shape: Number,
-    /// The time since which the row has a next layout.
+    /// When the pending layout change was first proposed.
     waits_since_us: Option<u64>,
 }
 
 packed_fields!(RowFacts { shape, waits_since_us });
 
 impl Entry {
-    /// Whether a placement program was consulted for the layout, or a row has outlived its capsule.
+    /// Returns whether a placement program was consulted, or the entry is an orphaned layout override.
     fn is_placed(&self, shapes: &Numbering<Shape>) -> bool {
         self.shape(shapes).is_none_or(|shape| shape.is_placed || shape.is_waiting)
     }
 
-    /// None if the capsule has no name.
+    /// Returns the effective shape, or `None` if nothing references the capsule.
     fn shape<'a>(&self, shapes: &'a Numbering<Shape>) -> Option<&'a Arc<Shape>> {
         let own = self.record.as_ref()?.shape;
         shapes.get(self.row.as_ref().map_or(own, |row| row.shape))
@@ -138,27 +139,27 @@ impl Entry {
 #[derive(Default)]
 pub(crate) struct Census {
     entries: PackedMap<Entry>,
-    /// The [keys](Name::key) of each capsule's names after the first.
+    /// Each capsule's additional names, stored as [keys](Name::key).
     further_names: PackedMap<()>,
     folders: Folders,
     shapes: Numbering<Shape>,
-    /// The number of entries with a row.
+    /// Number of entries with a layout override.
     rows: u64,
-    /// Counts the changes of rows.
+    /// Incremented whenever a layout override changes.
     pub(super) row_changes: u64,
     pub(super) fleet: Fleet,
     pub(super) tally: HashMap<Arc<Shape>, Tally>,
     /// The sum of the capsules' sizes.
     pub(super) bytes: u64,
-    /// Capsules whose parts this node has yet to look for.
+    /// Capsules whose local parts still need checking.
     pub(super) to_check: Queue<()>,
     pub(super) to_obtain: Queue<Job>,
-    /// Capsules with a chunk that no member has, and that chunk.
+    /// Maps each damaged capsule to a chunk that is missing on all members.
     pub(super) damaged: BTreeMap<Uuid, Hash>,
-    /// Only the leader works on the next three.
+    /// Capsules awaiting a placement decision. Only the leader processes this, `moving` and `waiting`.
     pub(super) to_decide: Queue<()>,
     pub(super) moving: Queue<()>,
-    /// Capsules with a next layout, the oldest first.
+    /// Capsules with a pending layout change, oldest first.
     pub(super) waiting: BTreeSet<(u64, Uuid)>,
 }
 
@@ -245,8 +246,8 @@ impl Census {
         }
     }
 
-    /// A membership change may alter whether this node is a keeper. While a member is leaving, the check reads the
-    /// copies back.
+    /// Updates the membership, and requeues checks if the keepers changed. While a member is leaving, checks also
+    /// verify copies.
     pub(crate) fn set_fleet(&mut self, fleet: Fleet) {
         let is_new = self.fleet.resolve(None) != fleet.resolve(None)
             || self.fleet.is_keeper_leaving() != fleet.is_keeper_leaving();
@@ -260,7 +261,7 @@ impl Census {
         self.entries.get(id.as_bytes())
     }
 
-    /// Changes an entry, and everything that is derived from the entry.
+    /// Modifies an entry and updates all derived state.
     fn change<T>(&mut self, id: Uuid, change: impl FnOnce(&mut Entry) -> T) -> T {
         let mut entry = self.entry(id).unwrap_or_default();
         if let Some(shape) = entry.shape(&self.shapes) {
@@ -296,7 +297,7 @@ impl Census {
         outcome
     }
 
-    /// Ends the job of a capsule, because the job may be for another layout, and looks for the parts again.
+    /// Queues a capsule for rechecking, and cancels its repair job, which may be for an outdated layout.
     pub(super) fn check(&mut self, id: Uuid) {
         if self.shape(id).is_some() {
             self.to_check.push_since(id, self.to_obtain.since(id), ());
@@ -334,12 +335,12 @@ impl Census {
         self.to_check.contains(id) || self.to_obtain.contains(id)
     }
 
-    /// The capsules whose parts this node has yet to look for, or to obtain.
+    /// Returns the number of capsules whose parts this node still has to check or fetch.
     pub(super) fn to_fill(&self) -> u64 {
         self.to_check.len() + self.to_obtain.len()
     }
 
-    /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.
+    /// Queues all capsules for a placement decision. Unless `has_programs` is set, skips those not placed by a program.
     pub(super) fn decide_all(&mut self, has_programs: bool) {
         // Most realms use no placement programs, so skip unpacking every entry.
         if !has_programs && self.rows == 0 && self.count(|shape| shape.is_placed) == 0 {
@@ -356,7 +357,7 @@ impl Census {
         self.entry(id).is_some_and(|entry| entry.is_placed(&self.shapes))
     }
 
-    /// None if the capsule has no name.
+    /// Returns the capsule's shape, or `None` if nothing references it.
     pub(super) fn shape(&self, id: Uuid) -> Option<&Arc<Shape>> {
         self.entry(id)?.shape(&self.shapes)
     }
@@ -365,17 +366,17 @@ impl Census {
         self.sized_from(Uuid::nil()).map(|(id, shape, _)| (id, shape))
     }
 
-    /// The capsules from `first` on, each with its shape and its size.
+    /// Iterates over capsules starting at `first`, with their shapes and sizes.
     pub(super) fn sized_from(&self, first: Uuid) -> impl Iterator<Item = (Uuid, &Arc<Shape>, u64)> {
         let entries = self.entries.by_uuid(first);
         entries.filter_map(|(id, entry)| Some((id, entry.shape(&self.shapes)?, entry.size())))
     }
 
-    /// The bytes that the default placement gives each member, and the size of those capsules together.
+    /// Returns the bytes assigned to each member by default placement, and the total size of those capsules.
     pub(super) fn default_loads(&self) -> (BTreeMap<u64, u64>, u64) {
         let mut loads = BTreeMap::new();
         let mut sum = 0;
-        // A version with two copies neither moves nor gets a third.
+        // Skip trashed versions reduced to two copies, which are neither moved nor given a third.
         for (shape, tally) in self.tally.iter().filter(|(it, _)| it.copies == Some(COPIES_MAX)) {
             // A move's effect on disk usage is certain only once it has finished.
             let layout = shape.moving_from.as_ref().map_or(&shape.layout, |from| &from.layout);
@@ -396,12 +397,12 @@ impl Census {
         self.shapes().filter(|(_, shape)| test(shape)).map(|(id, _)| id).collect()
     }
 
-    /// The names of a capsule, in the order of their paths.
+    /// Returns a capsule's names, sorted by path.
     pub(crate) fn names(&self, id: Uuid) -> impl Iterator<Item = Name> {
         self.first_name(id).into_iter().chain(self.further_names(id))
     }
 
-    /// The capsule that has `name`.
+    /// Finds the id of the capsule with `name`.
     pub(crate) fn find(&self, hint: Hint, name: &Name) -> Option<Uuid> {
         let ids = self.entries.by_uuid(hint.first_id()).map(|(id, _)| id);
         ids.take_while(|id| Hint::of(*id) == hint).find(|&id| {
@@ -420,7 +421,7 @@ impl Census {
         from.take_while(move |(found, _)| *found == id).map(|(_, name)| name)
     }
 
-    /// The places of a capsule in the trash. None if the capsule still has a path or a hold.
+    /// Returns a capsule's trash positions, or `None` if it still has a path or hold.
     pub(crate) fn only_in_trash(&self, id: Uuid) -> Option<Vec<Position>> {
         let position = |name: Name| match name.place {
             Place::Trash(position) => Some(position),
@@ -445,7 +446,7 @@ impl Census {
         ids
     }
 
-    /// The memory that grows with the capsules, with the queues of a start.
+    /// Returns the memory use that scales with capsule count, including the queues filled at startup.
     #[cfg(test)]
     pub(crate) fn memory_bytes(&self) -> usize {
         let queues = self.to_check.bytes() + self.to_decide.bytes();

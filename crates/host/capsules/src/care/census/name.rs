@@ -1,4 +1,4 @@
-//! The places in the state that have a record, and their short forms.
+//! References to capsules (paths, holds and trash entries), and their compact encoding.
 
 use crate::{
     json,
@@ -9,7 +9,7 @@ use crate::{
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-/// A place in the state that has a record.
+/// A reference to a capsule: a path, hold or trash entry.
 #[derive(Clone)]
 pub(crate) struct Name {
     /// For a held capsule, its path at the first hold. For a capsule in the trash, its last path.
@@ -26,7 +26,7 @@ pub(crate) enum Place {
 }
 
 impl Name {
-    /// The keys of a capsule sort by path.
+    /// Encodes the name as an index key, which sorts by capsule id and then path.
     pub(super) fn key(&self, id: Uuid) -> Vec<u8> {
         [&id.as_bytes()[..], self.path.as_bytes(), b"\0", &json::encode(&self.place)].concat()
     }
@@ -39,7 +39,7 @@ impl Name {
     }
 }
 
-/// The first bits of a UUID. Few capsules share them, so a name tells which one is meant.
+/// A UUID prefix. Collisions are rare, and are resolved by comparing names.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Hint {
     bits: u32,
@@ -48,7 +48,7 @@ pub(crate) struct Hint {
 packed_fields!(Hint { bits });
 
 impl Hint {
-    /// Leaves 21 bits, which pack into three bytes.
+    /// Keeps the top 21 bits, which encode to three bytes.
     const SHIFT: u32 = 128 - 21;
 
     pub(crate) fn of(id: Uuid) -> Self {
@@ -60,22 +60,22 @@ impl Hint {
     }
 }
 
-/// A name with a number for its folder.
+/// A compact [`Name`] with an interned folder.
 pub(super) struct ShortName {
     folder: Number,
-    /// The path after its last slash.
+    /// The last path component.
     file: String,
     place: Place,
 }
 
 packed_fields!(ShortName { folder, file, place });
 
-/// The folders of the short names.
+/// Interned folder paths for [`ShortName`].
 #[derive(Default)]
 pub(super) struct Folders(pub(super) Numbering<String>);
 
 impl Folders {
-    /// The folder stays until the short name is [released](Self::release).
+    /// Interns the name's folder, which is retained until the result is [released](Self::release).
     pub(super) fn shorten(&mut self, name: Name) -> ShortName {
         let (folder, file) = name.path.split_at(name.path.rfind('/').map_or(0, |slash| slash + 1));
         ShortName { folder: self.0.take(folder.to_owned()), file: file.into(), place: name.place }

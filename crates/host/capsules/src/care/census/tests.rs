@@ -7,7 +7,7 @@ fn record(id: Uuid, size: u64) -> Record {
 }
 
 #[test]
-fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
+fn capsule_is_counted_once_and_its_override_outlives_its_last_reference() {
     let mut census = Census::default();
     let id = Uuid::max();
     let record = record(id, 0);
@@ -25,7 +25,7 @@ fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
 }
 
 #[test]
-fn a_review_without_programs_queues_only_the_capsules_with_a_row() {
+fn review_without_programs_only_queues_capsules_with_overrides() {
     let mut census = Census::default();
     census.add(Name { path: "/a".into(), place: Place::Path }, &record(Uuid::nil(), 0));
     census.set_row(Uuid::max(), Some(&Row::default()));
@@ -35,7 +35,7 @@ fn a_review_without_programs_queues_only_the_capsules_with_a_row() {
 }
 
 #[test]
-fn the_names_agree_with_a_plain_set() {
+fn name_index_matches_a_reference_set() {
     const PATHS: [&str; 6] = ["/a", "/a/", "/a/b", "/a/c/ä", "/b/b", "plain"];
     let position = Position::of_key(format!("{VERSIONS}{:016x}{:08x}", 300, 2).as_bytes());
     let places = [Place::Path, Place::Hold("7".into()), position.map_or(Place::Path, Place::Trash)];
@@ -49,7 +49,7 @@ fn the_names_agree_with_a_plain_set() {
         let id = Uuid::from_u64_pair(0, u64::from(capsule % 4));
         let path = PATHS[usize::from(path) % PATHS.len()].into();
         let name = Name { path, place: places[usize::from(place % 3)].clone() };
-        // Names come and go by turns, so capsules have none, one and many.
+        // Alternate between adding and removing, to cover capsules with zero, one and many names.
         if chance > if step % 500 < 100 { 100 } else { 250 } {
             plain.insert(name.key(id));
             census.add(name, &record(id, 10));

@@ -1,7 +1,7 @@
-//! The first step of a collection: lists this node's parts, except those that are clearly in use.
+//! First step of garbage collection: lists this node's parts, omitting those that are clearly in use.
 //!
-//! Nearly all parts stay, and a list of all would take much memory. Leaving a part out can only keep it, so the
-//! safety of a collection does not depend on this choice.
+//! Nearly all parts are live, and listing them all would use too much memory. Omitted parts are never deleted, so this
+//! filter does not affect safety.
 
 use super::Collector;
 use crate::{care::known::each_record, packed::PackedMap, store::Part};
@@ -9,7 +9,7 @@ use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View};
 use std::hash::{BuildHasher, RandomState};
 
-/// A part on this node.
+/// A chunk copy or shard stored on this node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Stored {
     pub(super) part: Part,
@@ -20,21 +20,21 @@ pub(super) struct Stored {
 pub(super) struct Listing {
     /// The parts that may be unused or surplus, sorted.
     pub(super) open: Vec<Stored>,
-    /// The number of the other parts, and their bytes.
+    /// Count and total size of the parts that are clearly in use.
     pub(super) kept_chunks: u64,
     pub(super) kept_bytes: u64,
 }
 
-/// The chunks that records link, as hashes of eight bytes.
+/// The set of chunks referenced by records, stored as 8-byte hashes.
 #[derive(Default)]
 struct Linked {
     hashes: PackedMap<()>,
-    /// Random per collection, so a hash collision between an unused and a linked chunk does not recur.
+    /// Seeded randomly for each GC run, so that a collision between an unused and a live chunk does not recur.
     chance: RandomState,
 }
 
 impl Linked {
-    /// Blocks.
+    /// Collects the chunks referenced in `view`. Blocks.
     fn of(view: &View) -> Result<Self> {
         let mut linked = Self::default();
         each_record(view, |_, _, links| {

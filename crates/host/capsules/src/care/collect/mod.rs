@@ -1,4 +1,4 @@
-//! Deletes this node's chunks that no record, no snapshot and no running work needs.
+//! Garbage collection: deletes local chunks that are not used by any record, snapshot or running operation.
 //!
 //! The order of the steps makes this safe with concurrent puts; `docs/internals/capsules.md` explains why.
 
@@ -31,22 +31,22 @@ use std::{
 };
 use tokio::sync::Mutex;
 
-/// The result of a collection on one node.
+/// The result of garbage collection on one node.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Collected {
-    /// Chunks that were deleted.
+    /// The number of chunks deleted.
     pub freed_chunks: u64,
-    /// Their stored bytes.
+    /// The stored size of the deleted chunks.
     pub freed_bytes: u64,
-    /// Chunks that were kept.
+    /// The number of chunks kept.
     pub kept_chunks: u64,
-    /// Their stored bytes.
+    /// The stored size of the kept chunks.
     pub kept_bytes: u64,
-    /// How many of these bytes are needed only by saved snapshots, or by writes and reads in progress.
+    /// The portion of `kept_bytes` needed only by saved snapshots, or by reads and writes in progress.
     pub held_bytes: u64,
 }
 
-/// Frees the room that no capsule needs.
+/// The chunk garbage collector.
 pub(crate) struct Collector {
     records: Arc<Records>,
     store: Arc<Store>,
@@ -54,7 +54,7 @@ pub(crate) struct Collector {
     results: Arc<Results>,
     surplus: Arc<Surplus>,
     snapshot_dirs: Vec<PathBuf>,
-    /// One collection runs on a node at a time.
+    /// Serialises GC runs on this node.
     collecting: Mutex<()>,
     /// Prevents two tasks from both evicting trash for the same shortfall.
     making_room: Mutex<Option<room::Rest>>,
@@ -87,7 +87,8 @@ impl Collector {
 
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
         let _alone = self.collecting.lock().await;
-        // If the log is not accepting writes, the witnesses still protect the records waiting to enter the trash.
+        // Safe to continue if the log rejects writes, since members still report holds for records not yet in the
+        // trash.
         if let Err(error) = self.trash.expire().await {
             tracing::debug!(%error, "gc: could not clean up the trash");
         }
@@ -104,7 +105,7 @@ impl Collector {
         for part in parts().filter(|part| unused.contains(&part.name)) {
             self.store.local_chunks.remove(part).await?;
         }
-        // A part may also be surplus because the last capsule that needed it here is gone.
+        // A part can also become surplus when the last capsule that assigned it to this node is deleted.
         let is_doubtful = self.surplus.doubts();
         let recorded = parts().filter(|part| !unrecorded.contains(&part.name));
         let doubtful = recorded.filter(|part| is_doubtful(*part)).collect();
@@ -131,7 +132,7 @@ impl Collector {
         self.store.placement()
     }
 
-    /// Returns the chunks in `here` that are unused and that no later put can find, then all that no record references.
+    /// Returns two subsets of `here`: unused chunks that no later put can reuse, and all chunks without a record.
     async fn unused(
         self: &Arc<Self>,
         placement: &Placement,
@@ -165,7 +166,7 @@ impl Collector {
         let Recorded { index, mut names, lists, owners } =
             self.records.inspect(Freshness::Linearizable, read).await?;
         let lost = strike(&self.store, &mut names, lists).await?;
-        // The list may be on its way back from a backup, and its chunks look unused until then.
+        // Abort if a chunk list is missing. It may yet be restored from a backup, and its chunks only appear unused.
         if let Some(path) = lost.iter().find_map(|list| owners.get(list)) {
             return Err(Error::conflict(format!(
                 "gc: no member has the list of the chunks of capsule {path}, so nothing was deleted; put that \
@@ -184,15 +185,15 @@ impl Collector {
     }
 }
 
-/// The records of one state.
+/// The result of scanning all records in one view.
 #[derive(Default)]
 struct Recorded {
-    /// The last entry of the state.
+    /// The view's log index.
     index: u64,
-    /// The chunks on this node that no record links. A list may still name them.
+    /// Local chunks that no record references directly. A chunk list may still reference them.
     names: HashSet<Hash>,
     lists: HashSet<Link>,
-    /// A path for each list of chunks. Forged records and the trash are left out, so that they cannot stop a collection.
+    /// An owning path for each chunk list. Excludes forged and trashed records, so that they cannot block GC.
     owners: HashMap<Hash, String>,
 }
 
@@ -221,7 +222,7 @@ fn recorded(records: &Records, view: &View, here: &[Stored]) -> Result<Recorded>
     Ok(recorded)
 }
 
-/// The files of the other side of a split may have their only chunks here, and no record. Blocks.
+/// Fails during an unresolved split, since chunks without a record may be the other side's only copies. Blocks.
 fn check_is_unsplit(records: &Records, view: &View) -> Result<()> {
     if records.realm.forks().is_empty()
         && records.realm.members_with_replaced_writes().is_empty()

@@ -1,5 +1,5 @@
-//! Chooses the versions to evict for a put. Each counts as the bytes that deleting it frees on this disk, which can be
-//! far below its size because of compression and shared chunks.
+//! Chooses trashed versions to evict for a put. Each is weighed by the local disk space it would free, which can be far
+//! below its size because of compression and shared chunks.
 
 use super::Collector;
 use crate::{
@@ -12,12 +12,12 @@ use althing_protocol::{Hash, Result};
 use althing_realm::View;
 use std::collections::{BTreeMap, HashMap};
 
-/// This fraction of the trash is evicted too, up to the limit, so that the next small puts need no collection.
+/// Evict this extra fraction of the trash, up to a cap, so that the next small puts do not trigger GC.
 const MARGIN_DIVISOR: u64 = 32;
 const MARGIN_BYTES_MAX: u64 = 1 << 30;
 
 impl Collector {
-    /// The oldest versions that free `lack` bytes of this disk plus a margin. Empty if all together free too little.
+    /// Returns the oldest versions that would free `lack` bytes plus a margin, or none if the trash is too small.
     /// Blocks.
     pub(super) fn oldest(&self, view: &View, lack: u64, held: &Held) -> Result<Vec<Position>> {
         let disk = &self.store.local_chunks.disk;
@@ -52,7 +52,7 @@ impl Collector {
         Ok(if bytes >= lack { oldest } else { Vec::new() })
     }
 
-    /// The versions that nothing keeps or holds, each with its chunks. Blocks.
+    /// Returns the versions that are neither retained nor in use, with their chunks. Blocks.
     fn expiring(&self, view: &View, held: &Held) -> Result<BTreeMap<Position, Vec<Hash>>> {
         let snapshots = Snapshots::of(view)?;
         let mut versions = BTreeMap::new();
@@ -73,7 +73,7 @@ impl Collector {
     }
 }
 
-/// The different chunks that `links` lead to. Each member of a layout has its lists. Blocks.
+/// Returns the distinct chunks reachable from `links`. Chunk lists are local, as all layout members store them. Blocks.
 fn chunks(disk: &Disk, links: &[Link]) -> Result<Vec<Hash>> {
     let mut names: Vec<_> = links.iter().map(|link| link.name).collect();
     for list in links.iter().filter(|link| link.is_list) {

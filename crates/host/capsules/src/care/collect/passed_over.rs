@@ -1,12 +1,12 @@
-//! A collection does not wait for a member that is gone or often off. It says so in the log, so that the member
-//! acknowledges no write whose chunks the collection may have deleted.
+//! GC does not wait for members that are long offline or often switched off. It logs a skip marker instead, so that the
+//! member never acknowledges a write whose chunks may have been deleted.
 //!
-//! The note comes after the list of chunks, and before the reading of the records. So a put with a listed chunk began
-//! before the note. Either its record came before the note too, and is read, or the member finds the note.
+//! The marker is written after listing chunks and before reading records, so any put with a listed chunk started before
+//! it. Either the put's record also precedes the marker and GC sees it, or the member sees the marker.
 //!
-//! A later put could still reuse a listed chunk. A member that is often off never reuses chunks. Any other member logs
-//! its return, and rebuilds its fingerprints from later states. The collection deletes nothing unless it read the
-//! records before that.
+//! A later put could still reuse a listed chunk. Members that are often off never reuse chunks. Any other member logs
+//! its return, and rebuilds its fingerprints from later states. GC only deletes if it read the records before that
+//! return.
 
 use crate::{Change, json, path::NODES, records::Records, store::Ledger, tasks::STATE_LOOKUPS};
 use althing_protocol::{Error, Result};
@@ -21,12 +21,12 @@ fn return_key(member: u64) -> String {
     format!("{NODES}/returned/{member}")
 }
 
-/// Notes that this collection goes on without the holds of `member`.
+/// Records that this GC run is proceeding without the holds of `member`.
 pub(super) async fn note(records: &Records, member: u64) -> Result<()> {
     records.commit(Change::default().put(&key(member), json::encode(&now_us()))).await
 }
 
-/// The entry by which `member` has returned since it was last passed over. Blocks.
+/// Returns the log index at which `member` rejoined, if it has done so since GC last skipped it. Blocks.
 pub(super) fn returned_at(view: &View, member: u64) -> Result<Option<u64>> {
     let returned = kv::revision(view, &return_key(member))?;
     Ok((returned > kv::revision(view, &key(member))?).then_some(returned))
@@ -37,7 +37,7 @@ pub(crate) fn is_behind(view: &View, me: u64, ledger: &Ledger) -> Result<bool> {
     Ok(ledger.predates(kv::revision(view, &key(me))?))
 }
 
-/// Does nothing unless this node has been passed over.
+/// If GC skipped this node, logs its return and rechecks all capsules.
 pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result<()> {
     let me = records.realm.me();
     let own = ledger.clone();
@@ -54,7 +54,7 @@ pub(crate) async fn come_back(records: &Arc<Records>, ledger: &Ledger) -> Result
     Ok(())
 }
 
-/// Fails if a state as fresh as `read` shows that a collection has passed this node over after the entry `since`.
+/// Fails if GC skipped this node after log index `since`, according to a view with `read` freshness.
 pub(crate) async fn check(realm: &Realm, read: Freshness, since: Option<u64>) -> Result<()> {
     let Some(since) = since else { return Ok(()) };
     let view = realm.view(read).await?;

@@ -1,4 +1,4 @@
-//! Frees room for a put that would otherwise fail. Nothing else makes a version leave the trash for lack of room.
+//! Frees space for a put that would otherwise fail. This is the only case in which low space evicts trash.
 
 use super::Collector;
 use crate::{
@@ -15,10 +15,10 @@ use std::{
 };
 use tokio::time::{Instant, sleep};
 
-/// A client may keep trying. After a collection that freed nothing, the pause is this many times as long as it took.
+/// Backoff after a GC run that freed nothing, as a multiple of its duration. Guards against clients that keep retrying.
 const PAUSE_FACTOR: u32 = 10;
 
-/// The pause after a collection that freed nothing. It ends early if the number of capsules drops.
+/// Backoff state after a GC run that freed nothing. Ends early if the capsule count drops.
 #[derive(Clone, Copy)]
 pub(super) struct Rest {
     until: Instant,
@@ -58,7 +58,7 @@ impl Collector {
             if !may_expire {
                 break;
             }
-            // The first collection may free enough. If it fails, no version is evicted needlessly.
+            // Only evict after a first GC run, which may free enough by itself, or fail and make eviction pointless.
             if is_collected {
                 self.trash.cut(&versions).await?;
             }
@@ -86,19 +86,19 @@ impl Collector {
         self.has_leftovers.store(true, Ordering::Relaxed);
     }
 
-    /// After such a put, has all members collect.
+    /// Triggers GC on all members after a put ran out of space.
     pub(crate) async fn clear_leftovers(self: Arc<Self>) -> Result<()> {
         if self.has_leftovers.swap(false, Ordering::Relaxed) {
             let began = Instant::now();
             let waits = self.store.members().into_iter().map(|id| (id, Duration::MAX)).collect();
-            // A member that fails here still has its daily collection.
+            // Ignore failures, since each member's daily GC will clean up.
             self.store.ask_within(waits, Question::Collect, Box::pin(self.collect())).await;
             sleep(began.elapsed() * PAUSE_FACTOR).await;
         }
         Ok(())
     }
 
-    /// The shortfall is zero for a bucket or an unmounted disk.
+    /// Returns how much more free space `bytes` would need. Zero for a bucket or an unmounted disk.
     async fn lack(&self, bytes: u64) -> Result<u64> {
         Ok(self.store.local_chunks.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
     }

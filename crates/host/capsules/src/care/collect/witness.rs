@@ -1,4 +1,4 @@
-//! Before a node deletes parts, the other members note the chunks that their running work holds.
+//! Before a node deletes parts, other members act as witnesses by tracking the chunks that their operations use.
 //!
 //! The node registers the witnesses, reads the records, and then collects their reports, so it misses no hold in
 //! between.
@@ -14,16 +14,16 @@ use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, blocking, blocking_with};
 use std::{collections::HashSet, sync::Arc};
 
-/// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
+/// For GC, a log index and the chunks unreferenced at that index. `None` when removing surplus parts.
 pub(crate) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
-/// Makes `member` a witness until its report is read or the connection is dropped.
+/// Asks `member` to track chunks in use until its report is read or the connection is dropped.
 pub(crate) async fn call(store: &Store, member: u64) -> Result<Line> {
     let mut line = store.ask(member, &Request::Witness).await?;
     line.hear::<()>().await.map(|()| line)
 }
 
-/// The links that the witness at `line` needs.
+/// Fetches the links in use from the member connected on `line`.
 pub(crate) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<Vec<Link>> {
     let (index, names) = unrecorded.unzip();
     line.say(&index).await?;
@@ -45,7 +45,7 @@ impl Collector {
         let held = self.testify(witness, index.zip(Some(&names[..]))).await?;
         let links = blocking(move || match index {
             Some(_) => Ok(Vec::from_iter(held.links_to(&HashSet::from_iter(names)))),
-            // A pass over the surplus does not say which chunks it is about.
+            // Surplus removal does not send candidate chunks, so report all held links.
             None => held.all_links(),
         });
         let links = links.await?;
@@ -53,7 +53,7 @@ impl Collector {
         line.send_list(Link::encode_all(&links)).await
     }
 
-    /// The chunks that this node's work needs. In a collection, also those of its snapshots and of recent deletions.
+    /// Returns the chunks in use on this node. For GC, also includes those in snapshots and recent deletions.
     pub(crate) async fn testify(
         self: &Arc<Self>,
         witness: Witness,
@@ -63,7 +63,7 @@ impl Collector {
             return Ok(witness.retire(&HashSet::new(), 0));
         };
         let names = names.iter().copied().collect();
-        // A snapshot that is saved from now on has no record that the collection has not seen.
+        // Catch up to `index`, so that any snapshot saved later only contains records that GC has seen.
         let view = self.records.realm.view(Freshness::AtLeast(index)).await?;
         let testify = blocking_with(self, move |this| {
             let mut links = this.trash.new_links(&view, index)?;

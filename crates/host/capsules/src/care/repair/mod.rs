@@ -35,7 +35,7 @@ use uuid::Uuid;
 
 /// Parts that a node fetches concurrently. One at a time would leave the network and the disk alternately idle.
 const OBTAINS_MAX: usize = 4;
-/// For this long after a start, puts wait until the node knows which chunks they can share.
+/// How long after startup puts may wait for the deduplication fingerprints to load.
 const PRINTS_WAIT: Duration = Duration::from_secs(30);
 
 /// Progress since this node was last idle.
@@ -53,13 +53,13 @@ impl Default for Progress {
     }
 }
 
-/// The parts of one capsule on this node.
+/// The result of checking one capsule's local parts.
 struct Survey {
-    /// The parts that this node must obtain or read back, each with the bytes of the capsule in it.
+    /// Parts to fetch or verify, each with the number of capsule bytes that it covers.
     due: Vec<(Part, u64)>,
-    /// A list of chunks that no member has.
+    /// Hash of a chunk list that is missing on all members, if any.
     lost: Option<Hash>,
-    /// False if a collection has made the state stale, so that the fingerprints must be learned again.
+    /// Whether the fingerprints were registered. False if GC made the view stale, which requires a retry.
     is_learned: bool,
 }
 
@@ -72,7 +72,7 @@ pub(crate) struct Repair {
     obtains: Throttle,
     /// One round of checks runs at a time.
     checking: tokio::sync::Mutex<()>,
-    /// Whether the first round has ended.
+    /// Whether the first round of checks, which loads the fingerprints, has finished.
     has_prints: AtomicBool,
     started: Instant,
     pub(super) progress: Mutex<Progress>,
@@ -110,7 +110,7 @@ impl Repair {
         }
     }
 
-    /// Learns the fingerprints of new capsules, and finds this node's missing and surplus parts.
+    /// Registers new capsules' fingerprints, and finds this node's missing and surplus parts.
     pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
         let _alone = self.checking.lock().await;
         self.records.catch_up(Freshness::Local).await?;
@@ -130,7 +130,7 @@ impl Repair {
             let tickets = self.records.index().census.to_check.page(after, PAGE_CAPSULES);
             let Some(last) = tickets.last() else { return Ok(()) };
             if after.replace(last.id).is_none() {
-                // After a start, the state may still have records whose chunks a collection has deleted.
+                // Catch up first: stale state after startup may contain records whose chunks GC has deleted.
                 self.records.realm.view(Freshness::Linearizable).await?;
             }
             let all = Known::read(&self.records, tickets.iter().map(|ticket| ticket.id).collect())
@@ -147,7 +147,7 @@ impl Repair {
     }
 
     async fn check_one(&self, known: &Known) -> Option<Job> {
-        // The first keepers have no row that records a move, but their copies must be read back all the same.
+        // Moves in the implicit layout have no override to record them, but their copies must still be verified.
         let is_move = !known.row.is_settled()
             || (known.row.layout().is_none()
                 && self.records.index().census.fleet.is_keeper_leaving());
@@ -163,8 +163,8 @@ impl Repair {
         has_work.then_some(Job { left_bytes, reads_back: is_move, has_all, ..job })
     }
 
-    /// With `reads_back`, all parts that the layout gives this node are due. Otherwise only the missing ones are.
-    /// Also lets puts share the chunks, and notes the parts that the layout does not give this node.
+    /// Finds this node's missing parts, or all its assigned parts if `reads_back` is set. Also registers the chunks for
+    /// deduplication, and flags surplus parts.
     async fn survey(&self, known: &Known, reads_back: bool) -> Result<Survey> {
         let mut links = known.links();
         let mut lost = None;
@@ -192,7 +192,7 @@ impl Repair {
             |link: &Link| Some((known.part(link, me)?, if link.is_list { 0 } else { link.size }));
         let mut due: Vec<_> = links.iter().filter_map(weigh).collect();
         if !reads_back {
-            // The forms above are not enough: only this lookup cancels a part's pending deletion.
+            // Look the parts up again, because only this call cancels a pending deletion.
             let parts = due.iter().map(|(part, _)| *part).collect();
             let lacking: HashSet<_> =
                 self.store.local_chunks.lacking(parts).await?.into_iter().collect();
@@ -224,7 +224,7 @@ impl Repair {
         let outcome = self.obtain_all(ticket).await;
         let census = &mut self.records.index().census;
         let Some(job) = census.to_obtain.get(ticket) else {
-            // The layout changed during the work, so a part that came late may be surplus.
+            // The layout changed during the job, so recheck: a newly fetched part may be surplus.
             census.check(ticket.id);
             return Ok(());
         };
@@ -232,7 +232,7 @@ impl Repair {
             census.to_obtain.update(ticket, |job| job.is_stuck = true);
             self.progress.lock().obstacle = Some(error.message.clone());
         })?;
-        // Only a job that read all parts can clear the finding of a scrub.
+        // Only a job that verified every part may clear damage found by a scrub.
         if job.reads_back || lost.is_some() {
             census.set_damaged(ticket.id, lost);
         }
@@ -240,7 +240,7 @@ impl Repair {
         Ok(())
     }
 
-    /// Returns a chunk that no member has, if there is one.
+    /// Fetches the capsule's pending parts. Returns the hash of an unrecoverable chunk, if any.
     async fn obtain_all(&self, ticket: Ticket) -> Result<Option<Hash>> {
         let Some(known) = Known::read(&self.records, vec![ticket.id]).await?.pop() else {
             return Ok(None);
@@ -253,7 +253,7 @@ impl Repair {
         parts.buffer_unordered(OBTAINS_MAX).try_fold(lost, first).await
     }
 
-    /// Returns the chunk's name if no member has it.
+    /// Fetches one part. Returns its hash if the chunk is unrecoverable.
     async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
         let _step = self.obtains.step(|| self.records.realm.log_ends(), false).await;
         let Some(reads_back) = self.reads_back(ticket) else { return Ok(None) };
@@ -267,7 +267,8 @@ impl Repair {
             }
         };
         self.update_job(ticket, |job| (job.is_stuck, job.is_unreadable) = (false, false));
-        // The pause counts as work. Otherwise a member removal would mistake a job with no bytes left for a stuck one.
+        // Throttle before updating progress, or a member removal would mistake a job with no bytes left for a stuck
+        // one.
         self.pace.spend(spent.unwrap_or(0)).await;
         self.update_job(ticket, |job| job.left_bytes = job.left_bytes.saturating_sub(bytes));
         self.progress.lock().done_bytes += bytes;
@@ -297,7 +298,7 @@ impl Repair {
         Ok(Some(Provided { bytes, is_mended: true }))
     }
 
-    /// None if the ticket is out of date.
+    /// Returns whether the job verifies existing parts, or `None` if the ticket is stale.
     fn reads_back(&self, ticket: Ticket) -> Option<bool> {
         self.records.index().census.to_obtain.get(ticket).map(|job| job.reads_back)
     }
@@ -306,7 +307,7 @@ impl Repair {
         self.records.index().census.to_obtain.update(ticket, change);
     }
 
-    /// A lost chunk may come back with a disk or a backup.
+    /// Retries lost chunks, which may reappear when a disk or backup is restored.
     pub(super) async fn look_for_lost(self: Arc<Self>) -> Result<()> {
         let damaged = self.records.index().census.damaged.clone();
         for (id, chunk) in damaged {
@@ -320,7 +321,7 @@ impl Repair {
 
 /// A part that is intact on this node.
 struct Provided {
-    /// The bytes that were read for it.
+    /// Number of bytes read to verify or rebuild the part.
     bytes: u64,
     is_mended: bool,
 }

@@ -1,4 +1,4 @@
-//! Checks most capsules at once, as after a start: one listing of the disk against one walk over the records.
+//! Checks capsules in bulk, such as after startup, by comparing one disk listing with one scan of the records.
 //!
 //! A sweep only clears the simple cases. All other capsules stay queued for an individual check.
 
@@ -18,7 +18,7 @@ use std::sync::Arc;
 const QUEUED_MIN: u64 = 256;
 const QUEUED_DIVISOR: u64 = 4;
 
-/// The chunks on this disk, by the first bytes of their names. Sorted.
+/// Sorted hash prefixes of the chunks on this disk.
 #[derive(Default)]
 struct Names {
     copies: Vec<u64>,
@@ -26,7 +26,7 @@ struct Names {
 }
 
 impl Names {
-    /// Blocks.
+    /// Lists the chunks on `disk`. Blocks.
     fn on(disk: &Disk) -> Result<Self> {
         let mut names = Self::default();
         disk.each_name(|part| match part.form {
@@ -38,7 +38,7 @@ impl Names {
         Ok(names)
     }
 
-    /// Whether the disk has exactly the copies of `record` that its layout gives the member `me`.
+    /// Returns whether the disk holds exactly the copies of `record` assigned to member `me`.
     fn are_right(&self, census: &Census, record: &Record, me: u64) -> bool {
         let Some(shape) = census.shape(record.details.id) else { return false };
         let layout = census.fleet.resolve(shape.layout.as_ref());
@@ -53,7 +53,7 @@ impl Names {
     }
 }
 
-/// Names are salted hashes, so a client cannot force a prefix collision.
+/// Truncates a chunk hash to 64 bits. Chunks are salted, so clients cannot force a collision.
 fn short(name: Hash) -> u64 {
     name.0.first_chunk().copied().map_or(0, u64::from_be_bytes)
 }
@@ -67,10 +67,10 @@ impl Repair {
         if !pays {
             return Ok(());
         }
-        // The listing must not count a part that is about to be deleted.
+        // Pause surplus removal, so that the listing cannot include a part that is about to be deleted.
         let Some(_paused) = self.surplus.try_pause().await else { return Ok(()) };
         let mark = Mark::now();
-        // An older state may still have records whose chunks a collection has deleted.
+        // Use a linearizable view, since a stale one may contain records whose chunks GC has deleted.
         self.records
             .inspect_with(self, Freshness::Linearizable, move |this, view| {
                 this.clear_plain(view, mark)
@@ -78,7 +78,7 @@ impl Repair {
             .await
     }
 
-    /// Leaves the capsules that were queued again since `mark`. Blocks.
+    /// Dequeues capsules whose local copies are correct, except those requeued since `mark`. Blocks.
     fn clear_plain(&self, view: &View, mark: Mark) -> Result<()> {
         let Some(keys) = self.records.keyring.get(view)? else { return Ok(()) };
         let chunks = &self.store.local_chunks;

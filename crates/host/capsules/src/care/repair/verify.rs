@@ -12,18 +12,18 @@ use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The results from one node. A node that stores no chunks checks nothing.
+/// Verification results for one node. Empty if the node stores no chunks.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Checked {
-    /// Chunks that were read.
+    /// The number of chunks read.
     pub chunks: u64,
-    /// Their stored bytes.
+    /// The stored size of the chunks read.
     pub bytes: u64,
-    /// Missing or damaged chunks that another node replaced.
+    /// The number of missing or damaged chunks repaired from other nodes.
     pub mended: u64,
     /// Capsules with a chunk that no node has.
     pub damaged: u64,
-    /// The first 100 of their paths.
+    /// The paths of the first 100 damaged capsules.
     pub damaged_paths: Vec<String>,
 }
 
@@ -31,11 +31,11 @@ pub struct Checked {
 struct Pass {
     checked: Checked,
     pace: Pace,
-    /// Whether each part seen so far is intact. Capsules share chunks.
+    /// Cached result for each verified part, since capsules share chunks.
     seen: PackedMap<bool>,
 }
 
-/// The first half of the name is enough, and takes half the memory.
+/// Builds a cache key from half the hash, which is unique enough and halves memory use.
 fn key(part: Part) -> Vec<u8> {
     [part.form.to_string().as_bytes(), &part.name.0[..16]].concat()
 }
@@ -74,7 +74,7 @@ impl Repair {
         outcome.map(|()| pass.checked)
     }
 
-    /// Returns a chunk that no member has, if there is one.
+    /// Verifies one capsule. Returns the hash of an unrecoverable chunk, if any.
     async fn verify_one(&self, known: &Known, pass: &mut Pass) -> Result<Option<Hash>> {
         let _hold = self.store.ledger.hold(&known.links());
         let Survey { due, mut lost, .. } = self.survey(known, true).await?;

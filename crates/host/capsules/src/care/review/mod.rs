@@ -1,4 +1,4 @@
-//! The leader reruns the placement programs, and writes the rows that start moves.
+//! Reruns placement programs on the leader, and writes layout overrides to start moves.
 
 mod settle;
 
@@ -27,9 +27,9 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// Minimum interval between periodic reviews, however short the wait for a stable answer is.
+/// Minimum interval between periodic reviews, even if the stabilisation period is shorter.
 const PERIOD_MIN: Duration = Duration::from_secs(5);
-/// The first pause before a program that failed is asked again. The pause doubles each time.
+/// Initial delay before retrying a failed program. Doubles on each retry.
 const RETRY_FIRST: Duration = Duration::from_secs(2);
 
 /// When any of these inputs changes, the leader re-evaluates all capsules.
@@ -37,7 +37,7 @@ const RETRY_FIRST: Duration = Duration::from_secs(2);
 struct Basis {
     /// Each prefix with a policy, its placement program and the program's active image.
     policies: Vec<(String, Option<Placement>, Option<Hash>)>,
-    /// Of the free space, only a full disk counts here.
+    /// Member details, with free space reduced to whether the disk is full.
     nodes: Vec<NodeFacts>,
     fleet: Fleet,
 }
@@ -51,17 +51,17 @@ impl Basis {
 #[derive(Default)]
 struct Reviews {
     basis: Arc<Basis>,
-    /// The entry at which the basis was read.
+    /// The log index at which `basis` was read.
     index: u64,
-    /// When all capsules were queued last. None if the basis has changed since, or another node has led.
+    /// When all capsules were last queued. `None` if the inputs or leadership have changed since.
     queued: Option<Instant>,
-    /// The time of the next try for programs that failed, and the pause before that try.
+    /// When to retry failed programs, and the current backoff.
     retry: Option<(Instant, Duration)>,
-    /// None until the members have been asked for this review.
+    /// Read counts from all members, fetched lazily once per review.
     reads: Option<Arc<HashMap<Uuid, u32>>>,
 }
 
-/// Begins and ends the moves of capsules, while this node leads.
+/// Starts and completes capsule moves while this node is the leader.
 pub(super) struct Reviewer {
     records: Arc<Records>,
     store: Arc<Store>,
@@ -69,7 +69,7 @@ pub(super) struct Reviewer {
     reads: Arc<ReadCounts>,
     steady_for: Duration,
     reviews: Mutex<Reviews>,
-    /// The last move that the leader has looked at.
+    /// Cursor: the last capsule whose move was checked for completion.
     settled_up_to: Mutex<Option<Uuid>>,
 }
 
@@ -85,12 +85,12 @@ impl Reviewer {
         Arc::new(Self { records, store, decisions, reads, steady_for, reviews, settled_up_to })
     }
 
-    /// Whether any policy named a placement program at the last check.
+    /// Returns whether any policy used a placement program at the last check.
     pub(super) fn has_programs(&self) -> bool {
         self.reviews.lock().basis.has_programs()
     }
 
-    /// Reads the basis. On the leader, queues the capsules whose decision is due.
+    /// Refreshes the placement inputs. On the leader, also queues capsules that are due for a decision.
     pub(super) async fn queue_decisions(self: &Arc<Self>) -> Result<()> {
         self.records.catch_up(Freshness::Local).await?;
         let queued = self.records.inspect_with(self, Freshness::Local, |this, view| {
@@ -140,7 +140,7 @@ impl Reviewer {
             (reviews.queued, reviews.reads) = (Some(now), None);
             reviews.retry = Some((now + RETRY_FIRST, RETRY_FIRST));
         }
-        // A program may fail only because its image has not reached this node yet.
+        // Retry failed programs, whose image may simply not have reached this node yet.
         if let Some((_, pause)) = reviews.retry.filter(|(time, _)| now >= *time) {
             if census.tally.keys().any(|shape| shape.fault.is_some()) {
                 let failed = census.select(|shape| shape.fault.is_some());
@@ -165,7 +165,7 @@ impl Reviewer {
         self.review().await.and(self.settle().await)
     }
 
-    /// Decides for the capsules in the queue.
+    /// Makes placement decisions for the queued capsules.
     async fn review(self: &Arc<Self>) -> Result<()> {
         self.queue_decisions().await?;
         let (basis, mut after) = (Arc::clone(&self.reviews.lock().basis), None);
@@ -180,7 +180,7 @@ impl Reviewer {
         Ok(())
     }
 
-    /// The review has reassigned the returning members, so their remaining parts are surplus.
+    /// Clears the returning status of members that the review has reassigned, making their leftover parts surplus.
     async fn end_returns(&self, basis: &Basis) -> Result<()> {
         let returned = &basis.fleet.roster.returning;
         if returned.is_empty() || self.reviews.lock().queued.is_none() {
@@ -217,7 +217,7 @@ impl Reviewer {
             let mut changes = Vec::new();
             for known in Known::read_in(&this.records, view, ids)? {
                 if known.records.is_empty() {
-                    // If the census still has a name, the capsule may only have been renamed.
+                    // If the index still lists the capsule, it may have been renamed rather than deleted.
                     let has_name = this.records.index().census.shape(known.id).is_some();
                     if known.revision != 0 && !has_name {
                         changes.push(known.replace_row(&Row::default())?);
@@ -239,7 +239,7 @@ impl Reviewer {
         Arc::clone(self.reviews.lock().reads.insert(reads))
     }
 
-    /// Returns once the census has the rows, so health never misses a move that has just begun.
+    /// Commits layout overrides and waits until they are indexed, so that health reports never miss a new move.
     async fn write_rows(&self, changes: Vec<Change>) -> Result<()> {
         let Some(change) = changes.into_iter().reduce(Change::and) else { return Ok(()) };
         self.records.commit(change).await?;
@@ -258,7 +258,8 @@ struct Review<'a> {
 }
 
 impl Review<'_> {
-    /// None if a policy cannot be read. The data then stays where it is. Blocks.
+    /// Computes the capsule's new placement. Returns `None`, leaving the data unmoved, if a policy is unreadable.
+    /// Blocks.
     fn next_row(&self, known: &Known) -> Option<Row> {
         let row = &known.row;
         let reads = self.reads.get(&known.id).copied().unwrap_or(0);
@@ -273,7 +274,7 @@ impl Review<'_> {
             let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();
             answers.push(kept.or(answer));
         }
-        // All paths of a capsule share its parts, so the safest answer holds for all.
+        // All of a capsule's paths share its parts, so use the most fault-tolerant layout.
         let mut answer = answers.into_iter().max_by_key(|answer| {
             let layout = answer.as_ref().and_then(|placed| placed.layout.as_ref());
             (self.situation.tolerance(layout), layout.is_some())
@@ -286,7 +287,7 @@ impl Review<'_> {
         Some(self.situation.step(row, answer, unblocked.is_some()))
     }
 
-    /// While a program is failing, its last decision is used to replace members that are gone.
+    /// Reuses a failing program's last decision to replace offline members.
     fn keep_decision(&self, known: &Known, capsule: CapsuleFacts) -> Option<Placed> {
         let Known { id, row, .. } = known;
         if !self.situation.misses_member(row) && !self.situation.loses_member(row) {
@@ -301,7 +302,7 @@ impl Review<'_> {
 
     /// If a move is waiting for full members, returns the target with those members' slots left vacant.
     fn without_full_targets(&self, row: &Row) -> Option<Layout> {
-        /// No member has this number.
+        /// Placeholder that is never a valid member id.
         const VACANT: u64 = 0;
         let from = self.situation.fleet.resolve(row.moving_from.as_ref()?.layout.as_ref());
         let target = row.layout()?;

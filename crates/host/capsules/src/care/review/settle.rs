@@ -1,4 +1,4 @@
-//! The leader records the end of a move, once each member of the new layout has read its parts back.
+//! Marks a move as complete, on the leader, once every target member has verified its parts.
 
 use super::Reviewer;
 use crate::{
@@ -16,7 +16,7 @@ use std::{collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
 impl Reviewer {
-    /// Continues until a page has no finished move. The next round starts after that page, so stuck moves cannot starve
+    /// Completes finished moves until a page has none. The next round resumes after it, so stuck moves cannot starve
     /// others.
     pub(super) async fn settle(&self) -> Result<()> {
         while self.records.realm.leads() {
@@ -31,7 +31,7 @@ impl Reviewer {
         Ok(())
     }
 
-    /// Whether any move has ended.
+    /// Completes the finished moves among `ids`, and returns whether there were any.
     async fn settle_page(&self, ids: Vec<Uuid>) -> Result<bool> {
         let mut all = Known::read(&self.records, ids.clone()).await?;
         all.retain(|known| known.row.moving_from.is_some() && !known.records.is_empty());
@@ -51,7 +51,7 @@ impl Reviewer {
     }
 }
 
-/// Those of `ids` for which this node has done its work, by the rows at entry `index` or later.
+/// Returns the `ids` that this node has fully stored, according to the layouts at log entry `index` or later.
 pub(crate) async fn complete(
     records: &Arc<Records>,
     index: u64,

@@ -7,11 +7,11 @@ use althing_realm::{Freshness, now_us};
 use std::sync::Arc;
 
 impl Capsules {
-    /// The change that copies the original at `from` to `to`, optionally with new `attributes`. The bytes are stored
-    /// again only if the policy of `to` requires encryption or transforms that the original has not had.
+    /// Builds a change that copies the original at `from` to `to`, optionally with new `attributes`. The data is
+    /// rewritten only if the destination's policy requires additional encryption or transforms.
     ///
     /// # Errors
-    /// `denied` unless the caller may read the original; those of [`receive`](Self::receive).
+    /// `denied` unless the caller may read the original; any error from [`receive`](Self::receive).
     pub async fn copy(
         self: &Arc<Self>,
         context: &Context,
@@ -19,12 +19,12 @@ impl Capsules {
         to: &str,
         attributes: Option<Attributes>,
     ) -> Result<Change> {
-        // An old state could have a laxer policy for the source.
+        // A stale read could see a more permissive policy for the source.
         let fresh = Context { read: Freshness::Linearizable, ..context.clone() };
         self.copy_of(context, self.open(&fresh, from, true).await?, to, attributes).await
     }
 
-    /// The same for a `source` that was just opened. It may be an old version.
+    /// Like [`copy`](Self::copy), but takes a freshly opened `source`, which may be an old version.
     pub async fn copy_of(
         self: &Arc<Self>,
         context: &Context,
@@ -56,7 +56,7 @@ impl Capsules {
         } else {
             target.write(&record)?.holding(self.store.ledger.hold(&record.links))
         };
-        // The source proves that the chunks are still there.
+        // Require the source to still exist at commit, which guarantees that its chunks do too.
         if !source.is_old() {
             return Ok(change.expect(&source.path, Some(source.revision)));
         }
@@ -79,7 +79,7 @@ impl Capsules {
         Ok(rule.policy.transform == found.rule.policy.transform)
     }
 
-    /// The change that copies a capsule and removes its old path. The attached keys move with it.
+    /// Builds a change that moves a capsule and its attached keys.
     pub async fn rename(
         self: &Arc<Self>,
         context: &Context,
@@ -102,7 +102,8 @@ impl Capsules {
         Ok(moved.and(attached.await?))
     }
 
-    /// The change that removes one path of a capsule, with its attached keys. They go to the trash.
+    /// Builds a change that moves the capsule at `path` and its attached keys to the trash. Its other paths are
+    /// unaffected.
     ///
     /// # Errors
     /// `denied`; `not-found` when the path holds no capsule.

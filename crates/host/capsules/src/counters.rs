@@ -1,4 +1,4 @@
-//! Counts of the work that this node has done since its start.
+//! Activity counters, reset when the node starts.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

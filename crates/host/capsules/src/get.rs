@@ -1,4 +1,4 @@
-//! Finding a capsule, and reading it.
+//! Capsule lookup and reads.
 
 use crate::{
     Body, Capsules, Measure, Rule, Versioning,
@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 use uuid::Uuid;
 
-/// The range of all bytes.
+/// A byte range that covers the entire file.
 pub const WHOLE: Range<u64> = 0..u64::MAX;
 
 /// A capsule at one of its paths.
@@ -29,7 +29,7 @@ pub const WHOLE: Range<u64> = 0..u64::MAX;
 pub struct Capsule {
     /// The path.
     pub path: String,
-    /// The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again.
+    /// The UUID. Copies and moves preserve it, unless the destination's policy requires rewriting the data.
     pub id: String,
     /// The size of the original, in bytes.
     pub size: u64,
@@ -38,7 +38,7 @@ pub struct Capsule {
     pub hash: Option<String>,
     /// The media type, like `image/jpeg`.
     pub content_type: String,
-    /// Names and values set by the writer.
+    /// User-defined metadata.
     pub metadata: BTreeMap<String, String>,
     /// When the file was written, in microseconds since the Unix epoch.
     pub modified_us: u64,
@@ -49,7 +49,7 @@ pub struct Capsule {
     /// The prefix of the policy that applies. Absent where no policy is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<String>,
-    /// Names of the transforms that a read runs.
+    /// Names of the transforms applied on read.
     pub transforms: Vec<String>,
     /// Size and ETag of the bytes that a read returns. Absent until the transforms have run, and if they fail.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,18 +57,18 @@ pub struct Capsule {
     /// The error of the transforms, if they failed on this capsule.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// The tags and the checksum that S3 keeps in the record. No operation shows them.
+    /// S3 tags and checksum stored in the record. Not exposed by any operation.
     #[serde(skip)]
     pub notes: serde_json::Value,
 }
 
-/// A capsule and its policy, as of one state. Later writes do not change it.
+/// A point-in-time view of a capsule and its policy, unaffected by later writes.
 #[derive(Clone)]
 pub struct Found {
     pub(crate) path: String,
     pub(crate) record: Record,
     pub(crate) revision: u64,
-    /// The last entry of that state.
+    /// Log index at which the capsule was looked up.
     pub(crate) index: u64,
     pub(crate) keys: Arc<Keys>,
     pub(crate) rule: Rule,
@@ -76,18 +76,18 @@ pub struct Found {
     /// Identifies the result of the `on-read` transforms. None if a read returns the original.
     pub(crate) result: Option<Hash>,
     pub(crate) measured: Option<Measured>,
-    /// If the capsule is in a snapshot of a mount, its path outside the snapshot. The grants there apply too.
+    /// For a capsule in a mount's snapshot, the corresponding live path, whose grants also apply.
     pub(crate) live: Option<String>,
     /// The path at which a mount's contract first held the capsule, if `rule` comes from that path.
     pub(crate) first_path: Option<String>,
-    /// Whether the reader sees positions. See [`Capsules::for_reader`].
+    /// Whether location metadata is visible to the reader. See [`Capsules::for_reader`].
     pub(crate) positions: Positions,
-    /// Whether the top folder is known to have no versioning. Only [`Capsules::open`] checks.
+    /// Whether the top-level folder is known to be unversioned. Only [`Capsules::open`] sets this.
     pub is_unversioned: bool,
 }
 
 impl Found {
-    /// Blocks.
+    /// Combines a record with its policy and stored result metadata. Blocks.
     pub(crate) fn new(
         view: &View,
         keys: Arc<Keys>,
@@ -96,9 +96,9 @@ impl Found {
         revision: u64,
         rule: Rule,
     ) -> Result<Self> {
-        // Without dedupe, not even result names reveal that two originals are equal.
+        // With dedupe off, mix in the UUID so that result hashes do not reveal identical originals.
         let input = (&record.details.hash, (!rule.policy.dedupe).then_some(record.details.id));
-        // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
+        // The hash covers input, modules, arguments and limits, so a policy change invalidates cached results.
         let result = rule.has(Trigger::OnRead).then(|| {
             keys.hash("result", &json::encode(&(input, rule.transforms(Trigger::OnRead))))
         });
@@ -131,13 +131,13 @@ impl Found {
         self.paths().chain(&self.first_path)
     }
 
-    /// The capsule as the caller may see it.
+    /// Describes the capsule, omitting fields that the caller may not see.
     pub fn show(&self, context: &Context) -> Capsule {
         let mut details = self.record.details.clone();
         let shows_positions = self.positions == Positions::Shown;
         details.metadata.retain(|name, _| shows_positions || !share::hides_metadata(name));
         let transforms = self.rule.transforms(Trigger::OnRead);
-        // With the hash, a reader could test guesses at the text that a transform hides.
+        // The hash would let a reader confirm guesses about redacted content.
         let shows_hash = transforms.is_empty()
             || self.raw_paths().all(|path| access::may(context, GET_RAW, path));
         Capsule {
@@ -173,7 +173,7 @@ impl Found {
         }
     }
 
-    /// Identifies the bytes before positions are removed. A guest must not see this value.
+    /// Identifies the content before location metadata is stripped. Must not be exposed to guests.
     pub(crate) fn source_version(&self) -> String {
         self.result.map_or_else(|| self.record.details.hash.clone(), |result| result.to_string())
     }
@@ -181,7 +181,7 @@ impl Found {
     fn readers_measure(&self, measure: Measure) -> Measure {
         match self.positions {
             Positions::Shown => measure,
-            // With a dash, S3 clients don't take the ETag for the MD5 of the bytes.
+            // The dash stops S3 clients from treating the ETag as an MD5.
             Positions::Hidden => Measure { etag: format!("{:.32}-1", self.version()), ..measure },
         }
     }
@@ -190,14 +190,14 @@ impl Found {
         error.at(format_args!("file {}", self.path))
     }
 
-    /// The stored bytes in `range`. No transform runs.
+    /// Streams `range` of the stored bytes without running transforms.
     pub(crate) fn original(&self, store: &Arc<Store>, range: Range<u64>) -> Body {
-        // Most default-placement files are still where their put stored them.
+        // Use the initial layout as a hint, since most default-placement files never move.
         let placed = self.record.details.placed.as_ref().filter(|placed| placed.is_default());
         store.read(&self.keys, &self.record.links, placed.and_then(|it| it.layout.as_ref()), range)
     }
 
-    /// The same capsule without its `on-read` transforms.
+    /// Disables the `on-read` transforms, if the caller may read the original.
     pub(crate) async fn raw(self, context: &Context) -> Result<Self> {
         if self.result.is_some() {
             let needs: Vec<_> = self.raw_paths().map(|path| need(GET_RAW, path)).collect();
@@ -213,7 +213,7 @@ impl Capsules {
     /// Finds the capsule at `path`. With `raw`, reads return the original.
     ///
     /// # Errors
-    /// `denied`; `not-found`; the reason why this node lacks the realm keys.
+    /// `denied`; `not-found`; or if the realm keys are unavailable on this node.
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = path::parse(path)?;
         context.allow(&need("get", &path)).await?;
@@ -249,8 +249,8 @@ impl Capsules {
         Ok(paths.filter(|it| !path::is_reserved(it) && access::may(context, "get", it)).collect())
     }
 
-    /// The bytes in `range`, after the transforms, and for a guest without positions. Returns once the first bytes are
-    /// there. A later failure is the last item of the body.
+    /// Streams `range` after transforms, with location metadata stripped for guests. Returns once the first bytes are
+    /// ready. A later error ends the stream as its last item.
     ///
     /// # Errors
     /// `denied`, `guest-failed`, or a chunk that no node can supply.
@@ -264,7 +264,7 @@ impl Capsules {
         self.care.reads.note(&found.record);
         let named = move |error: Error| error.at(format_args!("file {path}"));
         let body = self.bytes_for(&context, found, range).await.map_err(&named)?.map_err(named);
-        // A token that is revoked ends its downloads.
+        // Recheck on every buffer, so that revoking a token aborts its downloads.
         let allowed = body.map(move |piece| {
             needs.iter().try_for_each(|need| context.authority.allow(&context.caller, need))?;
             piece
@@ -272,7 +272,7 @@ impl Capsules {
         started(allowed.boxed()).await
     }
 
-    /// Size and ETag of the bytes that a read returns. If they are not known, the transforms run.
+    /// Returns the size and ETag of the transformed content, running the transforms if necessary.
     ///
     /// # Errors
     /// `guest-failed` when the transforms fail on this capsule.

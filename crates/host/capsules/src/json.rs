@@ -1,9 +1,9 @@
-//! JSON in records, and between nodes.
+//! JSON helpers for records and inter-node messages.
 
 use althing_protocol::{Error, Result};
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Only for values whose map keys are strings, so that encoding cannot fail.
+/// Serialises `value`. Map keys must be strings, so that encoding cannot fail.
 pub fn encode(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! Capsules that other features keep at reserved paths: sidecars, components, models. No policy applies there.
+//! System files at reserved paths: sidecars, components and models. Policies do not apply to them.
 
 use crate::{Attributes, Body, Capsules, Change, Received, UploadId, WHOLE};
 use althing_operations::Context;
@@ -19,7 +19,7 @@ pub struct Upload {
     pub size: u64,
 }
 
-/// A body of one piece.
+/// Wraps `bytes` in a single-item stream.
 pub fn body_of(bytes: Vec<u8>) -> Body {
     stream::iter((!bytes.is_empty()).then(|| Ok(bytes.into()))).boxed()
 }
@@ -27,7 +27,7 @@ pub fn body_of(bytes: Vec<u8>) -> Body {
 /// Reads all of `body`. `name` is used in errors.
 ///
 /// # Errors
-/// Those of `body`; `invalid` as soon as there are more than `bytes_max`.
+/// Any error from `body`; `invalid` as soon as it exceeds `bytes_max`.
 pub async fn collect(name: &str, mut body: Body, bytes_max: usize) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some(piece) = body.try_next().await? {
@@ -42,10 +42,10 @@ pub async fn collect(name: &str, mut body: Body, bytes_max: usize) -> Result<Vec
 }
 
 impl Capsules {
-    /// Ends the caller's upload for `path`, and takes its bytes.
+    /// Finishes the caller's upload to `path` and returns its data.
     ///
     /// # Errors
-    /// `conflict` when this node does not have that many bytes of it.
+    /// `conflict` if the declared size differs from what this node received.
     pub async fn uploaded(
         &self,
         context: &Context,
@@ -59,7 +59,7 @@ impl Capsules {
     /// Passes the bytes of an upload to `work`. The upload is kept after errors that clients retry.
     ///
     /// # Errors
-    /// Those of [`uploaded`](Self::uploaded), and of `work`.
+    /// Any error from [`uploaded`](Self::uploaded) or `work`.
     pub async fn with_upload<T, F: Future<Output = Result<T>>>(
         &self,
         context: &Context,
@@ -75,22 +75,23 @@ impl Capsules {
         done
     }
 
-    /// The bytes that were received. Their chunks stay for as long as `received` lives.
+    /// Streams the received data. Its chunks are pinned until `received` is dropped.
     pub fn received_bytes(&self, received: &Received) -> Body {
         self.read_part(&received.content)
     }
 
-    /// The change that creates a capsule at the reserved `path`, from bytes received for a reserved path.
+    /// Builds a change that stores `received` at the reserved `path`. The data must have been received for a reserved
+    /// path.
     ///
     /// # Errors
-    /// When the cipher fails.
+    /// If encryption fails.
     pub fn keep(&self, received: &Received, path: &str) -> Result<Change> {
         let record = received.clone().at(path).record(Attributes::default());
         let change = Change::default().put(path, record.seal(&received.target.keys, path)?);
         Ok(change.holding(Arc::clone(&received.content.hold)))
     }
 
-    /// The bytes at a reserved path, for the node itself. Chunks come from other members if need be.
+    /// Reads the file at a reserved path for internal use, fetching chunks from other members as needed.
     ///
     /// # Errors
     /// When this node lacks the realm keys.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, fmt};
 
-/// Maximum members of one layout. A read asks all of them in parallel.
+/// Maximum members per layout. Reads query all of them in parallel.
 pub(crate) const MEMBERS_MAX: usize = 32;
 
 /// Any `data` of the `data + parity` shards of a chunk are enough to rebuild it.
@@ -12,23 +12,23 @@ pub(crate) const MEMBERS_MAX: usize = 32;
     Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 pub struct Stripe {
-    /// Shards that hold a part of the chunk.
+    /// Number of data shards.
     pub data: u8,
-    /// Extra shards. This many nodes can be lost without losing data.
+    /// Number of parity shards. This many nodes can fail without data loss.
     pub parity: u8,
 }
 
-/// The members that keep the chunks of a capsule.
+/// The members that store a capsule's chunks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Layout {
-    /// Absent if each of the members has full copies.
+    /// Erasure coding parameters. Absent if every member stores full copies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stripe: Option<Stripe>,
-    /// No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on.
+    /// Distinct member ids. With erasure coding, the nth member stores the nth shard of each chunk.
     pub members: Vec<u64>,
 }
 
-/// The form in which one member keeps a chunk.
+/// How a member stores a chunk: as a full copy or as one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Form {
     Copy,
@@ -91,7 +91,7 @@ impl Layout {
         Self { stripe: None, members }
     }
 
-    /// Fails with the reason if no store can use this layout.
+    /// Validates the layout.
     pub(crate) fn check(&self) -> Result<(), String> {
         let count = self.members.len();
         let fault = match self.stripe {
@@ -108,7 +108,7 @@ impl Layout {
         Err(format!("{self}: {fault}"))
     }
 
-    /// Each member, with the form that it keeps. A list of chunks is small, so each member has a copy of it.
+    /// Pairs each member with the copy or shard it should store. List chunks are small, so they are always replicated.
     pub(crate) fn forms(&self, is_list: bool) -> impl Iterator<Item = (u64, Form)> {
         let stripe = self.stripe.filter(|_| !is_list);
         let form = move |index| stripe.map_or(Form::Copy, |stripe| Form::Shard { stripe, index });
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn impossible_layouts_are_refused() {
+    fn invalid_layouts_are_rejected() {
         let check = |stripe: Option<(u8, u8)>, members: &[u64]| {
             let stripe = stripe.map(|(data, parity)| Stripe { data, parity });
             Layout { stripe, members: members.to_vec() }.check()
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn only_different_shards_of_one_stripe_add_up() {
+    fn rebuilding_requires_distinct_shards_of_the_same_stripe() {
         let suffice =
             |texts: &[&str]| Form::suffice(texts.iter().filter_map(|text| Form::of_shard(text)));
         assert!(Form::suffice([Form::Copy]) && suffice(&["2+1.2", "4+2.0", "2+1.0"]));

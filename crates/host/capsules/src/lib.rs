@@ -1,6 +1,6 @@
-//! Capsules: files of any size in the realm's one tree of paths.
+//! Capsules: files of any size in the realm's path namespace.
 //!
-//! The log carries only a sealed record for each capsule. The bytes are chunks, which go from node to node.
+//! The log holds only a sealed record per capsule. Content is split into chunks and transferred directly between nodes.
 //!
 //! ```text
 //!   put:  body ─> on-write transforms ─> store ─> record, sealed ─> change, signed by the caller's key
@@ -12,15 +12,15 @@
 //!   records/                      the records in the state, and their catalog
 //!   store/                        chunks          care/                 repair, moves, scrub, gc
 //!   trash/                        deleted and replaced versions, snapshots of folders
-//!   share/                        links for guests, and reads without positions
+//!   share/                        guest links and location stripping
 //!   decide/                       placement programs
-//!   contents/                     the bytes that contracts read and write
-//!   attached                      sidecars        kept                  capsules of other features
-//!   notes                         S3 metadata     lossy                 marks of copies that lost bytes
-//!   backup, archived              into a backup, and out of it
+//!   contents/                     capsule I/O for contracts
+//!   attached                      sidecars        kept                  system files
+//!   notes                         S3 metadata     lossy                 markers for lossy copies
+//!   backup, archived              backup and restore
 //! ```
 //!
-//! Does not know: HTTP, S3 as a server, tokens, WebAssembly.
+//! Out of scope: HTTP, the S3 server, tokens and WebAssembly.
 
 mod access;
 pub mod api;
@@ -94,7 +94,7 @@ pub use stranded::{Stranded, StrandedContent, StrandedFile};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 
-/// The error for holds and mounts that cannot be read from this node's state.
+/// Converts a failure to read holds or mounts from local state into an internal error.
 fn halted(halt: impl std::fmt::Display) -> althing_protocol::Error {
     althing_protocol::Error::internal(format!("held capsules: {halt}"))
 }

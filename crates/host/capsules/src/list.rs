@@ -1,4 +1,4 @@
-//! Lists of capsules, with folders.
+//! Paginated listings of capsules and folders.
 
 use crate::{
     Capsules, Found,
@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
-/// Chooses one page of a list.
+/// Filter and pagination options for a listing.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
     /// Only paths that begin with this text.
@@ -28,19 +28,19 @@ pub struct Selection {
     pub delimiter: Option<String>,
     /// Only capsules and folders after this path.
     pub after: Option<String>,
-    /// Capsules and folders together, up to [`PAGE_ITEMS_MAX`].
+    /// Page size, counting both capsules and folders. At most [`PAGE_ITEMS_MAX`].
     pub limit: usize,
     /// Whether to list the originals.
     pub raw: bool,
 }
 
 impl Selection {
-    /// The size of a page for which a client has asked.
+    /// Validates the requested page size, or returns the default.
     pub(crate) fn limit(asked: Option<usize>) -> Result<usize> {
         within("limit", asked.unwrap_or(PAGE_ITEMS_DEFAULT), 1..=PAGE_ITEMS_MAX)
     }
 
-    /// The folder that stands for `path` in the list, if one does.
+    /// Returns the folder that the delimiter groups `path` under, if any.
     pub(crate) fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
         let delimiter = self.delimiter.as_deref().filter(|text| !text.is_empty())?;
         let at = path.strip_prefix(&self.prefix)?.find(delimiter)?;
@@ -48,7 +48,7 @@ impl Selection {
     }
 }
 
-/// One page of a list, in the order of the paths' bytes.
+/// One page of a listing, sorted bytewise by path.
 #[derive(Default)]
 pub struct Listing {
     /// The capsules.
@@ -60,7 +60,8 @@ pub struct Listing {
 }
 
 impl Capsules {
-    /// One page of the capsules that the caller may list. The reserved path shows only if the prefix names it.
+    /// Lists one page of capsules visible to the caller. Reserved paths are hidden unless the prefix selects them
+    /// explicitly.
     ///
     /// # Errors
     /// `denied` without a grant for the prefix.
@@ -84,17 +85,17 @@ impl Capsules {
         Ok(listing)
     }
 
-    /// Admits a caller who may list `prefix`, or who has a link to chosen files there.
+    /// Checks that the caller may list `prefix` or has a share link to selected files under it.
     async fn allow_listing(&self, context: &Context, prefix: &str) -> Result<()> {
         let allowed = context.allow(&need("list", prefix)).await;
         if allowed.is_err() && Rights::of(&self.realm, context)?.browses(prefix) {
-            // The authority also knows whether the token has ended.
+            // This also checks that the token is still valid.
             return context.allow(&need(BROWSE, prefix)).await;
         }
         allowed
     }
 
-    /// The folders at the top of the tree that the caller may list. The caller needs no grant for `/`.
+    /// Returns the top-level folders that the caller may list. No grant for `/` is required.
     ///
     /// # Errors
     /// When this node lacks the realm keys.
@@ -199,7 +200,7 @@ impl Capsules {
             let behind = selection.folder(&path).map(|folder| format!("{folder}{}", char::MAX));
             *start = behind.unwrap_or_default().max(path.to_string()) + "\0";
             let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
-            // A mount hides the keys that were there before.
+            // A mount shadows existing keys under its path.
             if !is_hidden && !mount::is_mounted(view, &path)? {
                 return Ok(Some(path.to_string()));
             }

@@ -1,4 +1,4 @@
-//! Marks capsules whose copy stored only the transform result. Such a copy may be the first half of a move.
+//! Marks capsules that were copied lossily, as transform output only. Such a copy may be the first half of a move.
 
 use crate::{Capsules, Change, Found, json};
 use althing_protocol::{Hash, Result};
@@ -6,10 +6,10 @@ use althing_realm::{Freshness, kv, now_us};
 use std::{ops::ControlFlow, sync::Arc};
 
 const MARKS: &str = "/.althing/nodes/lossy/";
-/// A mark counts in the hour of its copy and in the next one.
+/// Markers are bucketed by hour and expire at the end of the following hour.
 const HOUR_US: u64 = 3_600_000_000;
 
-/// The keys of a mark in the last hour, this hour and the next hour. The clock of another member may be ahead.
+/// Returns the marker keys for the previous, current and next hour. The last allows for clock skew between members.
 fn keys(found: &Found) -> [String; 3] {
     let details = &found.record.details;
     let hour = now_us() / HOUR_US;
@@ -18,12 +18,12 @@ fn keys(found: &Found) -> [String; 3] {
 }
 
 impl Capsules {
-    /// Marks `found` after a copy of its result. A copy of its original removes the mark.
+    /// Marks `found` after a lossy copy, or clears the marker after a lossless one.
     pub async fn mark_copy(self: &Arc<Self>, found: &Found, is_lossy: bool) -> Result<()> {
         let keys = keys(found);
         let change = self.inspect(Freshness::Local, move |_, view| {
             let mut change = Change::default();
-            // Each new mark clears expired ones away, so the marks of two hours bound their number.
+            // Prune expired markers on each insert, so only two hours' worth accumulate.
             kv::each(view, MARKS, None, |key, _| {
                 let key = String::from_utf8_lossy(&key);
                 if change.is_full() || *key >= keys[0][..MARKS.len() + 8] {
@@ -38,7 +38,7 @@ impl Capsules {
         self.commit_as_node(change.await?).await
     }
 
-    /// Whether the capsule at `path` has a mark. A capsule that replaces a marked one has none.
+    /// Whether the capsule at `path` was recently copied lossily. Overwriting the capsule resets this.
     pub async fn has_lossy_copy(self: &Arc<Self>, path: &str) -> Result<bool> {
         let path = crate::path::parse(path)?;
         let marked = self.inspect(Freshness::Linearizable, move |this, view| {

@@ -6,8 +6,7 @@ use althing_protocol::{Error, Result};
 use serde_json::Value;
 
 impl Change {
-    /// Sets `notes` on the record of the put or copy that began the change. Also returns whether its chunks are
-    /// encrypted.
+    /// Sets `notes` on the record written by this put or copy. Also returns whether its chunks are encrypted.
     pub fn annotate(mut self, notes: Value) -> Result<(Self, bool)> {
         let lost = || Error::internal("notes: the change has no record for them");
         let Target { path, keys, .. } = self.target.as_deref().ok_or_else(lost)?;
@@ -22,7 +21,7 @@ impl Change {
 }
 
 impl Capsules {
-    /// The change that replaces the notes of `found`. Its UUID, its time and its version id stay.
+    /// Builds a change that replaces the notes of `found`, preserving its UUID, timestamp and version id.
     pub async fn replace_notes(
         &self,
         context: &Context,
@@ -31,7 +30,7 @@ impl Capsules {
     ) -> Result<Change> {
         let Found { path, mut record, revision, first_path, .. } = found;
         check_is_free(&path)?;
-        // A seal for this path would free the capsule from the transforms of its first path.
+        // Resealing for this path would bypass the transforms of the capsule's original path.
         if first_path.is_some() {
             let reason = "still uses the transforms of its original path; upload it again first";
             return Err(Error::invalid(format!("capsule {path}: {reason}")));
@@ -42,7 +41,7 @@ impl Capsules {
         Ok(change.holding(self.store.ledger.hold(&record.links)).expect(&path, Some(revision)))
     }
 
-    /// Whether the policy encrypts the bytes of a put at `path`. No placement program undoes that.
+    /// Whether the policy at `path` requires encryption. Placement programs cannot override this.
     pub async fn encrypts(&self, context: &Context, path: &str) -> Result<bool> {
         Ok(self.target(context, path, false).await?.packing().encrypts())
     }

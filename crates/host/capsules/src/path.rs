@@ -1,4 +1,4 @@
-//! Paths of capsules, and the reserved part of the tree.
+//! Capsule path validation and reserved paths.
 
 use crate::{attached, limits::PATH_BYTES_MAX};
 use althing_protocol::{Error, ProgramId, Result, jobs::TASKS};
@@ -8,29 +8,29 @@ pub(crate) use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 
 /// Only the realm's owner writes below this path.
 pub const RESERVED: &str = "/.althing";
-/// The module of a policy is uploaded for this path, where no policy changes it.
+/// Upload path for transform modules. No policy applies here, so they are stored unmodified.
 pub const IMAGES: &str = "/.althing/images";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
 /// Each sealed secret is stored at this prefix followed by its name.
 pub const SECRETS: &str = "/.althing/secrets/";
 /// The files of each model are stored below this path.
 pub const MODELS: &str = "/.althing/models";
-/// Bytes that one operation reads, and that never get a record, are uploaded for this path.
+/// Upload path for temporary input to a single operation. No record is created.
 pub const SCRATCH: &str = "/.althing/scratch";
-/// Nodes write below this path, too.
+/// The reserved subtree that nodes may also write to.
 pub const NODES: &str = "/.althing/nodes";
-/// Followed by the id of a member that was removed during a split. The key has an empty value, and exists until that
-/// side's writes have been copied.
+/// Key prefix, followed by the id of a member removed during a cluster split. The empty marker exists until that side's
+/// writes have been salvaged.
 pub const UNSALVAGED: &str = "/.althing/nodes/unsalvaged/";
 pub(crate) const KEYS: &str = "/.althing/nodes/keys";
 pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
 
-/// `text` with a slash in front.
+/// Adds a leading slash to `text` if it is missing.
 pub fn rooted(text: &str) -> String {
     if text.starts_with('/') { text.to_owned() } else { format!("/{text}") }
 }
 
-/// The path of a capsule. Only a missing slash in front is added: `a//b` and `a/b` are two paths, as in S3.
+/// Validates a capsule path and adds a missing leading slash. As in S3, `a//b` and `a/b` remain distinct.
 ///
 /// # Errors
 /// `invalid`, with the reason.
@@ -48,7 +48,7 @@ pub fn parse(text: &str) -> Result<String> {
     }
 }
 
-/// Why `path` is not a valid capsule path, if it is not.
+/// Returns why `path` is invalid, or `None` if it is valid.
 pub(crate) fn fault(path: &str) -> Option<&'static str> {
     if path == "/" {
         Some("has no name; use a path like /photos/a.jpg")
@@ -64,7 +64,7 @@ pub(crate) fn fault(path: &str) -> Option<&'static str> {
     }
 }
 
-/// The prefix of a policy: `/`, or a path without a slash at its end.
+/// Normalises a policy prefix to `/` or a path without a trailing slash.
 pub(crate) fn prefix(text: &str) -> Result<String> {
     match text.trim_end_matches('/') {
         "" => Ok("/".into()),
@@ -72,7 +72,7 @@ pub(crate) fn prefix(text: &str) -> Result<String> {
     }
 }
 
-/// Refuses a reserved path. Even the owner must not replace the realm keys by a photo.
+/// Rejects reserved paths, so that even the owner cannot overwrite the realm keys with a file.
 ///
 /// # Errors
 /// `invalid`, with the reason.
@@ -85,7 +85,7 @@ pub fn check_is_free(path: &str) -> Result<()> {
     Err(Error::invalid(format!("path {path}: {reason}; choose another path")))
 }
 
-/// As [`check_is_free`], but allows the package of an installed task. The grants reserve its path for the owners.
+/// Like [`check_is_free`], but allows task package paths, which grants already restrict to owners.
 pub(crate) fn check_is_for_capsules(path: &str) -> Result<()> {
     match path.strip_prefix(TASKS).and_then(|rest| rest.strip_prefix('/')) {
         Some(name) if ProgramId::new(name).is_ok() => Ok(()),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn prefixes_are_whole_segments() {
+    fn prefixes_match_only_at_segment_boundaries() {
         assert_eq!(prefixes("/a/bc/d").collect::<Vec<_>>(), ["/a/bc/d", "/a/bc", "/a", "/"]);
     }
 }

@@ -1,6 +1,6 @@
 //! Turns a policy as written into a rule: each module is read, checked, compiled and pinned.
 //!
-//! The rule gets its own record of each module. So a module that is later replaced or removed changes no policy.
+//! The rule stores its own record of each module, so replacing or deleting the source module does not affect it.
 
 use crate::{
     Attributes, Capsules, Change, Rule, UploadId,
@@ -17,7 +17,7 @@ use std::{
     sync::Arc,
 };
 
-/// A rule that can run, and the change that sets it.
+/// A validated rule and the change that installs it.
 pub(crate) struct Pinned {
     pub(crate) rule: Rule,
     pub(crate) change: Change,
@@ -26,7 +26,7 @@ pub(crate) struct Pinned {
 }
 
 impl Capsules {
-    /// `uploads` has the name of the upload for each `file://` image.
+    /// Validates a policy and pins its modules. `uploads` maps each `file://` image to its upload name.
     pub(crate) async fn pin(
         self: &Arc<Self>,
         context: &Context,
@@ -74,7 +74,7 @@ impl Capsules {
         rule.seekable = on_read.is_seekable();
         let mut notes = Vec::new();
         for (unused, note) in on_write.unused_args().chain(on_read.unused_args()) {
-            // An older member refuses to run a module with such args.
+            // Clear unused args, because older releases refuse to run a module that has them.
             let same = rule.policy.transform.iter_mut().filter(|it| **it == *unused);
             same.for_each(|it| it.args.clear());
             notes.push(note);
@@ -83,7 +83,7 @@ impl Capsules {
         Ok(Pinned { rule, change, on_read, notes })
     }
 
-    /// Refuses a program that could not decide now. The rule pins no image: the program's active image decides.
+    /// Checks that the placement program can run. Its image is not pinned: the active one is always used.
     async fn check_placement(self: &Arc<Self>, program: String) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         self.realm.check_switched("placement", &view).await?;
@@ -92,7 +92,7 @@ impl Capsules {
         image.map(drop).map_err(|error| error.at("placement"))
     }
 
-    /// The record of the module that `transform` names, and a change that guards the chunks of that record.
+    /// Returns the record of `transform`'s module and a change that protects its chunks from deletion.
     async fn find_module(
         self: &Arc<Self>,
         context: &Context,
@@ -107,7 +107,7 @@ impl Capsules {
             let record = received.record(Attributes::default());
             return Ok((record, Change::default().holding(received.content.hold)));
         }
-        // A policy that was read from the realm and edited still names its pinned modules by their hashes.
+        // An edited copy of a stored policy still refers to its pinned modules by hash.
         let pinned = self.records.fetch(Freshness::Local, &rule.image(transform)).await?;
         let found = match (pinned, image.strip_prefix("capsule://")) {
             (Some(pinned), _) => pinned,
@@ -130,7 +130,7 @@ pub(crate) fn trusted_keys(view: &View) -> Result<Vec<PublicKey>> {
     Ok(kv::below(view, PUBLISHERS)?.iter().filter_map(|(key, _)| key.parse().ok()).collect())
 }
 
-/// The change that removes the rule at `prefix` with its modules. Blocks.
+/// Builds a change that removes the rule at `prefix` and its modules. Blocks.
 pub(crate) fn removal(view: &View, prefix: &str) -> Result<Change> {
     let key = Rule::key(prefix);
     let images = Rule::images(prefix);

@@ -1,4 +1,4 @@
-//! The first step of a write: a node takes the bytes and seals a record.
+//! The first phase of a write: storing the data and sealing its record.
 
 use crate::{
     Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
@@ -29,14 +29,14 @@ use std::{collections::BTreeMap, io, sync::Arc};
 pub struct Attributes {
     /// The media type. Defaults to detection by the first bytes, then by the file extension.
     pub content_type: Option<String>,
-    /// Names and values.
+    /// User-defined metadata.
     pub metadata: BTreeMap<String, String>,
-    /// The ETag that a client of S3 expects for the bytes that it sent, without quotes.
+    /// The unquoted ETag that an S3 client expects for its upload.
     pub etag: Option<String>,
 }
 
 impl Attributes {
-    /// Checks the limits. Call it before the bytes are received, to refuse early.
+    /// Validates the attributes. Call this before receiving the body to fail early.
     ///
     /// # Errors
     /// `invalid`, naming the attribute.
@@ -61,14 +61,14 @@ impl Attributes {
 
     pub(crate) fn content_type(&self, path: &str, head: &[u8]) -> String {
         let given = self.content_type.as_deref().filter(|given| !given.is_empty());
-        // The raw photos of most cameras begin like a TIFF.
+        // Most camera raw formats have a TIFF header, so use the extension for those.
         let seen = sniff(head).map(|(kind, _)| kind).filter(|kind| *kind != "image/tiff");
         let guessed = || mime_guess::from_path(path).first_or_octet_stream().to_string();
         given.or(seen).map_or_else(guessed, str::to_owned)
     }
 }
 
-/// A path to which the caller may send bytes, with its policy.
+/// An authorised write destination and its policy.
 #[derive(Clone)]
 pub(crate) struct Target {
     pub(crate) path: String,
@@ -91,7 +91,7 @@ impl Target {
         !self.is_raw && self.rule.has(Trigger::OnWrite)
     }
 
-    /// The change that makes `record` a new version of the path.
+    /// Builds a change that stores `record` as the path's new version.
     pub(crate) fn write(&self, record: &Record) -> Result<Change> {
         let path = &self.path;
         path::check_is_for_capsules(path)?;
@@ -110,7 +110,7 @@ impl Target {
     }
 }
 
-/// The bytes of a put, transformed and flushed. No reader sees them before [`Capsules::seal`] and a commit.
+/// Uploaded data, transformed and flushed to disk. Invisible to readers until [`Capsules::seal`] and a commit.
 #[derive(Clone)]
 pub struct Received {
     pub(crate) target: Target,
@@ -122,7 +122,7 @@ pub struct Received {
 }
 
 impl Received {
-    /// The same bytes for another path. [`Capsules::seal`] refuses them if that path has another policy.
+    /// Changes the destination path. [`Capsules::seal`] fails if the new path has a different policy.
     pub fn at(mut self, path: &str) -> Self {
         path.clone_into(&mut self.target.path);
         self
@@ -159,11 +159,11 @@ impl Received {
 }
 
 impl Capsules {
-    /// Stores `body` as the policy of `path` says. With `raw`, the `on-write` transforms do not run.
+    /// Stores `body` according to the policy at `path`. `raw` skips the `on-write` transforms.
     ///
     /// # Errors
-    /// Those of `body`; `denied`, `guest-failed`; `invalid` for the attributes; `exhausted` for a full disk; `unavailable`
-    /// for too few keepers.
+    /// Any error from `body`; `denied`; `guest-failed`; `invalid` for bad attributes; `exhausted` for a full disk;
+    /// `unavailable` for too few keepers.
     pub async fn receive(
         self: &Arc<Self>,
         context: &Context,
@@ -177,7 +177,7 @@ impl Capsules {
         self.store_for(target, timed(body)).await
     }
 
-    /// Stores a part of a later put at `path`. No transform runs.
+    /// Stores one part of a multipart upload to `path`, without running transforms.
     pub async fn receive_part(
         self: &Arc<Self>,
         context: &Context,
@@ -193,15 +193,15 @@ impl Capsules {
         Ok(self.store_placed(&target, timed(body)).await?.0)
     }
 
-    /// The bytes of a part. A put of these bytes shares most chunks with the part.
+    /// Streams an uploaded part. The assembled file reuses most of its chunks.
     pub fn read_part(&self, part: &Content) -> Body {
         self.store.read(&part.keys, &part.links, None, WHOLE)
     }
 
-    /// The change that creates a capsule from received bytes.
+    /// Builds a change that creates a capsule from received data.
     ///
     /// # Errors
-    /// `invalid` for the attributes; `conflict` when the policy has changed since the first byte.
+    /// `invalid` for bad attributes; `conflict` if the policy changed during the upload.
     pub async fn seal(
         self: &Arc<Self>,
         context: &Context,
@@ -275,9 +275,9 @@ impl Capsules {
         Ok(Received { target, content, transformed, plan, head: *head.lock().get_ref() })
     }
 
-    /// Stores `body` as the placement program of `target` says. A capsule for the first keepers needs no plan.
+    /// Places and stores `body`. The returned plan is `None` if the data goes to the first keepers.
     async fn store_placed(&self, target: &Target, body: Body) -> Result<(Content, Option<Plan>)> {
-        // The sender does not know the size of a transform's output.
+        // The declared size does not apply to transformed output.
         let known_size = target.announced.size.filter(|_| !target.transforms());
         // A completed multipart upload shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
@@ -287,7 +287,7 @@ impl Capsules {
             None => (None, None, body),
         };
         let is_default = plan.as_ref().is_none_or(|plan| plan.placed.is_default());
-        // The layout of a program has only members with room.
+        // Only default placement needs a space check, since program layouts already exclude full members.
         if is_default {
             let trash_bytes = self.records.index().trash.bytes;
             self.store.check_room(new_bytes, trash_bytes).await?;

@@ -1,6 +1,6 @@
-//! The record of a capsule: the value at the capsule's path.
+//! Capsule records, which are stored as the value at a capsule's path.
 //!
-//! The links are stored in plaintext. The details are encrypted, and bound to the path and the links: that is the seal.
+//! Chunk links are stored in plaintext. The details are sealed: encrypted, with the path and links as associated data.
 
 use crate::{
     chunk::Link,
@@ -25,7 +25,7 @@ pub(crate) struct Record {
     pub(crate) details: Details,
 }
 
-/// The facts about a capsule that only nodes can read.
+/// The encrypted part of a record, readable only by nodes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Details {
     pub(crate) id: Uuid,
@@ -36,11 +36,11 @@ pub(crate) struct Details {
     pub(crate) metadata: BTreeMap<String, String>,
     pub(crate) modified_us: u64,
     pub(crate) is_encrypted: bool,
-    /// Names the `on-write` transforms that made the original. A copy does not run them a second time.
+    /// Identifies the `on-write` transforms already applied, so that copying does not rerun them.
     pub(crate) written_by: Option<String>,
     /// If transforms ran: BLAKE3 and ETag of the bytes that the client sent.
     pub(crate) sent: Option<(String, String)>,
-    /// The decision of a placement program at the put. None stands for the default.
+    /// The placement decision made at upload time, or `None` for the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) placed: Option<Placed>,
     #[serde(default, skip_serializing_if = "VersionId::is_null")]
@@ -58,7 +58,7 @@ impl Record {
         self.links.iter().map(|link| link.size).sum()
     }
 
-    /// The value for `path`.
+    /// Encodes and seals the record for storage at `path`.
     pub(crate) fn seal(&self, keys: &Keys, path: &str) -> Result<Vec<u8>> {
         let clear = clear_part(&self.links);
         let sealed =
@@ -66,7 +66,7 @@ impl Record {
         Ok([clear, sealed].concat())
     }
 
-    /// None if `value` has no valid seal for `path`: such a value is plain bytes.
+    /// Decrypts a record. Returns `None` if `value` has no valid seal for `path`, and so is an ordinary value.
     pub(crate) fn open(keys: &Keys, path: &[u8], value: &[u8]) -> Result<Option<Self>> {
         let Some((links, sealed)) = split(value) else { return Ok(None) };
         let clear = &value[..value.len() - sealed.len()];
@@ -74,7 +74,7 @@ impl Record {
         Ok(Some(Self { links, details: json::decode("record of a capsule", &details)? }))
     }
 
-    /// As [`open`](Self::open), but also at a key of the trash. No reader may get a record in this way.
+    /// Like [`open`](Self::open), but also opens trashed records. Must not be used to serve client reads.
     pub(crate) fn open_any(keys: &Keys, key: &[u8], value: &[u8]) -> Result<Option<Self>> {
         match trash::Position::of_key(key) {
             Some(position) => Self::open(keys, position.seal().as_bytes(), value),
@@ -82,7 +82,7 @@ impl Record {
         }
     }
 
-    /// The links of a value that looks like a record. The seal is not checked.
+    /// Extracts the chunk links from a possible record without verifying its seal.
     pub(crate) fn claimed_links(value: &[u8]) -> Option<Vec<Link>> {
         split(value).map(|(links, _)| links)
     }

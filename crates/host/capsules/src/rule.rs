@@ -1,4 +1,4 @@
-//! Policies as the realm keeps them, and the policy that holds for a path.
+//! Policy storage and lookup by path.
 
 use crate::{
     json,
@@ -10,17 +10,17 @@ use althing_transforms::{Policy, Transform, Trigger};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A policy at its prefix.
+/// A policy and the path prefix that it applies to.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Rule {
     /// The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
     /// set.
     pub prefix: String,
-    /// The policy. Each transform has the SHA-256 that its module had when the policy was set.
+    /// The policy, with each transform pinned to its module's SHA-256 at the time it was set.
     pub policy: Policy,
-    /// Public keys of the publishers that signed its modules.
+    /// Public keys of the publishers that signed the policy's modules.
     pub publishers: Vec<String>,
-    /// Whether a range can be cut out of the original before the `on-read` transforms run.
+    /// Whether the `on-read` transforms can run on just the requested range of the original.
     pub seekable: bool,
 }
 
@@ -49,7 +49,8 @@ impl Rule {
         format!("{POLICIES}{prefix}")
     }
 
-    /// The rule of the longest prefix of `path`. A rule that cannot be read is an error, never the defaults. Blocks.
+    /// Finds the rule with the longest prefix matching `path`. An unreadable rule is an error; it never falls back to
+    /// the defaults. Blocks.
     pub(crate) fn nearest(view: &View, path: &str) -> Result<Self> {
         for key in path::prefixes(path).map(Self::key) {
             if let Some(stored) = kv::get(view, &key)? {
@@ -72,7 +73,7 @@ impl Rule {
         self.policy.transform.iter().any(|transform| transform.trigger == trigger)
     }
 
-    /// Names the modules and arguments of the `on-write` transforms, if there are any.
+    /// Returns a fingerprint of the `on-write` transforms' modules and arguments, if there are any.
     pub(crate) fn writer(&self) -> Option<String> {
         let transforms = self.transforms(Trigger::OnWrite);
         let steps: Vec<_> =
@@ -80,7 +81,8 @@ impl Rule {
         (!steps.is_empty()).then(|| Hash::of(&json::encode(&steps)).to_string())
     }
 
-    /// Each rule has its own records of its modules, so one transaction replaces the rule and the records.
+    /// Returns the key prefix for a rule's pinned modules. It is per rule, so one transaction can replace the rule and
+    /// its modules.
     pub(crate) fn images(prefix: &str) -> String {
         format!("{IMAGES}/{}/", &Hash::of(prefix.as_bytes()).to_string()[..32])
     }
@@ -90,7 +92,7 @@ impl Rule {
         Self::images(&self.prefix) + transform.verification.sha256.as_deref().unwrap_or_default()
     }
 
-    /// Refuses a rule whose publisher the realm no longer trusts. Blocks.
+    /// Fails if any of the rule's publishers is no longer trusted. Blocks.
     pub(crate) fn check_trust(&self, view: &View) -> Result<()> {
         for publisher in &self.publishers {
             if kv::get(view, &format!("{PUBLISHERS}{publisher}"))?.is_none() {

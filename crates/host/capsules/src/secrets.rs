@@ -7,7 +7,7 @@ use std::sync::Arc;
 use zeroize::Zeroizing;
 
 impl Capsules {
-    /// The change that keeps `secret` under `name`, sealed with the realm keys. Only an owner can commit it.
+    /// Builds a change that stores `secret` under `name`, sealed with the realm keys. Only an owner can commit it.
     ///
     /// # Errors
     /// When this node lacks the realm keys.
@@ -15,7 +15,7 @@ impl Capsules {
         self.seal_value(&format!("{SECRETS}{name}"), secret).await
     }
 
-    /// The secret of this name. No grant is checked: the secret is for the node, and must not reach a client.
+    /// Reads the secret `name` for internal use. Grants are not checked, so it must not be exposed to clients.
     ///
     /// # Errors
     /// When this node lacks the realm keys.
@@ -32,7 +32,7 @@ impl Capsules {
         secret.await
     }
 
-    /// The change that writes `plain` at `key`, encrypted and bound to the key.
+    /// Builds a change that stores `plain` at `key`, encrypted and bound to that key.
     ///
     /// # Errors
     /// When this node lacks the realm keys.
@@ -40,7 +40,7 @@ impl Capsules {
         Ok(Change::default().put(key, self.seal_bytes(key, plain).await?))
     }
 
-    /// `plain`, encrypted and bound to `key`, for a value that is not stored. Each member can unseal it.
+    /// Encrypts `plain`, bound to `key`, without storing it. Any member can unseal the result.
     ///
     /// # Errors
     /// When this node lacks the realm keys.
@@ -62,12 +62,12 @@ impl Capsules {
         self.keyring.get(view)?.map_or(Ok(None), |keys| keys.unseal(key.as_bytes(), value))
     }
 
-    /// Makes the first realm key, unless the realm has one.
+    /// Generates the first realm key if none exists.
     pub async fn provide_keys(&self) -> Result<()> {
         self.keyring.provide().await.map(drop)
     }
 
-    /// The keys with which `signer` acts on any node: one for each realm key, the newest first. Blocks.
+    /// Derives the signing keys for `signer`, one per realm key, newest first. They are the same on every node. Blocks.
     ///
     /// # Errors
     /// When this node lacks the realm keys.

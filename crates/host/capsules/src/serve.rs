@@ -1,4 +1,4 @@
-//! Answers the realm, and through it the other nodes.
+//! Handles capsule requests from the local realm and from other nodes.
 
 use crate::{
     Capsules,
@@ -26,14 +26,14 @@ impl Bulk for Capsules {
     fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
         // Most values are not records, so avoid loading the keys for them.
         let size = claimed_size(value)?;
-        // A node without the keys cannot check the seal. It must not pass a record off as the file.
+        // Without keys the seal cannot be verified. Assume a record, so that it is never served as file content.
         let Ok(keys) = self.keyring.get(view) else { return Some(size) };
         (Record::open(keys.as_deref()?, key, value) != Ok(None)).then_some(size)
     }
 }
 
 impl Capsules {
-    /// The answer, as JSON.
+    /// Handles `question` and returns the response as JSON.
     async fn reply(self: &Arc<Self>, question: Question) -> Result<Vec<u8>> {
         let care = &self.care;
         let records = &self.records;

@@ -14,15 +14,15 @@ use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, sync::Arc};
 
 /// A path that was written after the fork.
 pub struct Stranded {
-    /// The path. That of a key may be any bytes.
+    /// The path. For a key-value entry, this may be arbitrary bytes.
     pub path: Vec<u8>,
-    /// Whether it was in a private folder.
+    /// Whether the path was in a private folder.
     pub is_private: bool,
-    /// What it holds. An error if that is a file whose record cannot be opened.
+    /// The content, or an error if the file's record cannot be decrypted.
     pub content: Result<StrandedContent>,
 }
 
-/// The value at a stranded path.
+/// A value or file that was written after the fork.
 pub enum StrandedContent {
     /// Plain bytes.
     Value(Vec<u8>),
@@ -32,11 +32,11 @@ pub enum StrandedContent {
 
 /// A file whose chunks are on the stopped node's disk.
 pub struct StrandedFile {
-    /// BLAKE3 of its bytes.
+    /// BLAKE3 hash of the content.
     pub hash: String,
-    /// Its type and metadata.
+    /// Content type and metadata.
     pub attributes: Attributes,
-    /// Whether `on-write` transforms made these bytes, and so must not run again.
+    /// Whether the `on-write` transforms were already applied and must not run again.
     pub is_transformed: bool,
     capsule: Archived,
     disk: Arc<Disk>,
@@ -68,7 +68,7 @@ impl Stranded {
         })
     }
 
-    /// As [`Self::each`], for `values` that never reached a state. Nothing is known about their folders.
+    /// Like [`Self::each`], but for `values` that were never applied, so folder privacy is unknown.
     pub fn of_values(
         values: BTreeMap<Vec<u8>, Vec<u8>>,
         realm: &RealmId,
@@ -121,7 +121,7 @@ fn open(
 }
 
 impl StrandedFile {
-    /// Its bytes, chunk by chunk.
+    /// Reads the content chunk by chunk.
     pub fn read(&self) -> impl Iterator<Item = Result<Bytes>> {
         self.capsule.read(|name| chunk(&self.disk, name))
     }

@@ -1,4 +1,4 @@
-//! Tasks that end with the node, and concurrency limits.
+//! Node-scoped tasks and concurrency limits.
 
 use crate::{Body, limits::STALL_MAX};
 use althing_context::NodeContext;
@@ -14,10 +14,10 @@ use tokio::{
     time::timeout,
 };
 
-/// The result of a task. The task goes on if nobody waits for the result.
+/// A task's join handle. Dropping it does not cancel the task.
 pub(crate) type Task<T> = BoxFuture<'static, Result<T>>;
 
-/// Each task holds the realm, whose files stay open until the last task has ended.
+/// Spawns tracked tasks. Each holds a reference to the realm, keeping its files open until the last task exits.
 #[derive(Clone)]
 pub(crate) struct Tasks(pub(crate) NodeContext);
 
@@ -37,11 +37,11 @@ impl Tasks {
     }
 }
 
-/// Bounds the threads of a short step that each put takes. Without it, 64 puts start a hundred threads, and the
-/// allocator keeps a megabyte or two for each.
+/// Limits the blocking threads used by a short per-put step. Otherwise 64 puts spawn a hundred threads, each retaining
+/// 1-2 MB in the allocator.
 pub(crate) struct FewThreads(Semaphore);
 
-/// For short lookups of a few keys.
+/// Limits concurrent short lookups in the state.
 pub(crate) static STATE_LOOKUPS: FewThreads = FewThreads::new();
 
 impl FewThreads {
@@ -49,14 +49,14 @@ impl FewThreads {
         Self(Semaphore::const_new(4))
     }
 
-    /// `step` must not wait for another step.
+    /// Runs `step` with a permit. To avoid deadlock, `step` must not wait for another step.
     pub(crate) async fn run<T>(&self, step: impl Future<Output = T>) -> T {
         let _place = self.0.acquire().await;
         step.await
     }
 }
 
-/// Waits for a permit from `room`. `work` names the work that the semaphore limits.
+/// Acquires a permit from `room`, with a timeout. `work` describes the operation in the error message.
 pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemaphorePermit> {
     let place = timeout(STALL_MAX, Arc::clone(room).acquire_owned()).await;
     place.ok().and_then(Result::ok).ok_or_else(|| {
@@ -65,7 +65,7 @@ pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemap
     })
 }
 
-/// Fails if `step` takes longer than [`STALL_MAX`]. `party` names the other side.
+/// Runs `step` with a timeout of [`STALL_MAX`]. `party` identifies the peer in the error message.
 pub(crate) async fn in_time<T>(party: &str, step: impl Future<Output = Result<T>>) -> Result<T> {
     timeout(STALL_MAX, step).await.map_err(|_| {
         Error::unavailable(format!(

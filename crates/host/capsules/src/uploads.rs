@@ -1,4 +1,4 @@
-//! Puts that outlive a connection. The client names an upload, and sends its bytes in any number of requests.
+//! Resumable uploads. The client picks a name and sends the data in any number of requests.
 //!
 //! An upload is an ordinary put whose body is a channel. It lives in the memory of one node, because the state of an
 //! `on-write` transform cannot be saved.
@@ -19,7 +19,7 @@ use std::{collections::HashMap, sync::Arc, time::Instant};
 use tokio::sync::mpsc;
 
 const NAME_BYTES_MAX: usize = 128;
-/// Pieces buffered between a request and the put.
+/// Capacity of the channel from requests to the put task.
 const PIECES_MAX: usize = 16;
 const TAKEN_OVER: &str = "another request has ended it; send it again from offset 0";
 
@@ -32,10 +32,10 @@ pub struct UploadId {
 }
 
 impl UploadId {
-    /// The caller's upload for `path`, with a `name` of the caller's choice.
+    /// Creates the id for the caller's upload `name` to `path`.
     ///
     /// # Errors
-    /// `invalid` for the path or the name.
+    /// `invalid` if the path or name is malformed.
     pub fn new(context: &Context, path: &str, name: &str) -> Result<Self> {
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
             return Err(Error::invalid(format!(
@@ -50,7 +50,7 @@ impl UploadId {
     }
 }
 
-/// None says that the bytes are complete. A channel that just closes fails the put.
+/// Sends upload data, with `None` as EOF. Closing the channel without it fails the put.
 type Pieces = mpsc::Sender<Option<Bytes>>;
 
 struct Upload {
@@ -65,7 +65,7 @@ struct Upload {
 pub(crate) struct Uploads(Mutex<HashMap<UploadId, Upload>>);
 
 impl Uploads {
-    /// The number of bytes that have come; 0 for an upload that this node does not know.
+    /// Returns the bytes received so far, or 0 for an unknown upload.
     pub(crate) fn offset(&self, id: &UploadId) -> u64 {
         self.0.lock().get(id).map_or(0, |upload| upload.offset)
     }
@@ -96,7 +96,7 @@ impl Uploads {
         self.0.lock().retain(|_, upload| upload.touched.elapsed() < IDLE_MAX);
     }
 
-    /// The upload `id`, which must have `offset` bytes.
+    /// Looks up upload `id` and checks that it is at `offset`.
     fn at(&self, id: &UploadId, offset: u64) -> Result<MappedMutexGuard<'_, Upload>> {
         let mut upload = MutexGuard::try_map(self.0.lock(), |all| all.get_mut(id))
             .map_err(|_| id.conflict("is not on this node; send it again from offset 0"))?;
@@ -110,12 +110,13 @@ impl Uploads {
         Ok(upload)
     }
 
-    /// The channel and the put of an upload that has `offset` bytes.
+    /// Returns the upload's sender and put task, after checking that it is at `offset`.
     fn resume(&self, id: &UploadId, offset: u64) -> Result<(Pieces, Shared<Task<Received>>)> {
         self.at(id, offset).map(|upload| (upload.pieces.clone(), upload.put.clone()))
     }
 
-    /// Each piece checks its offset. So a request that hangs blocks no other one, and adds nothing once it is overtaken.
+    /// Appends one buffer if `offset` still matches. A stalled request therefore neither blocks a retry nor writes
+    /// after being superseded.
     fn push(
         &self,
         id: &UploadId,
@@ -134,7 +135,7 @@ impl Uploads {
         Ok(())
     }
 
-    /// Ends an upload of `size` bytes, and waits until the bytes are flushed. A second call gives the same result.
+    /// Completes an upload of `size` bytes and waits until it is flushed. Idempotent.
     pub(crate) async fn finish(&self, id: &UploadId, size: u64) -> Result<Received> {
         let (pieces, put) = self.resume(id, size)?;
         if let Ok(place) = pieces.reserve_owned().await {

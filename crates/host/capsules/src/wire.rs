@@ -8,27 +8,27 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{ops::Range, sync::Arc};
 use uuid::Uuid;
 
-/// A long list travels in frames of this size.
+/// Frame size for sending long lists.
 const FRAME_BYTES: usize = 1 << 20;
-/// A list of names or links, in bytes.
+/// Maximum encoded size of a list of chunk hashes or links.
 const LIST_BYTES_MAX: usize = 1 << 30;
 const PEER: &str = "other node";
 
-/// The first frame of a pipe.
+/// A request, sent as the first frame on a pipe.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
-    /// Keep, send or check copies and shards of chunks.
+    /// Store, fetch or verify copies and shards.
     Parts(crate::store::PartRequest),
-    /// Send a range of the result of a capsule's transforms, as the state at entry `index` has them.
+    /// Run a capsule's transforms as of log index `index`, and return a range of the output.
     Run { path: String, index: u64, result: String, range: Range<u64> },
-    /// Note your holds, and send them when the sender asks.
+    /// Start recording pinned chunks for GC, and return them on request.
     Witness,
-    /// Answer a question about your store.
+    /// A store maintenance request.
     Care(Question),
 }
 
-/// A question about the store of a member.
+/// A maintenance request for a member's chunk store.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Question {
@@ -36,22 +36,22 @@ pub(crate) enum Question {
     Reads,
     /// Report which of these capsules have all their local parts, as of entry `index` or later.
     Complete { index: u64, ids: Vec<Uuid> },
-    /// Read your parts of these capsules, because one of them is missing or damaged.
+    /// Verify the local parts of these capsules, because one was reported missing or corrupt.
     Doubt { ids: Vec<Uuid> },
     /// Report the remaining work, as of entry `index` or later.
-    // The name is part of the message between nodes.
+    // The serialised name is part of the wire format.
     Standing { index: u64 },
     /// Report the status of the store, as of entry `index` or later.
     Report { index: u64 },
-    /// Delete your unused chunks.
+    /// Garbage-collect unused chunks.
     Collect,
-    /// Free room for a put that has failed. An older node refuses this question.
+    /// Free space for a failed put. Older releases reject this request.
     MakeRoom(crate::store::Shortage),
-    /// Read your chunks of the capsules under a prefix.
+    /// Verify the local chunks of all capsules under a prefix.
     Verify { prefix: String },
 }
 
-/// A pipe that counts its bytes, and does not wait for a stalled node.
+/// A pipe with byte counters and stall timeouts.
 pub(crate) struct Line {
     pipe: Pipe,
     counters: Arc<Counters>,
@@ -67,7 +67,7 @@ impl Line {
         in_time(PEER, self.pipe.send(frame)).await
     }
 
-    /// The next frame, however long the other node works on it. A dead connection ends the wait.
+    /// Receives the next frame with no timeout. Fails if the connection dies.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         let frame = self.pipe.recv().await.transpose()?;
         Ok(frame.inspect(|frame| self.counters.peer_received_bytes.add(frame.len() as u64)))
@@ -92,12 +92,12 @@ impl Line {
         in_time(PEER, self.await_reply()).await
     }
 
-    /// The answer to work that may take hours.
+    /// Receives a JSON response with no timeout, since the request may take hours.
     pub(crate) async fn await_reply<T: DeserializeOwned>(&mut self) -> Result<T> {
         json::decode("message of another node", &self.awaited().await?)
     }
 
-    /// A frame that is not full ends the list.
+    /// Sends `list` in frames, terminated by a short frame.
     pub(crate) async fn send_list(&mut self, list: Vec<u8>) -> Result<()> {
         let mut list = Bytes::from(list);
         while list.len() >= FRAME_BYTES {
@@ -118,7 +118,7 @@ impl Line {
         Err(Error::invalid(format!("list of chunks: has more than {LIST_BYTES_MAX} bytes")))
     }
 
-    /// Tells the other node how its request has ended, and waits until that node hangs up.
+    /// Sends the request's outcome and waits for the peer to close the pipe.
     pub(crate) async fn end(mut self, outcome: Result<()>) -> Result<()> {
         let end = async {
             match outcome {
@@ -132,7 +132,7 @@ impl Line {
     }
 }
 
-/// Adds the member to an error from it or from the connection to it.
+/// Prefixes a remote or connection error with the member's id.
 pub(crate) fn of_member(member: u64) -> impl Fn(Error) -> Error {
     move |error| error.at(format_args!("member {member}"))
 }

@@ -1,4 +1,4 @@
-//! Brings whole capsules into the folder, and reads each chunk once, before an entry names them.
+//! Prefetches capsules to local disk and verifies every chunk before a log entry references them.
 
 use super::{Supplier, sources::ChunkRequest};
 use crate::{Capsules, chunk::Link, tasks::Task};
@@ -23,22 +23,22 @@ use std::{
 };
 use tokio::{sync::Semaphore, time::timeout};
 
-/// Capsules that a node fetches or checks at once.
+/// Maximum number of capsules fetched or verified concurrently.
 const RUNNING_MAX: usize = 512;
 /// Chunks in flight across all capsules. They take turns, so a large capsule does not block small ones.
 const CHUNKS_MAX: usize = 3;
-/// Capsules whose last check a node remembers.
+/// Maximum number of cached verification results.
 const CHECKED_MAX: usize = 4_096;
 /// Bit rot does not change file timestamps, so the chunks are read again after this long.
 const CHECK_LASTS: Duration = Duration::from_secs(60 * 60);
-/// A node replies to the leader after this long, and keeps working.
+/// How long to wait before replying to the leader. Fetching continues in the background.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
-/// The key and capsules that an entry needs.
+/// The realm key and capsules required to apply a log entry.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Order {
-    /// Id of the realm key for writers.
+    /// Id of the realm key that encrypts capsules written by the contract.
     key: Vec<u8>,
     capsules: Vec<Item>,
 }
@@ -48,7 +48,7 @@ pub(super) struct Order {
 struct Item {
     id: String,
     path: String,
-    /// In base64.
+    /// The sealed record, in base64.
     record: String,
 }
 
@@ -65,10 +65,10 @@ impl Order {
 
 pub(super) struct Stock {
     running: Mutex<HashMap<Hash, Shared<Task<()>>>>,
-    /// The time of each check, and the stamp of the capsule's files then.
+    /// When each capsule was verified, and a fingerprint of its files at that time.
     checked: Mutex<HashMap<Hash, (Instant, u64)>>,
     turns: Semaphore,
-    /// Set when a capsule arrives, since no entry may ever open it.
+    /// Set when a capsule is fetched, so that it is swept even if no log entry ever opens it.
     has_news: AtomicBool,
 }
 
@@ -100,10 +100,10 @@ impl Stock {
 }
 
 impl Supplier {
-    /// Whether this node has all of `order` after a short wait. If not, fetching continues.
+    /// Waits briefly, then returns whether everything in `order` is available locally. If not, fetching continues.
     pub(super) async fn has_soon(self: &Arc<Self>, order: &Order) -> Result<bool> {
         let capsules = self.member()?;
-        // The call may write.
+        // Require free space, because the contract call may write capsules.
         capsules.store.local_chunks.disk.check_room(0)?;
         let jobs = order.capsules.iter().map(|item| self.job(&capsules, item));
         let jobs = try_join_all(jobs.collect::<Result<Vec<_>>>()?);
@@ -149,7 +149,7 @@ impl Supplier {
         if self.stock.is_checked(&id, stamp.await?) {
             return Ok(());
         }
-        // The path may be deleted meanwhile.
+        // Pin the chunks in case the path is deleted during the fetch.
         let _hold = capsules.store.ledger.hold(&links);
         let wanted = ChunkRequest { id, stays: true };
         let check = |link: Link| async move {
@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_remembers_the_newest_checks_and_notices_changed_files() {
+    fn verification_cache_keeps_newest_entries_and_detects_changed_files() {
         let stock = Stock::default();
         let id = |n: usize| Hash::of(&n.to_le_bytes());
         for n in 0..=CHECKED_MAX {

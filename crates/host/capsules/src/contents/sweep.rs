@@ -1,4 +1,4 @@
-//! Deletes the capsules that no entry of this node's log needs any more.
+//! Deletes prefetched capsules once the local log no longer references them.
 
 use super::{
     Supplier,
@@ -9,7 +9,7 @@ use althing_realm::{Freshness, Realm, blocking_with};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Interval for polling the start of the log.
+/// How often to check whether the log was truncated.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after a sweep is this many times the sweep's duration.
 const PAUSE_FACTOR: u32 = 20;
@@ -54,7 +54,7 @@ async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Resu
     });
     let (unneeded, has_more) = look.await?;
     if !unneeded.is_empty() {
-        // This node may have promised a capsule for an entry that it has not applied yet.
+        // Catch up first: this node may have confirmed that it has a capsule for an entry it has not applied yet.
         realm.view(Freshness::Linearizable).await?;
         let remove = move |it: &Supplier| {
             unneeded.iter().try_for_each(|id| it.folder.remove(id, first_kept))

@@ -1,4 +1,4 @@
-//! A contract's writer. Records go into the state, so every byte that is made here belongs to semantics 2.
+//! Writes capsules for contracts. Records are replicated state, so semantics 2 fixes every byte of the output.
 
 use super::Supplier;
 use crate::{
@@ -13,13 +13,14 @@ use althing_realm::Patience;
 use althing_transforms::Encryption;
 use std::{future::ready, sync::Arc};
 
-/// The plaintext of each chunk but the last one. Fuel allows a call about ten of them, so no record needs lists.
+/// Plaintext size of every chunk but the last. Fuel limits a call to about ten chunks, so records never need list
+/// chunks.
 const PIECE_BYTES: usize = 1 << 20;
-/// Versions of a compressor differ in their output. ChaCha20 is fast on boards without AES in hardware.
+/// No compression, because its output varies between versions. ChaCha20 is fast on boards without hardware AES.
 const PACKING: Packing = Packing::plainly(Encryption::ChaCha20Poly1305);
 
 pub(super) struct Writing {
-    /// None if the chunks are dropped.
+    /// Stores the chunks. If `None`, they are discarded.
     supplier: Option<Arc<Supplier>>,
     patience: Patience,
     packer: Packer,
@@ -33,12 +34,13 @@ impl Writing {
         patience: Patience,
     ) -> Result<Self> {
         let key = patience.wait("the realm keys", || supplier.key(&new.key, Hash(new.seed)))?;
-        // An observer has no local store. If an entry reads the capsule, the observer borrows the chunks.
+        // Observers have no chunk store. They fetch the chunks from a member if a later entry reads the capsule.
         let supplier = (stores && supplier.outside.is_none()).then_some(supplier);
         Ok(Self { supplier, patience, packer: Packer::new(key, new) })
     }
 
-    /// Each member stores the chunk, keeper or not. So no acknowledged chunk depends on a node that is behind.
+    /// Stores the current chunk locally. Even non-keepers do this, so acknowledged chunks never depend on a lagging
+    /// node.
     fn store(&mut self) -> Result<()> {
         let stored = self.packer.pack()?;
         let Some(supplier) = &self.supplier else { return Ok(()) };
@@ -66,7 +68,7 @@ impl Writer for Writing {
     }
 }
 
-/// Turns bytes into chunks and a record. It uses no clock and no randomness.
+/// Deterministically encodes bytes as chunks and a record.
 struct Packer {
     key: Keys,
     new: NewCapsule,
@@ -80,14 +82,14 @@ impl Packer {
         Self { key, new, piece: Vec::new(), hasher: blake3::Hasher::new(), links: Vec::new() }
     }
 
-    /// Returns the bytes that do not fit into the piece.
+    /// Buffers `bytes` for the current chunk and returns the overflow.
     fn fill<'a>(&mut self, bytes: &'a [u8]) -> &'a [u8] {
         let (taken, rest) = bytes.split_at(bytes.len().min(PIECE_BYTES - self.piece.len()));
         self.piece.extend_from_slice(taken);
         rest
     }
 
-    /// Finishes the piece, and returns its stored chunk.
+    /// Finishes the current chunk and returns its encoded bytes.
     fn pack(&mut self) -> Result<Vec<u8>> {
         let stored = PACKING.pack(&self.key, &self.piece)?;
         let size = self.piece.len() as u64;
@@ -120,7 +122,7 @@ mod tests {
 
     const PATH: &str = "/.althing/written/1";
 
-    /// The chunks and the record of two pieces.
+    /// Packs a two-chunk capsule and returns its chunks and record.
     fn written(keys: &Keys, seed: u8) -> ([Vec<u8>; 2], Vec<u8>) {
         let key = keys.newest_id();
         let seed = [seed; 32];
@@ -133,10 +135,10 @@ mod tests {
         ([first, packer.pack().unwrap()], packer.seal().unwrap())
     }
 
-    /// If this hash changes, nodes of two versions write different states. A new field of `Details` must be left
-    /// out while it has its default.
+    /// If this hash changes, state diverges between releases. New `Details` fields must be skipped when they have their
+    /// default value.
     #[test]
-    fn the_bytes_of_a_written_capsule_never_change() {
+    fn written_capsule_encoding_is_stable() {
         let keys = Keys::of(Secret::new([1; 32]));
         let (chunks, record) = written(&keys, 2);
         let pinned = "300ef8d2ed9dbd6be6a3256f4d38a502eda2d0a5f05178e76baf0e786ac029c6";

@@ -1,4 +1,4 @@
-//! The decision for a put. It comes before the first chunk is stored, so that no byte is written twice.
+//! Placement for incoming puts. It is decided before the first chunk is stored, to avoid writing data twice.
 
 use super::{CapsuleFacts, Decisions, Draw, Placed};
 use crate::{Attributes, Body, chunk::Packing, limits::check_size, put::Target, tasks::turn};
@@ -13,9 +13,10 @@ use std::{
 use tokio::sync::OwnedSemaphorePermit;
 use uuid::Uuid;
 
-/// If the size is unknown, a put waits for this many bytes, or for the end.
+/// Maximum bytes buffered before placing a put of unknown size.
 const FIRST_BYTES: usize = 4 << 20;
-/// Files that begin with the same bytes get the same members by default, so that they can share their chunks.
+/// Length of the file prefix that seeds default placement. Files with equal prefixes land on the same members and can
+/// share chunks.
 const SEED_BYTES: usize = 64 << 10;
 /// How long the leader's list of unresponsive members is cached.
 const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
@@ -23,22 +24,22 @@ const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
 /// Metadata that a sender declares before the body, for placement programs. It is not verified against the body.
 #[derive(Clone, Debug, Default)]
 pub struct Announced {
-    /// The number of bytes to come.
+    /// Expected body size in bytes.
     pub size: Option<u64>,
-    /// The type and the metadata.
+    /// Content type and metadata.
     pub attributes: Attributes,
-    /// The parts of an upload and the assembled file share this name, and so get the same members.
+    /// Multipart upload name, used to place all parts and the assembled file on the same members.
     pub upload: Option<String>,
 }
 
 impl Announced {
-    /// Checks the limits before the first byte.
+    /// Validates the declared size and attributes before the body is read.
     pub(crate) fn check(&self) -> Result<()> {
         self.size.map_or(Ok(()), check_size)?;
         self.attributes.check()
     }
 
-    /// A new UUID. Its first half picks the members.
+    /// Generates a capsule UUID. Its first 8 bytes seed member selection.
     fn id(&self) -> Uuid {
         let mut bytes: [u8; 16] = rand::random();
         if let Some(upload) = &self.upload {
@@ -48,7 +49,7 @@ impl Announced {
     }
 }
 
-/// The decision that a put followed, and the UUID for which the decision holds.
+/// A put's placement decision and the capsule UUID it was made for.
 #[derive(Clone)]
 pub(crate) struct Plan {
     pub(crate) id: Uuid,
@@ -57,8 +58,8 @@ pub(crate) struct Plan {
 }
 
 impl Decisions {
-    /// Also returns the complete body. Its first bytes may be buffered, so the caller holds the permit until it is
-    /// stored.
+    /// Chooses a put's placement and hands back the full body. Its start may be buffered, so hold the permit until it
+    /// is stored.
     pub(crate) async fn plan(
         self: &Arc<Self>,
         target: &Target,
@@ -88,7 +89,7 @@ impl Decisions {
             Ok(this.decide(view, &rule, capsule, &this.records.nodes(view)?, draw))
         });
         let plan = placed.await?.map(|placed| {
-            // Stored chunks never change. So the program's cipher holds even if its layout is impossible today.
+            // Chunks are immutable, so use the program's cipher even if its layout cannot currently be satisfied.
             let policy = target.packing();
             let decision = placed.decision.as_ref();
             let packing = decision.map_or(policy, |decision| decision.packing(policy));
@@ -97,7 +98,8 @@ impl Decisions {
         Ok((Some(place), plan, body))
     }
 
-    /// Chooses the members for `new_bytes` by their room. `failed` is the plan of a program that gave no layout.
+    /// Chooses members to store `new_bytes` based on free space. `failed` is the earlier plan if a placement program
+    /// failed.
     pub(crate) async fn plan_default(
         &self,
         target: &Target,
@@ -116,7 +118,7 @@ impl Decisions {
         Ok((plan, body))
     }
 
-    /// The members that do not answer now. A wrong list costs only a later move.
+    /// Returns the unresponsive members. A stale result is harmless, as the data is moved later.
     pub(crate) async fn silent(&self) -> Vec<u64> {
         let mut known = self.silent.lock().await;
         if let Some((since, members)) = &*known
@@ -141,7 +143,7 @@ async fn first_bytes(body: Body, count: usize) -> Result<(Bytes, Body)> {
         first.extend_from_slice(&piece);
     }
     let first = Bytes::from(first);
-    // How the network splits the body must not change the facts.
+    // Truncate to `count`, so that placement does not depend on network framing.
     Ok((first.slice(..first.len().min(count)), stream::iter([Ok(first)]).chain(body).boxed()))
 }
 
@@ -151,7 +153,7 @@ mod tests {
     use crate::collect;
 
     #[tokio::test]
-    async fn the_first_bytes_are_bounded_and_none_is_lost() {
+    async fn first_bytes_peeks_up_to_the_limit_without_losing_data() {
         for length in [0, 5, FIRST_BYTES, FIRST_BYTES + 70_001] {
             let bytes: Vec<u8> = (0..length).map(|at| (at % 251) as u8).collect();
             let pieces: Vec<_> = bytes.chunks(60_000).map(|it| Ok(it.to_vec().into())).collect();

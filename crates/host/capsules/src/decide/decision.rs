@@ -1,4 +1,4 @@
-//! The answer of a placement program.
+//! The output of a placement program.
 
 use super::NodeFacts;
 use crate::{Stripe, chunk::Packing, layout::MEMBERS_MAX};
@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Copies or shards.
+/// Redundancy scheme: replication or erasure coding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Scheme {
@@ -20,27 +20,27 @@ pub enum Scheme {
 /// Where and how the bytes of a capsule are stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Decision {
-    /// Copies or shards.
+    /// The redundancy scheme.
     pub scheme: Scheme,
-    /// Only nodes with all of these labels, each as name and value.
+    /// Labels that every chosen node must have, as name-value pairs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub require: Vec<(String, String)>,
-    /// No node with any of these labels.
+    /// Labels that exclude a node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoid: Vec<(String, String)>,
-    /// No two of the nodes have the same value of this label.
+    /// A label whose value must differ between all chosen nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spread_by: Option<String>,
-    /// If absent, the policy decides.
+    /// Overrides the policy's compression.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub compression: Option<Compression>,
-    /// If absent, the policy decides. If the policy encrypts, `none` has no effect.
+    /// Overrides the policy's cipher. `none` is ignored if the policy requires encryption.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,
 }
 
 impl Scheme {
-    /// The number of nodes that the scheme takes.
+    /// Returns the number of nodes required.
     pub(crate) fn width(self) -> usize {
         match self {
             Self::Replicate(copies) => copies.into(),
@@ -55,7 +55,7 @@ impl Scheme {
         }
     }
 
-    /// The bytes that each node keeps of a capsule of `size` bytes.
+    /// Returns the bytes stored per node for a capsule of `size` bytes.
     pub(super) fn share(self, size: u64) -> u64 {
         size.div_ceil(self.stripe().map_or(1, |stripe| stripe.data.max(1).into()))
     }
@@ -78,7 +78,8 @@ impl Scheme {
 }
 
 impl Decision {
-    /// Whether `node` meets the constraints. Without the label of `spread_by`, the place of a node is unknown.
+    /// Whether `node` meets the constraints. Nodes without the `spread_by` label are excluded, as their failure domain
+    /// is unknown.
     pub(super) fn admits(&self, node: &NodeFacts) -> bool {
         let has = |(name, value): &(String, String)| node.labels.get(name) == Some(value);
         self.require.iter().all(has)
@@ -86,7 +87,7 @@ impl Decision {
             && self.spread_by.as_ref().is_none_or(|name| node.labels.contains_key(name))
     }
 
-    /// The packing of the policy, as this decision changes it. No decision switches encryption off.
+    /// Applies this decision's overrides to `policy`. Encryption cannot be disabled.
     pub(super) fn packing(&self, policy: Packing) -> Packing {
         let cipher = self.encryption.filter(|cipher| *cipher != Encryption::None);
         Packing {

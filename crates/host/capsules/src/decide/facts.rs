@@ -6,23 +6,23 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The facts in a record, after compression. Each put carries them through the log.
+/// Maximum compressed size of the placement inputs in a record. Every put writes them to the log.
 const RECORDED_BYTES_MAX: usize = 4 << 10;
-/// The same facts before compression.
+/// Maximum uncompressed size of the recorded placement inputs.
 const UNPACKED_BYTES_MAX: usize = 256 << 10;
 const ZSTD_LEVEL: i32 = 1;
 
-/// Names and values.
+/// Label values by name.
 pub type Labels = BTreeMap<String, String>;
 
 /// The input of a placement program.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Facts {
-    /// The capsule.
+    /// The capsule to place.
     pub capsule: CapsuleFacts,
-    /// The members that offer to keep chunks.
+    /// The members that offer chunk storage.
     pub nodes: Vec<NodeFacts>,
-    /// The `args` of `placement` in the policy.
+    /// The policy's `placement.args`.
     pub args: Labels,
 }
 
@@ -31,7 +31,7 @@ pub struct Facts {
 pub struct CapsuleFacts {
     /// The path.
     pub path: String,
-    /// Bytes. At a put: the size that the sender gave, or else the size of the first bytes.
+    /// Size in bytes. During a put, this is the declared size, or else the number of bytes buffered so far.
     pub size: u64,
     /// The media type.
     pub content_type: String,
@@ -41,7 +41,7 @@ pub struct CapsuleFacts {
     pub reads_a_day: u32,
 }
 
-/// A member that offers to keep chunks.
+/// A member that offers chunk storage.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeFacts {
     /// The id of the member.
@@ -50,7 +50,7 @@ pub struct NodeFacts {
     pub labels: Labels,
     /// Free space, in coarse steps. A member with 0 is full.
     pub free_bytes: u64,
-    /// Whether the member has been offline for so long that it counts as gone.
+    /// Whether the member has been offline long enough to be considered lost.
     pub is_absent: bool,
 }
 
@@ -61,7 +61,7 @@ impl NodeFacts {
 }
 
 impl CapsuleFacts {
-    /// The facts of the capsule `record` at `path`.
+    /// Builds the placement inputs for `record` at `path`.
     pub(crate) fn of(path: &str, record: &Record, reads_a_day: u32) -> Self {
         Self {
             path: path.to_owned(),
@@ -73,12 +73,12 @@ impl CapsuleFacts {
     }
 }
 
-/// Facts as a record keeps them: JSON, compressed, in base64. Only `explain` pays for reading them.
+/// Placement inputs as stored in a record: compressed JSON in base64. Only `explain` decodes them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Recorded(String);
 
 impl Recorded {
-    /// None if the facts are too large for a record.
+    /// Encodes `facts`, or returns `None` if they are too large for a record.
     pub(crate) fn of(facts: &Facts) -> Option<Self> {
         let text = Some(json::encode(facts)).filter(|text| text.len() <= UNPACKED_BYTES_MAX)?;
         let packed = zstd::bulk::compress(&text, ZSTD_LEVEL).ok()?;
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn facts_that_are_too_large_are_left_out() {
+    fn oversized_facts_are_not_recorded() {
         let noise: Vec<u8> = (0..RECORDED_BYTES_MAX).map(|_| rand::random()).collect();
         for value in [BASE64_NOPAD.encode(&noise), "a".repeat(UNPACKED_BYTES_MAX)] {
             assert_eq!(Recorded::of(&facts([("note".into(), value)].into())), None);

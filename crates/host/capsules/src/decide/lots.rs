@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use uuid::Uuid;
 
-/// The bytes of files that fit into `rooms`, if each file goes to `width` different members.
+/// Returns the usable capacity, given each member's space in `rooms` and `width` copies per file on distinct members.
 pub(crate) fn usable(rooms: impl IntoIterator<Item = u64>, width: usize) -> u64 {
     let mut rooms: Vec<_> = rooms.into_iter().map(u128::from).collect();
     rooms.sort_unstable_by_key(|room| Reverse(*room));
@@ -19,20 +19,20 @@ pub(crate) fn usable(rooms: impl IntoIterator<Item = u64>, width: usize) -> u64 
 /// A member's rank for one file. The lowest rank wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
-    /// The bits of a float that is not negative, which sort like the float.
+    /// Bit pattern of a non-negative float, which sorts in the same order as the float.
     odds: u64,
     lot: Reverse<[u8; 32]>,
 }
 
 impl Rank {
-    /// Gives all members the same probability. Changing the hashed bytes would move all data in all realms.
+    /// Ranks with equal weights. Changing the hash input would move all data in all realms.
     pub(crate) fn even(seed: Uuid, member: u64) -> Self {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&seed.as_bytes()[..8]).update(&member.to_le_bytes());
         Self { odds: 0, lot: Reverse(hasher.finalize().into()) }
     }
 
-    /// Gives the member the probability `room / usable`.
+    /// Ranks so that `member` is selected with probability `room / usable`.
     pub(crate) fn weighted(seed: Uuid, member: u64, room: u64, usable: u64) -> Self {
         let even = Self::even(seed, member);
         if room >= usable {
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn room_that_no_other_members_can_match_is_not_usable() {
+    fn usable_capacity_excludes_space_that_cannot_be_replicated() {
         assert_eq!(usable([1, 1, 2, 4, 8, 8], 3), 8);
         assert_eq!(usable([10, 10, 10, 1_000], 3), 15);
         assert_eq!(usable([1, 50, 60], 3), 1);

@@ -12,18 +12,18 @@ use uuid::Uuid;
 /// Inputs to member selection that the program does not see.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Draw<'a> {
-    /// The UUID of the capsule. Only its first half counts, which the parts of an upload know in advance.
+    /// The capsule's UUID. Only the first 8 bytes are used, since multipart uploads fix those in advance.
     pub(crate) seed: Uuid,
-    /// The capsule's current layout. Members that stay keep their shards, and an unchanged answer reproduces it.
+    /// The current layout. Reselected members keep their shards, so an unchanged decision yields the same layout.
     pub(crate) old: Option<&'a Layout>,
-    /// Members that do not answer now. They come last.
+    /// Unresponsive members, which are ranked last.
     pub(crate) silent: &'a [u64],
-    /// Whether larger disks win more often. A capsule from an older release stays unweighted, and so does not move.
+    /// Whether to weight members by disk size. False for capsules from older releases, to avoid moving them.
     pub(crate) by_size: bool,
 }
 
 impl Draw<'_> {
-    /// The members for `decision`, or the reason why the cluster cannot follow the decision.
+    /// Selects members for `decision`, or explains why the cluster cannot satisfy it.
     pub(crate) fn layout(&self, decision: &Decision, facts: &Facts) -> Result<Layout, String> {
         let scheme = decision.scheme;
         scheme.check()?;
@@ -47,7 +47,7 @@ impl Draw<'_> {
         keep("are not absent", &mut |node| !node.is_absent)?;
         keep("meet the constraints", &mut |node| decision.admits(node))?;
         let share = scheme.share(facts.capsule.size).max(1);
-        // If a full member lost its data, it would have room, and so get the data back.
+        // Current holders stay eligible when full. Otherwise data would move away, free up space, and move back.
         keep("have room", &mut |node| node.free_bytes >= share || self.keeps(node.id))?;
         if let Some(name) = &decision.spread_by {
             let mut seen = BTreeSet::new();
@@ -66,7 +66,8 @@ impl Draw<'_> {
         self.old.is_some_and(|old| old.members.contains(&member))
     }
 
-    /// An older release reports no size, and would revert to unweighted selection.
+    /// Whether to weight by disk size. All nodes must report one: older releases do not, and would revert to unweighted
+    /// selection.
     pub(super) fn is_weighted(&self, facts: &Facts) -> bool {
         self.by_size && facts.nodes.iter().all(|node| node.size_bytes().is_some())
     }
@@ -79,7 +80,7 @@ impl Draw<'_> {
     }
 }
 
-/// `new`, in an order that lets each member of `old` keep its shard. If the members stay, the result equals `old`.
+/// Reorders `new` so that members also in `old` keep their shard index. Returns `old` if the member set is unchanged.
 fn fit(old: &Layout, new: Layout) -> Layout {
     if (old.stripe, old.members.len()) != (new.stripe, new.members.len()) {
         return new;
@@ -107,7 +108,7 @@ mod tests {
         Decision { scheme, require, avoid, spread_by: None, compression: None, encryption: None }
     }
 
-    /// A capsule of 100 bytes. The members 1 and 2 share a room, 3 and 4 the next one, and so on.
+    /// Builds inputs for a 100-byte capsule and `count` members. Each consecutive pair shares a `room` label.
     fn facts(count: u64) -> Facts {
         let node = |id: u64| NodeFacts {
             id,
@@ -128,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_member_takes_its_share_and_no_other_shard_moves() {
+    fn adding_a_member_moves_only_its_share_of_shards() {
         let mut taken = 0;
         for draw in draws() {
             let old = draw.layout(&decision(TWO_ONE), &facts(6)).unwrap();
@@ -142,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn each_disk_gets_shards_by_its_size_unless_the_capsule_had_an_even_draw() {
+    fn shards_are_weighted_by_disk_size_except_for_unweighted_capsules() {
         let plain = facts(6);
         let mut sized = facts(6);
         let sizes = [1, 1, 2, 4, 8, 8_u64];
@@ -161,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn absent_full_and_silent_members_are_passed_over() {
+    fn absent_full_and_unresponsive_members_are_skipped() {
         let mut facts = facts(6);
         facts.nodes[0].is_absent = true;
         facts.nodes[1].free_bytes = 49;
@@ -186,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn constraints_hold() {
+    fn layout_satisfies_label_constraints() {
         let spread = Decision { spread_by: Some("room".into()), ..decision(TWO_ONE) };
         let spread = Decision { avoid: room("4"), ..spread };
         let facts = facts(8);

@@ -4,7 +4,7 @@
 //!   facts ─> program ─> decision ─> members ─> layout
 //!               └─ fails, or asks for the impossible ─> the default, and a warning
 //!
-//!   arrival    the facts of a capsule whose bytes have yet to come
+//!   arrival    placement for a put whose body is still pending
 //!   lots       weighted choice among members of unequal size
 //! ```
 
@@ -34,35 +34,35 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// Minimum interval between logged warnings. The counter and the records include all of them.
+/// Minimum interval between logged warnings. Suppressed warnings still appear in the counter and in records.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// A decision and its inputs, as stored in a record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Placed {
-    /// Empty if the policy names none.
+    /// The placement program, or empty if the policy has none.
     pub(crate) program: String,
     /// The active image, in hex. None if the program had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) image: Option<String>,
     /// Identifies the combination of program, image and arguments.
     pub(crate) origin: String,
-    /// None if the program gave no answer.
+    /// The program's output, or `None` if it produced none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) decision: Option<Decision>,
-    /// None if the facts were too large.
+    /// The program's inputs, or `None` if they were too large to record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) facts: Option<Recorded>,
-    /// Why the default applies in spite of the program.
+    /// Why placement fell back to the default instead of following the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
-    /// None stands for the first keepers, whichever members those are now.
+    /// The chosen members. `None` means the first keepers in the current membership.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) layout: Option<Layout>,
     /// See [`Draw::by_size`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) by_size: bool,
-    /// The capsule is in the trash, and has given up its copy on a full member.
+    /// Whether this trashed capsule's copy on a full member was dropped to free space.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_thinned: bool,
 }
@@ -87,7 +87,7 @@ pub(crate) struct Decisions {
     /// The unresponsive members, and when that list was fetched.
     silent: tokio::sync::Mutex<Option<(Instant, Vec<u64>)>>,
     warned: LastWarning,
-    /// The image that was missing last, and the time at which its fetch began.
+    /// The most recently missing image, and when its fetch started.
     fetched: Mutex<Option<(Hash, Instant)>>,
 }
 
@@ -98,7 +98,7 @@ impl Decisions {
         Self { records, counters, puts, silent, warned, fetched }
     }
 
-    /// None if `rule` names no placement program. Blocks.
+    /// Runs the placement program of `rule`, or returns `None` if it has none. Blocks.
     pub(crate) fn decide(
         &self,
         view: &View,
@@ -121,7 +121,7 @@ impl Decisions {
         Some(placed)
     }
 
-    /// The answer of `image`, with its members. Counts nothing and logs nothing. Blocks.
+    /// Runs `image` and selects members for its decision, without logging or updating counters. Blocks.
     pub(crate) fn place(
         &self,
         program: &str,
@@ -150,7 +150,7 @@ impl Decisions {
     }
 }
 
-/// The time of the last warning in the node's log.
+/// When a warning was last logged, for rate limiting.
 #[derive(Default)]
 struct LastWarning(Mutex<Option<Instant>>);
 
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_log_gets_one_warning_a_minute() {
+    fn warnings_are_limited_to_one_per_minute() {
         let last = LastWarning::default();
         let start = Instant::now();
         let times = [0, 1, 2, 3, 4].map(|halves| start + WARN_EVERY * halves / 2);

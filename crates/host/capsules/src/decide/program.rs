@@ -15,7 +15,7 @@ use std::{
 const FETCH_EVERY: Duration = Duration::from_secs(10);
 
 impl Decisions {
-    /// The active image of the placement program `program`, or the reason why there is none. Blocks.
+    /// Looks up the active image of placement program `program`. Blocks.
     pub(crate) fn placement_image(&self, view: &View, program: &str) -> Result<Hash> {
         let about = |fault: &str| format!("program {program}: {fault}");
         let Some(info) = self.records.realm.program(view, program)? else {
@@ -36,7 +36,7 @@ impl Decisions {
         }
     }
 
-    /// The compiled placement program `hash`. If the image is not here, the node begins to fetch it. Blocks.
+    /// Loads the compiled placement program `hash`. Starts fetching the image if it is missing locally. Blocks.
     pub(crate) fn placement_program(&self, hash: &Hash) -> Result<Arc<Image>> {
         let missing = || {
             Error::not_found(format!("image {hash} is not on member {}", self.records.realm.me()))
@@ -62,7 +62,8 @@ impl Decisions {
         Ok(image)
     }
 
-    /// The inner error is the program's fault, and the same on every node. The outer one is this node's. Blocks.
+    /// Runs the image on `facts`. The inner error is a deterministic program failure; the outer one is local to this
+    /// node. Blocks.
     pub(crate) fn ask_image(&self, hash: &Hash, facts: &Facts) -> Result<Result<Decision>> {
         let image = self.placement_program(hash)?;
         let facts = lower(facts);

@@ -1,6 +1,6 @@
-//! The cache of results. A run writes its result to a file, and any number of readers follow the file as it grows.
+//! Cache of transform results. Each result is written to a file that any number of readers can tail.
 //!
-//! The files are encrypted with a key that lives only in memory, so a start begins with an empty cache.
+//! The files are encrypted with an in-memory key, so the cache is empty after a restart.
 
 use crate::{
     Body,
@@ -31,23 +31,23 @@ use tokio::sync::watch;
 use uuid::Uuid;
 
 const PACKING: Packing = Packing::plainly(Encryption::Aes256Gcm);
-/// Maximum pieces of a chain's output to merge into one block, if they are ready together.
+/// Maximum number of ready output buffers to coalesce into one block.
 const BLOCK_PIECES_MAX: usize = 16;
-/// A small block counts as this many bytes, which bounds the number of blocks in memory.
+/// Minimum size charged per block, which bounds the number of blocks tracked in memory.
 const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
 
 pub(crate) struct Cache {
     disk: Arc<Disk>,
     keys: Keys,
     bytes_max: u64,
-    /// The cost of all runs, also of those that only a reader still holds.
+    /// Total size of all cached results, including evicted ones that are still being read.
     bytes: Arc<AtomicU64>,
-    /// Each run, with the time of its last use.
+    /// Cached results with their last access times.
     runs: Mutex<HashMap<Hash, (Instant, Arc<Run>)>>,
 }
 
 struct Run {
-    /// The capsule from which the result was first made.
+    /// The capsule that the result was first computed from.
     source: Uuid,
     file: OnceLock<TempPath>,
     progress: watch::Sender<Progress>,
@@ -77,7 +77,7 @@ struct Block {
 enum End {
     Whole,
     Failed(Error),
-    /// The cache has no room for the rest.
+    /// The cache ran out of space before the result was complete.
     Partial,
 }
 
@@ -91,12 +91,12 @@ impl Cache {
         self.bytes.load(Relaxed)
     }
 
-    /// One large result must not push out all others.
+    /// Whether a result of this size may be cached. The limit stops one large result from evicting all others.
     pub(super) fn takes(&self, bytes: u64) -> bool {
         bytes < self.bytes_max / 2
     }
 
-    /// The entry of a result, and whether the entry is new. The caller must fill a new entry.
+    /// Returns the cache entry for `result` and whether it was just created, in which case the caller must fill it.
     pub(super) fn open(self: &Arc<Self>, result: Hash, source: Uuid) -> (Entry, bool) {
         if self.runs.lock().len() >= CACHED_RESULTS_MAX {
             self.evict();
@@ -119,7 +119,7 @@ impl Cache {
         (Entry { cache: Arc::clone(self), result, run }, is_new)
     }
 
-    /// Drops the results whose source `is_gone`. Blocks.
+    /// Evicts results whose source capsule matches `is_gone`. Blocks.
     pub(super) fn prune(&self, is_gone: impl Fn(Uuid) -> bool) {
         let sources: Vec<_> =
             self.runs.lock().iter().map(|(result, (_, run))| (*result, run.source)).collect();
@@ -129,7 +129,7 @@ impl Cache {
         }
     }
 
-    /// Drops the idle run that was used least recently. False if all runs are in use.
+    /// Evicts the least recently used idle result. Returns false if all are in use.
     fn evict(&self) -> bool {
         let mut runs = self.runs.lock();
         let idle = runs.iter().filter(|(_, (_, run))| Arc::strong_count(run) == 1);
@@ -149,7 +149,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Writes `body` into the entry. Only a whole result stays in the cache.
+    /// Writes `body` into the entry. Incomplete results are evicted.
     pub(super) async fn fill(self, body: Body) {
         let end = self.write(body).await.unwrap_or_else(End::Failed);
         if !matches!(end, End::Whole) {
@@ -177,7 +177,7 @@ impl Entry {
         Ok(End::Whole)
     }
 
-    /// None if the cache or the disk rejects the block. Blocks.
+    /// Appends a block to the cache file. Returns `None` if the cache or the disk rejects it. Blocks.
     fn append(&self, plain: &[u8]) -> Option<()> {
         let Self { cache, run, .. } = self;
         let stored = PACKING.pack(&cache.keys, plain).ok()?;
@@ -200,7 +200,7 @@ impl Entry {
         Some(())
     }
 
-    /// Streams `range` as the run produces it. `compute` supplies any bytes that the cache cannot.
+    /// Streams `range` while the result is being written. Falls back to `compute` for uncached bytes.
     pub(super) fn read(
         self,
         range: Range<u64>,
@@ -222,7 +222,7 @@ impl Entry {
         parts.try_flatten().boxed()
     }
 
-    /// The first bytes of `range`, or the reason why there are none.
+    /// Reads the first available bytes of `range`, or returns how the result ended.
     async fn piece(&self, range: &Range<u64>) -> Result<Bytes, End> {
         if range.is_empty() {
             return Err(End::Whole);
@@ -247,7 +247,7 @@ impl Entry {
         progress.ok().and_then(|progress| find(&progress)).unwrap_or(Err(End::Partial))
     }
 
-    /// None if the file is damaged. Blocks.
+    /// Reads and decrypts a block. Returns `None` if the file is corrupt. Blocks.
     fn load(&self, Block { in_result, in_file }: &Block) -> Option<Bytes> {
         let mut stored = vec![0; (in_file.end - in_file.start) as usize];
         File::open(self.run.file.get()?).ok()?.read_exact_at(&mut stored, in_file.start).ok()?;

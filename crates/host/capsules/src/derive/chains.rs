@@ -1,4 +1,4 @@
-//! Compiles the transforms of policies, and bounds how many of them run.
+//! Compiles transform chains and limits their concurrency.
 
 use crate::{
     Body, Options, Rule, WHOLE,
@@ -17,9 +17,9 @@ use parking_lot::Mutex;
 use std::{collections::HashMap, path::PathBuf, sync::Arc};
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// Compiled chains in memory. The engine keeps their code on disk, too.
+/// Maximum number of compiled chains in memory. The engine also caches their code on disk.
 const COMPILED_MAX: usize = 32;
-/// Pieces buffered between a chain and its reader.
+/// Capacity of the channel between a transform chain and its reader.
 const PIECES_MAX: usize = 16;
 
 pub(crate) struct Chains {
@@ -27,7 +27,7 @@ pub(crate) struct Chains {
     pub(super) store: Arc<Store>,
     /// The folder for compiled code.
     dir: PathBuf,
-    /// Made at the first use: most nodes never run a transform.
+    /// Initialised lazily, since most nodes never run a transform.
     engine: OnceCell<Arc<Transforms>>,
     compiled: Mutex<HashMap<Hash, Arc<OnceCell<Chain>>>>,
     /// Reads and puts have separate permits, because a copy needs one of each.
@@ -50,7 +50,7 @@ impl Chains {
         Arc::clone(compiled.entry(name).or_default())
     }
 
-    /// The transforms of a rule that the realm has, compiled.
+    /// Returns the compiled transform chain for a stored `rule` and `trigger`.
     pub(crate) async fn chain(&self, rule: &Rule, trigger: Trigger) -> Result<Chain> {
         let transforms = rule.transforms(trigger);
         let load = || async {
@@ -66,7 +66,7 @@ impl Chains {
         self.slot(&transforms).get_or_try_init(load).await.cloned()
     }
 
-    /// The bytes of a module in the store.
+    /// Reads a transform module from the chunk store.
     pub(crate) async fn module(&self, keys: &Arc<Keys>, links: &[Link]) -> Result<Vec<u8>> {
         if links.iter().map(|link| link.size).sum::<u64>() > IMAGE_BYTES_MAX {
             return Err(Error::invalid(format!(
@@ -76,7 +76,7 @@ impl Chains {
         self.store.read(keys, links, None, WHOLE).map_ok(Vec::from).try_concat().await
     }
 
-    /// `modules` has the bytes for the field `image` of each transform.
+    /// Compiles `transforms`. `modules` maps each transform's `image` to its bytes.
     pub(crate) async fn compile(
         &self,
         transforms: Vec<Transform>,

@@ -1,7 +1,7 @@
-//! Small facts that another feature has read from a capsule, like the date of a photo.
+//! Facts: small metadata values that other features extract from a capsule, such as a photo's date.
 //!
-//! Their key has the capsule's UUID and no path. So they follow each copy and move, also into the trash, and the nodes
-//! need no grant in a private folder. No grant is checked here.
+//! Facts are keyed by capsule UUID rather than path, so they survive copying, moving and trashing, and nodes need no
+//! grant in private folders. This module does not check grants.
 
 use crate::{Body, Capsules, Change, Found, path, records::Records};
 use althing_protocol::Result;
@@ -13,17 +13,17 @@ use std::{
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
-/// A fact is stored at this prefix, the UUID, a slash and its name.
+/// Key prefix for extracted metadata, followed by `UUID/NAME`.
 const FACTS: &str = "/.althing/nodes/facts/";
 
 impl Found {
-    /// The fact `name` of this capsule, if a node has noted it. Blocks.
+    /// Returns the extracted metadata value `name`, if one is stored. Blocks.
     pub fn fact(&self, view: &View, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
         let key = self.fact_key(name);
         kv::get(view, &key)?.map_or(Ok(None), |it| self.keys.unseal(key.as_bytes(), &it.value))
     }
 
-    /// The change that notes a fact, for [`Capsules::commit_as_node`].
+    /// Builds a change that stores an extracted metadata value, for [`Capsules::commit_as_node`].
     pub fn note_fact(&self, name: &str, value: &[u8]) -> Result<Change> {
         let key = self.fact_key(name);
         Ok(Change::default().put(&key, self.keys.seal(key.as_bytes(), value)?))
@@ -35,27 +35,27 @@ impl Found {
 }
 
 impl Capsules {
-    /// The stored bytes in `range`, for reading facts. They must not reach a client.
+    /// Reads `range` of the original for metadata extraction. The bytes must not be exposed to clients.
     pub fn read_as_node(&self, found: &Found, range: Range<u64>) -> Body {
         found.original(&self.store, range)
     }
 
-    /// Up to `count` paths of capsules from `start` on, in order, without mounts and reserved paths. Blocks.
+    /// Lists up to `count` capsule paths in order from `start`, excluding mounts and reserved paths. Blocks.
     pub fn paths_from(&self, start: &str, count: usize) -> Vec<String> {
         let index = self.records.index();
         let paths = index.from(start).filter(|path| !path::is_reserved(path));
         paths.take(count).map(|path| path.to_string()).collect()
     }
 
-    /// The paths at which capsules were written since the last call. So a node can have only one caller.
-    /// None after a start, and if there were too many: the caller must then go through [all](Self::paths_from).
+    /// Drains the paths written since the last call, so it supports only one consumer per node. Returns `None` after a
+    /// restart or overflow; the caller must then [scan all paths](Self::paths_from).
     pub async fn take_written(&self) -> Result<Option<Vec<String>>> {
         self.records.catch_up(Freshness::Local).await?;
         Ok(self.records.index().written.replace(Vec::new()))
     }
 }
 
-/// Deletes the facts of destroyed capsules.
+/// Deletes metadata extracted from destroyed capsules.
 pub(super) async fn prune_facts(records: &Arc<Records>) -> Result<()> {
     // The catalog must be no older than the view, or a new capsule would count as destroyed.
     let view = records.realm.view(Freshness::Local).await?;

@@ -25,7 +25,7 @@ pub struct Measure {
     pub etag: String,
 }
 
-/// The outcome of a run.
+/// The outcome of running a capsule's transforms.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Measured {
@@ -34,12 +34,12 @@ pub(crate) enum Measured {
         hash: String,
         md5: String,
     },
-    /// A list must not wait for ever for a photo that is broken.
+    /// The transforms failed. Recorded so that listings do not wait forever on a corrupt file.
     Failed(String),
 }
 
 impl Measured {
-    /// Blocks.
+    /// Loads the stored outcome for `result`. Blocks.
     pub(crate) fn get(view: &View, keys: &Keys, result: &Hash) -> Result<Option<Self>> {
         let key = key(result);
         let plain = kv::get(view, &key)?
@@ -60,14 +60,14 @@ fn key(result: &Hash) -> String {
 }
 
 impl Found {
-    /// Whether the read described by `measure` returns the original, or the bytes that the writer sent.
+    /// Whether the result described by `measure` is identical to the stored original or to the uploaded bytes.
     pub fn is_lossless(&self, measure: &Measure) -> bool {
         let details = &self.record.details;
         measure.etag == details.etag
             || details.sent.as_ref().is_some_and(|sent| sent.1 == measure.etag)
     }
 
-    /// The measure, if it is known without running transforms.
+    /// Returns the size and ETag if they are known without running transforms.
     pub(crate) fn measure(&self) -> Option<Measure> {
         if self.result.is_some() {
             return self.measure_of(self.measured.clone()?).ok();
@@ -75,7 +75,7 @@ impl Found {
         Some(Measure { size: self.record.size(), etag: self.record.details.etag.clone() })
     }
 
-    /// If a read returns the bytes that a client sent, the client expects the ETag of its put.
+    /// Returns the upload's ETag if `hash` matches the uploaded bytes, since clients expect the same ETag on reads.
     fn etag_of_put(&self, hash: &str) -> Option<String> {
         let details = &self.record.details;
         match &details.sent {
@@ -97,7 +97,7 @@ impl Found {
 }
 
 impl Results {
-    /// If the measure is not known, the transforms run.
+    /// Returns the result's size and ETag, running the transforms if necessary.
     pub(crate) async fn measure(self: &Arc<Self>, found: &Found) -> Result<Measure> {
         if let Some(measure) = found.measure() {
             return Ok(measure);
@@ -111,7 +111,7 @@ impl Results {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
             let this = Arc::clone(self);
             let change = Change::default().put(&key, sealed);
-            // The measure is correct even if the realm is not accepting writes.
+            // Ignore commit errors: the size and ETag are valid even if they cannot be stored.
             drop(self.records.tasks.spawn(async move { this.records.commit(change).await }).await);
         }
         found.measure_of(measured)
@@ -130,15 +130,14 @@ impl Results {
         Ok(Measured::Whole { size: hasher.count(), hash, md5 })
     }
 
-    /// Runs the transforms of capsules whose result has not been measured. A failing capsule stays in the backlog and
-    /// does not block the others.
+    /// Computes missing result sizes and ETags. A failing capsule stays in the backlog and does not block the others.
     pub(crate) async fn measure_backlog(self: Arc<Self>) -> Result<()> {
         if !self.records.realm.leads() {
             return Ok(());
         }
         let paths = self.records.index().to_measure.clone();
         if !paths.is_empty() {
-            // After a start, the state may still have records whose chunks a collection has deleted.
+            // Catch up first: after a restart, stale records may refer to garbage-collected chunks.
             self.records.realm.view(Freshness::Linearizable).await?;
         }
         let mut outcome = Ok(());
@@ -152,7 +151,7 @@ impl Results {
         let version = |found: &Found| (found.revision, found.result);
         let found = self.records.fetch(Freshness::Local, &path).await?;
         let before = found.as_ref().map(version);
-        // After other errors, another try would fail too. A reader gets the reason.
+        // Only transient errors are worth retrying. Readers see the permanent ones.
         if let Some(found) = found.filter(|found| found.measured.is_none())
             && let Err(error) = self.measure(&found).await
             && matches!(error.kind, Kind::Unavailable | Kind::Exhausted)
@@ -168,7 +167,7 @@ impl Results {
     }
 }
 
-/// Deletes the measures of results that no capsule has any more.
+/// Deletes stored sizes and ETags that no capsule refers to.
 pub(super) async fn prune_measures(records: &Arc<Records>) -> Result<()> {
     let unused = records.inspect(Freshness::Local, |records, view| {
         let all = kv::below(view, RESULTS)?.into_iter();

@@ -1,8 +1,8 @@
-//! Data derived from capsules, like the results of `on-read` transforms: where it is computed, and how often.
+//! Computes and caches data derived from capsules, such as the results of `on-read` transforms.
 //!
 //! ```text
-//!   chains   compiles the transforms of a policy, and bounds their runs
-//!   cache    lets one run serve many readers
+//!   chains   compiles a policy's transforms and limits their concurrency
+//!   cache    shares one transform result between readers
 //!   measure  size and ETag of a result, kept in the realm
 //!   facts    metadata that other features extract from a capsule, kept in the realm
 //!   product  data that other features generate from a capsule, kept in the cache
@@ -35,7 +35,7 @@ use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 use tokio::sync::Semaphore;
 
-/// Reads that other nodes transform for this one at once. Each takes a pipe of the log's connection.
+/// Maximum concurrent transforms delegated to other nodes. Each uses a pipe on the replication connection.
 const ELSEWHERE_MAX: usize = 32;
 
 /// Serves reads, running each transform as rarely as possible.
@@ -56,7 +56,7 @@ impl Results {
         Self { records, store, chains, cache, elsewhere }
     }
 
-    /// The bytes that a read of `found` returns. Checks no grants.
+    /// Streams `range` of `found` after its `on-read` transforms. Does not check grants.
     pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
         let Some(result) = found.result else { return Ok(found.original(&self.store, range)) };
         found.trust.clone()?;
@@ -64,7 +64,8 @@ impl Results {
         if !keepers.contains(&self.records.realm.me()) {
             for keeper in keepers {
                 match self.derive_at(keeper, found, result, range.clone()).await {
-                    // The keeper is offline or has a newer capsule. At worst, this node fetches the chunks.
+                    // The keeper is offline or has a newer version. The last resort is to fetch the chunks and
+                    // transform locally.
                     Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Conflict) => {}
                     answer => return answer,
                 }
@@ -88,7 +89,7 @@ impl Results {
         Ok(())
     }
 
-    /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
+    /// Returns the members that store copies or shards of `found`, responsive ones first.
     async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
         let layout = move |this: &Records, view: &View| {
@@ -99,7 +100,7 @@ impl Results {
         Ok(keepers)
     }
 
-    /// Has a keeper run the transforms, so that only their result travels.
+    /// Runs the transforms on `keeper`, so that only the result crosses the network.
     async fn derive_at(
         &self,
         keeper: u64,
@@ -120,7 +121,7 @@ impl Results {
         started(self.chains.lend(place, frames.boxed())).await
     }
 
-    /// The keeper's side of [`derive_at`](Self::derive_at).
+    /// Handles a [`derive_at`](Self::derive_at) request from another node.
     pub(crate) async fn serve_run(
         self: &Arc<Self>,
         line: &mut Line,
@@ -153,11 +154,11 @@ impl Results {
         }
         let this = Arc::clone(self);
         let found = found.clone();
-        // Transforms have no clock or randomness, so a second run can continue where the cache ends.
+        // Transforms are deterministic, so a second run can supply the uncached remainder.
         entry.read(range, move |rest| this.compute(&found, rest))
     }
 
-    /// A run of the transforms for one reader.
+    /// Runs the transforms for a single reader, bypassing the cache.
     fn compute(&self, found: &Found, range: Range<u64>) -> Body {
         let (before, after) = if found.rule.seekable { (range, WHOLE) } else { (WHOLE, range) };
         let chains = Arc::clone(&self.chains);

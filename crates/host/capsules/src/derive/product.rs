@@ -10,11 +10,11 @@ use futures::{FutureExt, StreamExt, TryStreamExt, future::BoxFuture, stream};
 use std::sync::Arc;
 
 impl Capsules {
-    /// The product `name` of a capsule that the caller has opened. If the cache lacks it, `make` gets the bytes after
-    /// the `on-read` transforms. Nothing is read before `make` polls them.
+    /// Returns the derived data `name` for an opened capsule. On a cache miss, calls `make` with a lazy stream of the
+    /// capsule's bytes after `on-read` transforms.
     ///
     /// # Errors
-    /// When the realm no longer trusts the transforms. The errors of `make` come in the body, and are not cached.
+    /// When the realm no longer trusts the transforms. Errors from `make` are yielded by the body and are not cached.
     pub fn product(
         &self,
         found: &Found,
@@ -27,7 +27,7 @@ impl Capsules {
         let results = Arc::clone(&self.results);
         let source = found.clone();
         let input = stream::once(async move { results.bytes(&source, WHOLE).await }).try_flatten();
-        // If the cache has no room, the reader takes the same bytes directly.
+        // Shared so that the reader can use the output directly if the cache is full.
         let made = make(input.boxed()).shared();
 
         let id = found.record.details.id;

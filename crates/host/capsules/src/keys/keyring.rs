@@ -1,4 +1,4 @@
-//! The realm keys of this node: makes the first key, shares the keys with new members, rotates them.
+//! Manages the realm keys: creation, distribution to new members, and rotation.
 
 use super::{Keys, Secret, wrapped::Wrapped};
 use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::STATE_LOOKUPS};
@@ -10,9 +10,9 @@ use std::{fs, path::PathBuf, sync::Arc};
 pub(crate) struct Keyring {
     realm: Arc<Realm>,
     node: SecretKey,
-    /// A copy of the wrapped keys. Without the copy, one careless `kv del` would cost all capsules.
+    /// Local backup of the wrapped keys, so that an accidental `kv del` does not make every capsule unreadable.
     spare: PathBuf,
-    /// The keys, and the entry that wrote them.
+    /// Cached unwrapped keys, with the log index of their last change.
     opened: Mutex<Option<(u64, Arc<Keys>)>>,
 }
 
@@ -21,10 +21,10 @@ impl Keyring {
         Self { realm, node, spare, opened: Mutex::default() }
     }
 
-    /// The keys in `view`. None in a realm that never had a capsule. Blocks.
+    /// Returns the realm keys as of `view`, or `None` if no capsule was ever written. Blocks.
     ///
     /// # Errors
-    /// When the realm has keys, and this node lacks them.
+    /// If the realm has keys but this node cannot unwrap them.
     pub(crate) fn get(&self, view: &View) -> Result<Option<Arc<Keys>>> {
         self.check_is_member()?;
         let Some(stored) = kv::get(view, KEYS)? else { return Ok(self.spared().map(Arc::new)) };
@@ -34,7 +34,7 @@ impl Keyring {
         }
         let wrapped: Wrapped = json::decode(KEYS, &stored.value)?;
         let Some(keys) = wrapped.open(&self.realm.id(), &self.node) else {
-            // After a restore on a new machine, only the spare copy is for this node.
+            // After a restore on a new machine, only the local backup is wrapped for this node.
             let spared = self.spared().and_then(|keys| wrapped.among(keys.held.into_iter()));
             let spared = spared.filter(|keys| wrapped.ids.last() == Some(&keys.newest().id()));
             return spared.map(|keys| Some(Arc::new(keys))).ok_or_else(|| self.lacking(&wrapped));
@@ -45,7 +45,7 @@ impl Keyring {
         Ok(Some(Arc::clone(&opened.insert((stored.modify, Arc::new(keys))).1)))
     }
 
-    /// A light observer cannot see the wrapped keys, and must not conclude that the realm has no capsules.
+    /// Fails on observers. A light observer cannot see the wrapped keys and would wrongly report no capsules.
     pub(crate) fn check_is_member(&self) -> Result<()> {
         let observer =
             || Error::conflict("capsules: an observer has none; ask a member of the realm");
@@ -72,17 +72,17 @@ impl Keyring {
         self.realm.members()?.iter().map(|member| member.key.as_slice().try_into()).collect()
     }
 
-    /// The keys for a write. The first write of a realm makes the first key.
+    /// Returns the realm keys for a write, generating the first key if there is none.
     pub(crate) async fn provide(self: &Arc<Self>) -> Result<(View, Arc<Keys>)> {
         self.provide_to(|view, keys| Ok((view, keys))).await
     }
 
-    /// The same for work that reads the view. `reader` runs off the reactor, on the thread that has found the keys.
+    /// Like [`Self::provide`], but runs `reader` on the same blocking thread that loaded the keys.
     pub(crate) async fn provide_to<T: Send + 'static>(
         self: &Arc<Self>,
         reader: impl FnOnce(View, Arc<Keys>) -> Result<T> + Clone + Send + 'static,
     ) -> Result<T> {
-        // The second round finds the key of the node that won the race.
+        // If another node creates the key concurrently, the second iteration picks it up.
         for _ in 0..2 {
             let view = self.realm.view(Freshness::Linearizable).await?;
             let missing = access::missing_grants(&self.realm, &self.node.public());
@@ -103,7 +103,7 @@ impl Keyring {
         Err(Error::unavailable("realm keys: the realm's first key could not be stored; try again"))
     }
 
-    /// Wraps the keys for members that lack them. If the state has lost the keys, puts them back.
+    /// Wraps the keys for members that lack them, and restores them if they were deleted from the state.
     pub(crate) async fn share(self: &Arc<Self>) -> Result<()> {
         let view = self.realm.view(Freshness::Local).await?;
         let change = blocking_with(self, move |this| {
@@ -117,8 +117,8 @@ impl Keyring {
         self.offer(change.await?).await
     }
 
-    /// Rotates the keys if a removed member knows the newest one. Each remaining member tries, because one that leaves
-    /// cannot. After a restore or a recovery, the owner decides: the old keys may be the only ones exported.
+    /// Rotates the keys if a removed member has the newest one. All remaining members attempt this, as the departing
+    /// one cannot. After a restore or recovery, rotation is left to the owner, who may only have exported the old keys.
     pub(crate) async fn rotate_after_removal(self: &Arc<Self>, read: Freshness) -> Result<()> {
         let view = self.realm.view(read).await?;
         let change = blocking_with(self, move |this| {
@@ -132,7 +132,7 @@ impl Keyring {
         self.offer(change.await?.unwrap_or_default()).await
     }
 
-    /// All nodes may try the same change. The first one wins.
+    /// Submits `change`, ignoring conflicts with other nodes that race to make the same change.
     async fn offer(&self, change: Change) -> Result<()> {
         match change.submit_as(&self.realm, &self.node).await {
             Err(error) if error.kind == Kind::Conflict => Ok(()),
@@ -144,12 +144,13 @@ impl Keyring {
         Ok(written(modify, &Wrapped::new(&self.realm.id(), keys, &self.members()?)?))
     }
 
-    /// Adds `imported`, and then a new key that only current members get. None in a realm without keys. Blocks.
+    /// Builds a change that adds `imported` and a new key for current members only. Returns `None` if the realm has no
+    /// keys. Blocks.
     pub(crate) fn rotate(&self, view: &View, imported: Vec<Secret>) -> Result<Option<Change>> {
         let Some((modify, wrapped)) = stored(view)? else { return Ok(None) };
         let held = match self.get(view) {
             Ok(keys) => keys.map(|keys| keys.held.clone()).unwrap_or_default(),
-            // While a member has the keys, an old export must not replace them.
+            // A stale export must not replace keys that some member still has.
             Err(error) if imported.is_empty() || error.kind != Kind::Conflict => return Err(error),
             Err(_) => Vec::new(),
         };

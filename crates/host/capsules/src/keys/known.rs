@@ -1,7 +1,7 @@
-//! Every realm key that this node has ever needed for an entry.
+//! Local store of every realm key that this node has needed to apply a log entry.
 //!
-//! The row in the state is not enough: a node that joins runs entries from before the keys were wrapped for it, and
-//! an observer is never in the row.
+//! The wrapped keys in the state are not enough: a joining node replays entries from before they were wrapped for it,
+//! and they are never wrapped for observers.
 
 use super::{Keys, Secret};
 use crate::store::write_whole;
@@ -13,11 +13,11 @@ use std::{
     sync::Arc,
 };
 
-/// All functions but [`get`](Self::get) block.
+/// Locally persisted realm keys. All methods except [`get`](Self::get) block.
 pub(crate) struct Known {
     realm: RealmId,
     node: SecretKey,
-    /// Has the keys, wrapped for this node.
+    /// File containing the keys, wrapped for this node.
     file: PathBuf,
     keys: Mutex<Option<Arc<Keys>>>,
 }
@@ -37,23 +37,23 @@ impl Known {
         self.node.public()
     }
 
-    /// The keys in a file, if they are wrapped for this node.
+    /// Reads keys from `file`, if they are wrapped for this node.
     pub(crate) fn read(&self, file: &Path) -> Option<Keys> {
         self.unwrap(&fs::read(file).ok()?)
     }
 
-    /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for this node.
+    /// Decrypts the output of [`wrap`](Self::wrap), if this node is a recipient.
     pub(crate) fn unwrap(&self, wrapped: &[u8]) -> Option<Keys> {
         Keys::from_wrapped(wrapped, &self.realm, &self.node)
     }
 
-    /// All known keys, so that only `nodes` can read them.
+    /// Encrypts all known keys so that only `nodes` can read them.
     pub(crate) fn wrap(&self, nodes: &[PublicKey]) -> Result<Vec<u8>> {
         let missing = || Error::unavailable("realm keys: are not on this node");
         self.get().ok_or_else(missing)?.wrap(&self.realm, nodes)
     }
 
-    /// Adds keys. They are on disk before any entry uses them.
+    /// Adds keys, persisting them before they can be used.
     pub(crate) fn learn(&self, more: &Keys) -> Result<()> {
         let mut known = self.keys.lock();
         let mut held = known.as_ref().map(|keys| keys.held.clone()).unwrap_or_default();

@@ -1,7 +1,7 @@
-//! The realm keys, and encryption with them.
+//! Encryption with the realm keys.
 //!
-//! No realm key encrypts anything itself. Each message has its own salt, and a key that is derived with the salt.
-//! So no key is used twice, and the nonce can be constant.
+//! Realm keys are never used directly. Each message is encrypted with a key derived from its own salt, so keys are
+//! never reused and the nonce can be constant.
 
 mod keyring;
 mod known;
@@ -18,9 +18,9 @@ use zeroize::Zeroizing;
 
 const ID_BYTES: usize = 8;
 const SALT_BYTES: usize = 24;
-/// Id of the key and salt, in front of each encrypted message.
+/// Length of the ciphertext header: key id and salt.
 pub(crate) const LABEL_BYTES: usize = ID_BYTES + SALT_BYTES;
-/// The tag after each encrypted message.
+/// Length of the trailing authentication tag.
 pub(crate) const TAG_BYTES: usize = 16;
 
 #[derive(Clone)]
@@ -48,7 +48,7 @@ impl Secret {
     }
 
     pub(crate) fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
-        // Two steps: a prefix in front of long input would take the input off BLAKE3's fast path.
+        // Derive a subkey, because prefixing a long input would take it off BLAKE3's fast path.
         let key = blake3::keyed_hash(&self.bytes, purpose.as_bytes());
         Hash(blake3::keyed_hash(key.as_bytes(), bytes).into())
     }
@@ -59,13 +59,13 @@ impl Secret {
     }
 }
 
-/// The realm keys that a node has, the oldest first. There is at least one.
+/// The realm keys available on this node, oldest first. Never empty.
 #[derive(Clone)]
 pub(crate) struct Keys {
     held: Vec<Secret>,
-    /// Ids of the realm's keys that no import has brought back.
+    /// Ids of lost realm keys that have not been reimported.
     lost: Vec<String>,
-    /// If set, salts come from this seed and the message, so that all nodes make the same bytes.
+    /// If set, salts are derived from this seed and the message, so all nodes produce identical ciphertext.
     seed: Option<Hash>,
 }
 
@@ -74,30 +74,31 @@ impl Keys {
         Self { held: vec![secret], lost: Vec::new(), seed: None }
     }
 
-    /// The keys in the clear: 32 bytes each, the oldest first.
+    /// Returns the raw keys, 32 bytes each, oldest first.
     pub(crate) fn expose(&self) -> Zeroizing<Vec<u8>> {
         Zeroizing::new(self.held.iter().flat_map(|key| *key.bytes).collect())
     }
 
-    /// None if `exposed` is not valid output of [`expose`](Self::expose).
+    /// Parses the output of [`expose`](Self::expose). Returns `None` if it is malformed.
     pub(crate) fn from_exposed(exposed: &[u8]) -> Option<Self> {
         let (all @ [_, ..], []) = exposed.as_chunks() else { return None };
         let held = all.iter().copied().map(Secret::new).collect();
         Some(Self { held, lost: Vec::new(), seed: None })
     }
 
-    /// Only the key `id`, with salts derived from `seed`. None if this node lacks that key.
+    /// Returns a key set containing only `id`, with salts derived from `seed`, or `None` if that key is missing.
     pub(crate) fn seeded(&self, id: &[u8], seed: Hash) -> Option<Self> {
         let secret = self.held.iter().find(|secret| secret.id == id)?;
         Some(Self { seed: Some(seed), ..Self::of(secret.clone()) })
     }
 
-    /// The id of the key that encrypts.
+    /// Returns the id of the current encryption key.
     pub(crate) fn newest_id(&self) -> Vec<u8> {
         self.newest().id.to_vec()
     }
 
-    /// With a seed, the message counts too: a leader that repeats a seed must not make two messages share a key.
+    /// Generates a salt. Seeded salts also depend on the message, so a repeated seed from the leader cannot cause key
+    /// reuse.
     pub(crate) fn salt<const N: usize>(&self, context: &[u8], plain: &[u8]) -> [u8; N] {
         let Some(seed) = self.seed else { return rand::random() };
         let message = [seed.0, Hash::of(context).0, Hash::of(plain).0];
@@ -139,7 +140,7 @@ impl Keys {
         Ok(())
     }
 
-    /// Decrypts in place. None if no key of this realm made `message` for `context`.
+    /// Decrypts in place. Returns `None` unless `message` was encrypted with a realm key for `context`.
     pub(crate) fn decrypt<'a>(
         &self,
         algorithm: &'static Algorithm,

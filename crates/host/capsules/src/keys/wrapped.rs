@@ -1,4 +1,4 @@
-//! The realm keys as the state holds them: the newest key wrapped for each member, and all keys under the newest.
+//! Storage format for realm keys. The newest key is wrapped for each member and encrypts the full key set.
 
 use super::{Keys, Secret};
 use crate::json;
@@ -12,21 +12,21 @@ use zeroize::Zeroizing;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Wrapped {
-    /// Ids of all keys that the realm ever had; the last one is the newest.
+    /// Ids of all past and present realm keys, oldest first.
     pub(super) ids: Vec<String>,
     /// The keys, sealed with the newest one.
     keys: String,
-    /// The newest key, by the public key of each node that got it.
+    /// The newest key wrapped for each node, indexed by the node's public key.
     nodes: BTreeMap<String, String>,
 }
 
 impl Keys {
-    /// The keys as JSON, so that only `nodes` can read them.
+    /// Encrypts the keys for `nodes` and serialises them as JSON.
     pub(crate) fn wrap(&self, realm: &RealmId, nodes: &[PublicKey]) -> Result<Vec<u8>> {
         Ok(json::encode(&Wrapped::new(realm, self, nodes)?))
     }
 
-    /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for `node`.
+    /// Decrypts the output of [`wrap`](Self::wrap), if `node` is a recipient.
     pub(crate) fn from_wrapped(wrapped: &[u8], realm: &RealmId, node: &SecretKey) -> Option<Self> {
         serde_json::from_slice::<Wrapped>(wrapped).ok()?.open(realm, node)
     }
@@ -41,7 +41,7 @@ impl Wrapped {
         Ok(wrapped)
     }
 
-    /// Wraps the newest key for those of `nodes` that lack it, and returns whether there were any.
+    /// Wraps the newest key for any of `nodes` that lack it. Returns whether anything changed.
     pub(super) fn add(
         &mut self,
         realm: &RealmId,
@@ -68,7 +68,7 @@ impl Wrapped {
         nodes.iter().filter(|node| self.is_for(node)).count() < self.nodes.len()
     }
 
-    /// The keys, if they are wrapped for `node`.
+    /// Decrypts the keys, if they are wrapped for `node`.
     pub(super) fn open(&self, realm: &RealmId, node: &SecretKey) -> Option<Keys> {
         let wrap = self.nodes.get(&node.public().to_string())?;
         let newest = Secret::new(*unwrap_key(node, &realm.0, wrap)?);
@@ -77,7 +77,7 @@ impl Wrapped {
         self.among(all.as_chunks().0.iter().copied().map(Secret::new))
     }
 
-    /// Those of `secrets` that are keys of this realm, each once, if there are any.
+    /// Filters `secrets` down to this realm's keys, without duplicates. Returns `None` if none match.
     pub(super) fn among(&self, secrets: impl Iterator<Item = Secret>) -> Option<Keys> {
         let mut keys = Keys { held: Vec::new(), lost: self.ids.clone(), seed: None };
         for secret in secrets {
@@ -97,7 +97,7 @@ impl Wrapped {
 /// # Errors
 /// `internal` if the cipher fails.
 pub fn wrap_key(recipient: &PublicKey, context: &[u8], key: &[u8; 32]) -> Result<Option<String>> {
-    // With a point of small order, everybody could compute the shared secret.
+    // Reject small-order points, which would make the shared secret predictable.
     let point = CompressedEdwardsY(recipient.0).decompress().filter(|it| !it.is_small_order());
     let Some(point) = point else { return Ok(None) };
     let once = Zeroizing::new(rand::random::<[u8; 32]>());
@@ -121,7 +121,7 @@ pub fn unwrap_key(
     Some(Zeroizing::new(*wrapper.unseal(context, sealed).ok()??.first_chunk()?))
 }
 
-/// The key that both sides of an X25519 exchange derive.
+/// Derives the wrapping key from an X25519 shared secret.
 fn wrapper(shared: MontgomeryPoint, public: &MontgomeryPoint, node: &PublicKey) -> Keys {
     let material = Zeroizing::new([shared.0, public.0, node.0]);
     Keys::of(Secret::new(blake3::derive_key("althing key wrap v1", material.as_flattened())))
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_named_node_of_the_same_realm_unwraps() {
+    fn unwrap_requires_matching_node_and_realm() {
         let realm = RealmId([1; 32]);
         let keys = Keys::of(Secret::random());
         let [member, thief] = [2, 3].map(|seed| SecretKey::from_seed(&[seed; 32]));

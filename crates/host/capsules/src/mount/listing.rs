@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A page of a listing starts no further query after this time. A contract could return pages forever.
+/// Time budget for contract queries per listing page, since a contract could paginate forever.
 const ASKING_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Default, Deserialize)]
@@ -21,16 +21,16 @@ struct Page {
     next: Option<String>,
 }
 
-/// The items of all mounts in a selection, in order.
+/// Sorted cursor over the items of all mounts that match a selection.
 pub(crate) struct Mounted<'a> {
     records: &'a Records,
     view: &'a View,
     selection: &'a Selection,
-    /// The mounts that are not done, each with its path and a slash.
+    /// Mounts still to be listed, each with its slash-terminated path.
     mounts: VecDeque<(String, Mount)>,
-    /// Items of the first mount.
+    /// Buffered items from the current mount.
     items: VecDeque<Item>,
-    /// Whether the first mount has no items beyond `items`.
+    /// Whether `items` holds the current mount's last page.
     is_last_page: bool,
     /// The last path that a contract returned.
     after: String,
@@ -39,7 +39,7 @@ pub(crate) struct Mounted<'a> {
 }
 
 impl<'a> Mounted<'a> {
-    /// Blocks.
+    /// Finds the mounts that match `selection`. Blocks.
     pub(crate) fn new(
         records: &'a Records,
         view: &'a View,
@@ -61,7 +61,7 @@ impl<'a> Mounted<'a> {
         Ok(Self { records, view, selection, mounts, items, is_last_page: false, after, since })
     }
 
-    /// The next item, if it comes before the ordinary path `bound`. Blocks.
+    /// Returns the next item if it sorts before `bound`, the next path outside any mount. Blocks.
     pub(crate) fn next_before(&mut self, bound: Option<&str>) -> Result<Option<(Mount, Item)>> {
         while let Some((top, mount)) = self.mounts.front().cloned() {
             if bound.is_some_and(|bound| bound < top.as_str()) {
@@ -73,7 +73,7 @@ impl<'a> Mounted<'a> {
             if std::mem::take(&mut self.is_last_page) {
                 self.mounts.pop_front();
             } else if self.selection.folder(&top).is_some() {
-                // So a broken contract does not break the list of the root.
+                // Skip the query, so that a broken contract cannot break the root listing.
                 self.items.push_back(Item { path: top, id: None, revision: 0 });
                 self.is_last_page = true;
             } else {
@@ -83,7 +83,7 @@ impl<'a> Mounted<'a> {
         Ok(None)
     }
 
-    /// Whether the next item needs a query for which no time is left.
+    /// Whether another contract query is needed but the time budget is spent.
     pub(crate) fn is_late(&self) -> bool {
         let must_ask = self.items.is_empty() && !self.is_last_page && !self.mounts.is_empty();
         must_ask && self.since.is_some_and(|since| since.elapsed() > ASKING_MAX)
@@ -100,7 +100,7 @@ impl<'a> Mounted<'a> {
         }
         self.since.get_or_insert_with(Instant::now);
         let prefix = prefix.as_str().max(top);
-        // One more item tells whether another page follows.
+        // Request one extra item to detect whether another page follows.
         let limit = limit.saturating_add(1).min(PAGE_ITEMS_MAX);
         let args = json!({ "prefix": prefix, "delimiter": delimiter, "after": self.after, "limit": limit });
         let page: Page = ask(self.records, self.view, mount, "list", &args)?.unwrap_or_default();
@@ -108,7 +108,7 @@ impl<'a> Mounted<'a> {
             return Err(fault(mount, "returned an empty page before the end of a list"));
         }
         for Item { path, id, .. } in &page.items {
-            // A client may make a file of each path, so no path may lead out of its folder.
+            // Reject path traversal, since clients may create local files from these paths.
             let is_sound = match (id, self.selection.folder(path)) {
                 (Some(_), None) => path::fault(path).is_none() && !path::is_reserved(path),
                 (None, Some(folder)) => folder == path,

@@ -1,7 +1,7 @@
-//! Mounts: top-level folders whose names a contract manages, like `/zfs`.
+//! Mounts: top-level folders whose namespace is managed by a contract, such as `/zfs`.
 //!
-//! The contract returns ids, and the records are stored in its holds. The node does not trust the answers: it checks
-//! order, holds and seals, and applies grants and policies itself.
+//! The contract maps paths to the ids of capsules it holds. Its responses are untrusted: the node verifies ordering,
+//! holds and seals, and enforces grants and policies itself.
 //!
 //! Files are stored in the folders of a mount. `FOLDER@NAME` is a read-only snapshot of `FOLDER`.
 
@@ -17,11 +17,11 @@ use althing_transforms::Trigger;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-/// A file or a folder in an answer of a mount's contract.
+/// A file or folder returned by a mount's contract.
 #[derive(Deserialize)]
 pub(crate) struct Item {
     pub(crate) path: String,
-    /// None for a folder.
+    /// The capsule id, or `None` for a folder.
     id: Option<String>,
     #[serde(default)]
     revision: u64,
@@ -37,7 +37,7 @@ pub fn is_mounted(view: &View, path: &str) -> Result<bool> {
     Ok(of(view, path)?.is_some())
 }
 
-/// Refuses a path below a mount. No snapshot would have its entry, its metadata or its sidecars. Blocks.
+/// Rejects paths inside a mount, whose snapshots would not capture tree entries, metadata or sidecars. Blocks.
 ///
 /// # Errors
 /// `invalid`, with the reason.
@@ -76,7 +76,7 @@ pub(crate) fn live(mount: &Mount, path: &str) -> Option<String> {
     Some(format!("{}/{}{rest}", mount.path, first.split_once('@')?.0))
 }
 
-/// The error for an answer that breaks the rules of mounts.
+/// Builds the error for an invalid response from a mount's contract.
 fn fault(Mount { path, program }: &Mount, reason: impl std::fmt::Display) -> Error {
     Error::guest_failed(format!(
         "mount {path}: its program {program} {reason}; fix the program, or run `althing rollback {program}`"
@@ -104,7 +104,7 @@ impl Records {
         };
         let live = live(mount, &item.path);
         let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
-        // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
+        // Keep the `on-read` transforms of the original path, so that a contract cannot bypass them by renaming.
         let first = Some(Rule::of(view, &held.path)?).filter(|first| {
             first.has(Trigger::OnRead)
                 && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
@@ -124,7 +124,8 @@ impl Records {
     }
 }
 
-/// An answer of the contract. None if the realm has no such program: its holds are gone, and so are its files.
+/// Queries the mount's contract. Returns `None` if the program no longer exists, in which case its holds and files are
+/// gone too.
 fn ask<T: DeserializeOwned>(
     records: &Records,
     view: &View,
@@ -147,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_first_folder_names_a_snapshot() {
+    fn snapshot_suffix_is_parsed_only_in_the_first_path_segment() {
         let mount = Mount { path: "/zfs".into(), program: "zfs".into() };
         for (path, expected) in [
             ("/zfs/a@x/b@c", Some("/zfs/a/b@c")),

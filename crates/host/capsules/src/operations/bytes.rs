@@ -1,4 +1,4 @@
-//! The bytes of capsules in JSON, piece by piece: for callers without HTTP, such as extensions.
+//! Chunked reads and uploads over JSON, for callers without HTTP access, such as extensions.
 
 use super::{capsule::Uploaded, on_sys, with};
 use crate::{
@@ -28,7 +28,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             "action:capsule.append.v1",
             "Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does.",
             on_sys("put").at("path"),
-            // `Capsules::append` takes either of two grants.
+            // `Capsules::append` checks permissions itself, since either of two grants suffices.
             |_: &AppendInput| Ok(None::<RequiredGrant>),
             with(capsules, append),
         )
@@ -36,36 +36,36 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// A piece of a capsule.
+/// The byte range to read from a capsule.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReadInput {
     /// The path of the capsule.
     pub path: String,
-    /// The first byte. Default: 0.
+    /// The byte offset to start at. Default: 0.
     #[serde(default)]
     pub offset: u64,
     /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     pub length: Option<usize>,
 }
 
-/// Some bytes of a capsule or a sidecar.
+/// Data read from a capsule or sidecar.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Piece {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// Identifies the whole content. If two pieces differ here, the content changed between the reads.
+    /// Identifies the full content. If it differs between two reads, the content changed in between.
     pub hash: String,
-    /// If more bytes follow, their `offset`.
+    /// The `offset` for the next read, if more data follows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
 }
 
 impl Capsules {
-    /// Up to `length` bytes from `offset` on.
+    /// Reads up to `length` bytes starting at `offset`.
     ///
     /// # Errors
-    /// `invalid` for the length; those of [`read`](Self::read).
+    /// `invalid` if `length` is out of range; any error from [`read`](Self::read).
     pub async fn piece(
         self: &Arc<Self>,
         context: &Context,
@@ -74,7 +74,7 @@ impl Capsules {
         length: Option<usize>,
     ) -> Result<Piece> {
         let length = within("length", length.unwrap_or(PIECE_BYTES_MAX), 1..=PIECE_BYTES_MAX)?;
-        // The size of a transformed capsule may be unknown. One byte more tells whether the piece is the last one.
+        // The transformed size may be unknown, so read one extra byte to detect EOF.
         let end = offset.saturating_add(length as u64);
         let found = &self.for_reader(context, found.clone())?;
         let body = self.read(context, found, offset..end.saturating_add(1)).await?;
@@ -90,15 +90,15 @@ async fn read(capsules: Arc<Capsules>, context: Context, input: ReadInput) -> Re
     capsules.piece(&context, &found, input.offset, input.length).await
 }
 
-/// The next piece of an upload.
+/// Data to append to an upload.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AppendInput {
-    /// The path for which the bytes are sent.
+    /// The destination path.
     path: String,
-    /// A name of the caller's choice.
+    /// An upload name chosen by the caller.
     upload: String,
-    /// The number of bytes that were sent before. 0, the default, restarts the upload.
+    /// The number of bytes already sent. The default, 0, restarts the upload.
     #[serde(default)]
     offset: u64,
     /// The bytes, in base64.

@@ -1,4 +1,4 @@
-//! Operations on capsules. The bytes travel by HTTP, or by the operations of [`bytes`](super::bytes).
+//! Capsule operations. Content is transferred over HTTP or through the [`bytes`](super::bytes) operations.
 
 use super::{on_sys, with};
 use crate::{
@@ -29,7 +29,7 @@ pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
             api::CAPSULE_LIST,
             "Lists files and folders under a prefix, in order, a page at a time.",
             on_sys("list").at("prefix"),
-            // `Capsules::list` also admits a link to chosen files.
+            // `Capsules::list` checks permissions itself, since it also accepts share links to selected files.
             |_: &ListInput| Ok(None::<RequiredGrant>),
             with(capsules, list),
         )
@@ -91,20 +91,20 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// A capsule.
+/// The capsule to describe.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StatInput {
-    /// Its path, or its UUID.
+    /// The capsule's path or UUID.
     pub path: String,
 }
 
 /// A capsule with all its paths.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Stat {
-    /// The capsule at the path that was asked for.
+    /// The capsule at the requested path.
     pub capsule: Capsule,
-    /// The first 100 of its paths that the caller may read.
+    /// Up to 100 of the capsule's paths that the caller may read.
     pub paths: Vec<String>,
 }
 
@@ -112,7 +112,7 @@ async fn stat(capsules: Arc<Capsules>, context: Context, input: StatInput) -> Re
     let found =
         capsules.open(&context, &capsules.locate(&context, &input.path).await?, false).await?;
     let mut paths = capsules.paths_of(&context, found.record.details.id).await?;
-    // The catalog knows no path in a mount.
+    // Paths inside mounts are not in the catalogue.
     if let Err(at) = paths.binary_search(&found.path) {
         paths.insert(at, found.path.clone());
     }
@@ -120,14 +120,14 @@ async fn stat(capsules: Arc<Capsules>, context: Context, input: StatInput) -> Re
     Ok(Stat { capsule: found.show(&context), paths })
 }
 
-/// A page of capsules.
+/// Options for listing capsules.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
     /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
     #[serde(default)]
     pub prefix: String,
-    /// List the capsules of deeper folders too, and no folders.
+    /// List the capsules in subfolders instead of the subfolders themselves.
     #[serde(default)]
     pub recursive: bool,
     /// The `next` value of the previous page.
@@ -136,12 +136,12 @@ pub struct ListInput {
     pub limit: Option<usize>,
 }
 
-/// Capsules and folders, each in the order of their paths.
+/// Capsules and folders, each sorted by path.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CapsulePage {
-    /// The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3.
+    /// The capsules. An empty capsule whose path ends with a slash is an S3 folder marker.
     pub capsules: Vec<Capsule>,
-    /// The folders, each with a slash at its end.
+    /// The folders, each with a trailing slash.
     pub folders: Vec<String>,
     /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -158,7 +158,7 @@ async fn list(capsules: Arc<Capsules>, context: Context, input: ListInput) -> Re
     Ok(CapsulePage { capsules: shown, folders: listing.folders.into(), next: listing.next })
 }
 
-/// An upload of the caller at this node.
+/// Identifies one of the caller's uploads on this node.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct UploadInput {
@@ -174,7 +174,7 @@ struct UploadInput {
 /// The progress of an upload.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Uploaded {
-    /// The number of bytes that the node has. 0 for an upload that the node does not know.
+    /// The number of bytes received so far, or 0 for an unknown upload.
     pub offset: u64,
 }
 
@@ -183,22 +183,22 @@ async fn upload(capsules: Arc<Capsules>, context: Context, input: UploadInput) -
     Ok(Uploaded { offset: capsules.uploads.offset(&id) })
 }
 
-/// An upload that is complete, and the attributes of its capsule.
+/// A completed upload and the attributes for the new capsule.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PutInput {
-    /// The path for which the bytes were sent.
+    /// The upload's destination path.
     pub path: String,
     /// The name of the upload.
     pub upload: String,
-    /// The number of bytes that were sent. If the node has another number, nothing is written.
+    /// The number of bytes sent. Nothing is written if it differs from the number received.
     pub size: u64,
-    /// The media type. Default: by the first bytes, or else by the file extension.
+    /// The media type. Default: detected from the content, or else from the file extension.
     pub content_type: Option<String>,
-    /// Names and values to keep with the capsule.
+    /// User-defined metadata to store with the capsule.
     #[serde(default)]
     pub metadata: BTreeMap<String, String>,
-    /// Write only while the path has this revision. 0 stands for a free path.
+    /// Write only if the path is at this revision. Use 0 to require that it does not exist.
     pub if_revision: Option<u64>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -221,7 +221,7 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
     capsules.with_upload(context, path, &Upload { name, size }, write).await
 }
 
-/// A capsule, and its new path.
+/// The source and destination of a copy or move.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CopyInput {
@@ -229,7 +229,7 @@ pub struct CopyInput {
     pub from: String,
     /// The new path. An existing value is replaced.
     pub to: String,
-    /// Write only while the new path has this revision. 0 stands for a free path.
+    /// Write only if the destination is at this revision. Use 0 to require that it does not exist.
     pub if_revision: Option<u64>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -254,7 +254,7 @@ async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> 
 pub struct RemoveInput {
     /// The path of a capsule.
     pub path: String,
-    /// Remove only while the path has this revision.
+    /// Remove only if the path is at this revision.
     pub if_revision: Option<u64>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -271,11 +271,11 @@ async fn remove(
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// A change whose transaction the client has submitted.
+/// Confirms that the client has submitted a prepared transaction.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmInput {
-    /// The ticket that came with the transaction.
+    /// The ticket returned with the prepared transaction.
     pub ticket: String,
 }
 

@@ -37,7 +37,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// The signer of the rotation.
+/// Options for key rotation.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RotateInput {
@@ -56,7 +56,7 @@ async fn rotate(
     capsules.conclude(&context, change.unwrap_or_default(), input.sign).await
 }
 
-/// The realm keys in the clear.
+/// The unencrypted realm keys.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Export {

@@ -1,4 +1,4 @@
-//! The operations on capsules, policies, publishers and keys. Their outputs are public, for the command line.
+//! Operations on capsules, policies, publishers and keys. The output types are public so that the CLI can use them.
 //!
 //! These actions need the realm keys, so a node prepares them. With `sign`, an action changes nothing, and returns the
 //! transaction for the client to sign.
@@ -41,7 +41,7 @@ fn on_sys(method: &str) -> GrantTemplate {
     GrantTemplate::new(SYS, method)
 }
 
-/// The grant of the realm's owner.
+/// Returns the permission required for owner-only operations.
 fn of_owner() -> Requirement {
     Requirement::new(SYS, "put").at_path("/.althing")
 }

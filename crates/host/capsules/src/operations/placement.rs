@@ -1,4 +1,4 @@
-//! Operations that show decisions of placement programs. They change nothing.
+//! Read-only operations for inspecting placement decisions.
 
 use super::{on_sys, with};
 use crate::{
@@ -19,12 +19,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Chunks of one capsule for which `explain` asks the members.
+/// Maximum chunks per capsule that `explain` locates.
 const CHUNKS_MAX: usize = 4_096;
-/// Members that `explain` asks at once.
+/// Maximum members that `explain` queries concurrently.
 const QUESTIONS_MAX: usize = 8;
 
-/// The facts have the labels of all members.
+/// This permission is required because placement inputs expose every member's labels.
 const MEMBERS: &str = "members";
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -52,15 +52,15 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 pub struct Run {
     /// The id of the program.
     pub program: String,
-    /// Its active image. Null if it had none.
+    /// The program's active image, or null if it had none.
     pub image: Option<String>,
-    /// Its answer. Null if it gave none.
+    /// The program's output, or null if it produced none.
     pub decision: Option<Decision>,
-    /// The members for that answer. Null if the default applies.
+    /// The selected members, or null if default placement applies.
     pub layout: Option<Layout>,
-    /// Why the default applies.
+    /// Why placement fell back to the default.
     pub warning: Option<String>,
-    /// Its input. Null if the facts were too large for a record, or if the caller may not see them.
+    /// The program's input. Null if it was too large to record or the caller may not see it.
     pub facts: Option<Facts>,
 }
 
@@ -73,11 +73,11 @@ impl From<Placed> for Run {
     }
 }
 
-/// A capsule.
+/// The capsule whose placement to explain.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExplainInput {
-    /// Its path, or its UUID.
+    /// The capsule's path or UUID.
     pub path: String,
 }
 
@@ -88,28 +88,28 @@ pub struct Explanation {
     pub path: String,
     /// The members that should store the chunks.
     pub layout: Layout,
-    /// False while chunks are on their way to these members.
+    /// False while chunks are still being moved to the layout's members.
     pub is_settled: bool,
-    /// The run that decided. Null if no program has decided.
+    /// The recorded placement run. Null if no program placed this capsule.
     pub decided: Option<Run>,
-    /// The same image on the same facts, once more. Null if no program has decided.
+    /// A replay of the recorded run with the same image and input. Null if no program placed this capsule.
     pub again: Option<Again>,
-    /// The active program on the current facts. Null if the policy names no program.
+    /// What the active program would decide now. Null if the policy has no placement program.
     pub now: Option<Run>,
-    /// The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost.
+    /// The number of chunks checked, up to 4,096. Null if the chunk list is lost.
     pub chunks: Option<u64>,
-    /// The members that have some of these chunks, or that are not responding.
+    /// The members that store any of the checked chunks or did not respond.
     pub members: Vec<Keeper>,
 }
 
 /// The result of running a recorded decision again.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Again {
-    /// Whether the image gave the recorded answer. Null if the image could not run.
+    /// Whether the replay matched the recorded decision. Null if the image could not run.
     pub is_same: Option<bool>,
-    /// The answer, if there is one.
+    /// The replay's decision, if it succeeded.
     pub decision: Option<Decision>,
-    /// Otherwise, the reason.
+    /// The error, if the replay failed.
     pub failure: Option<String>,
 }
 
@@ -166,8 +166,8 @@ fn facts(found: &Found, reads: Option<u32>, nodes: Vec<NodeFacts>, args: Labels)
     Facts { capsule: CapsuleFacts::of(&found.path, &found.record, reads.unwrap_or(0)), nodes, args }
 }
 
-/// A copy keeps the record of its source. So the facts may have a path that the caller must not learn, or metadata
-/// that the copy has dropped. The text of a warning may repeat both.
+/// Redacts `run` for the caller. Copies inherit their source's record, so the inputs and warning could leak the source
+/// path or removed metadata.
 fn shown(run: Run, found: &Found, context: &Context) -> Run {
     let is_known = |Facts { capsule, .. }: &Facts| {
         let metadata = &found.record.details.metadata;
@@ -181,7 +181,7 @@ fn shown(run: Run, found: &Found, context: &Context) -> Run {
     Run { facts: None, warning, ..run }
 }
 
-/// Blocks.
+/// Replays a recorded placement run and compares the decisions. Blocks.
 fn again(decisions: &Decisions, run: &Run) -> Again {
     let answer = match (&run.image, &run.facts) {
         (None, _) => Err(Error::not_found("no image ran")),
@@ -193,7 +193,7 @@ fn again(decisions: &Decisions, run: &Run) -> Again {
         }
     };
     let is_same = answer.as_ref().ok().and_then(|answer| match (answer, &run.decision) {
-        // An image that was not on the node at that time gave nothing to compare.
+        // There is no recorded decision to compare with if the image was missing at the time.
         (Ok(_), None) => None,
         (answer, recorded) => Some(answer.as_ref().ok() == recorded.as_ref()),
     });
@@ -201,7 +201,7 @@ fn again(decisions: &Decisions, run: &Run) -> Again {
     Again { is_same, failure: answer.as_ref().err().cloned(), decision: answer.ok() }
 }
 
-/// Asks all members which files they have. Nothing is read back: `verify` does that.
+/// Queries all members for the copies and shards they store. Unlike `verify`, this does not read the data.
 async fn keepers(capsules: &Arc<Capsules>, found: &Found) -> Result<(Option<u64>, Vec<Keeper>)> {
     let store = &capsules.store;
     let mut names = Vec::new();
@@ -237,7 +237,7 @@ fn count(forms: Vec<Vec<Form>>) -> BTreeMap<String, u64> {
     counts
 }
 
-/// An image, and a page of capsules.
+/// A placement program and the capsules to test it on.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TestInput {
@@ -246,7 +246,7 @@ pub struct TestInput {
     /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
     #[serde(default)]
     pub prefix: String,
-    /// The arguments. Default: those in the policy of each capsule.
+    /// The program's arguments. Default: those in each capsule's policy.
     pub args: Option<Labels>,
     /// The `next` value of the previous page.
     pub after: Option<String>,
@@ -257,7 +257,7 @@ pub struct TestInput {
 /// The decisions for a page of capsules.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Forecasts {
-    /// The capsules, in the order of their paths.
+    /// The capsules, sorted by path.
     pub capsules: Vec<Forecast>,
     /// The `after` value for the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -273,11 +273,11 @@ pub struct Forecast {
     pub size: u64,
     /// The current layout.
     pub before: Layout,
-    /// The layout that a put would get, with each member that can stay.
+    /// The layout that a put would get, retaining current members where possible.
     pub after: Layout,
-    /// The answer of the program. Null if it gave none.
+    /// The program's output, or null if it produced none.
     pub decision: Option<Decision>,
-    /// Why the default would apply.
+    /// Why placement would fall back to the default.
     pub warning: Option<String>,
 }
 

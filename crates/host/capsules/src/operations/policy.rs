@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Capsules on which a test runs the transforms.
+/// Maximum number of capsules sampled by a policy test.
 const SAMPLES_MAX: usize = 10;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -76,7 +76,7 @@ pub struct SetInput {
     pub prefix: String,
     /// The policy.
     pub policy: Policy,
-    /// For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
+    /// Maps each `file://` image in the policy to the name of an upload to `/.althing/images`.
     #[serde(default)]
     pub uploads: BTreeMap<String, String>,
     /// Whether the client signs with its own key.
@@ -97,7 +97,7 @@ async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -
 
 async fn set(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Concluded> {
     let pinned = pinned(&capsules, &context, &input).await?;
-    // Earlier deletions get the time in the trash that the old policy promised.
+    // Process pending deletions first, so that they get the old policy's trash retention.
     capsules.trash.fill(Freshness::Linearizable).await?;
     capsules.conclude(&context, pinned.change, input.sign).await
 }
@@ -109,9 +109,9 @@ pub struct Trial {
     pub before: Rule,
     /// The policy as it would be set.
     pub after: Rule,
-    /// The number of capsules to which it would apply.
+    /// The number of capsules that the policy would apply to.
     pub capsules: u64,
-    /// Reads of the first ten of them.
+    /// Sample reads of the first ten affected capsules.
     pub samples: Vec<Sample>,
     /// Parts of the policy that have no effect.
     #[serde(default)] // An older node lacks the field.
@@ -156,7 +156,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Res
     Ok(Trial { before, after: rule, capsules: count, samples, notes })
 }
 
-/// The number of capsules for which a policy at `prefix` would hold, and the first of them that the caller may read.
+/// Counts the capsules that a policy at `prefix` would affect, and returns the first few that the caller may read.
 fn reach(
     capsules: &Capsules,
     view: &View,
@@ -198,7 +198,7 @@ async fn remove(
     let typed = path::prefix(&input.prefix)?;
     capsules.trash.fill(Freshness::Linearizable).await?;
     let change = capsules.inspect(Freshness::Linearizable, move |_, view| {
-        // A policy that was stored with a star is removed before the policy of its folder.
+        // A policy stored under the literal `*` prefix takes precedence over the folder's policy.
         let is_stored = kv::get(view, &Rule::key(&typed))?.is_some();
         let prefix = if is_stored { typed } else { prefix::read(&typed)? };
         match kv::get(view, &Rule::key(&prefix))? {
@@ -211,7 +211,7 @@ async fn remove(
     capsules.conclude(&context, change.await?, input.sign).await
 }
 
-/// A place in the tree.
+/// The path whose policy to look up.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GetInput {
@@ -227,7 +227,7 @@ async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Resu
 /// All policies.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Policies {
-    /// The policies, in the order of their prefixes.
+    /// The policies, sorted by prefix.
     pub policies: Vec<Rule>,
 }
 

@@ -1,4 +1,4 @@
-//! Tells the creator of a link which files its guest could not open.
+//! Reports which files a share link's recipient would be unable to open.
 
 use super::{on_sys, with};
 use crate::{
@@ -19,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A page checks no more files after this time.
+/// Time budget for checking one page of files.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(2);
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -40,9 +40,9 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShareCheckInput {
-    /// The folder. Its subfolders count too.
+    /// The folder to check, including subfolders.
     pub path: String,
-    /// Only these files and folders in it, up to 200.
+    /// Restricts the check to these files and subfolders, up to 200.
     pub paths: Option<Vec<String>>,
     /// The `next` value of the previous page.
     pub after: Option<String>,
@@ -55,20 +55,20 @@ impl ShareCheckInput {
     }
 }
 
-/// One page of the files whose position cannot be removed.
+/// One page of files whose location metadata cannot be removed.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct WithheldFiles {
-    /// The files, in the order of their paths.
+    /// The files, sorted by path.
     pub files: Vec<WithheldFile>,
-    /// The `after` value for the next page, if there is one. An empty page may have it too.
+    /// The `after` value for the next page, if any. May be set even if this page is empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
 
-/// A file that a link without positions does not give out.
+/// A file that is withheld from share links that hide locations.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct WithheldFile {
-    /// Its path.
+    /// The file's path.
     pub path: String,
     /// The reason, like `the video has a GPS track`.
     pub reason: String,

@@ -97,7 +97,7 @@ fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
 pub struct TakeInput {
     /// The folder.
     pub folder: String,
-    /// The name. Default: the time.
+    /// The snapshot name. Default: the current time.
     pub name: Option<String>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -150,7 +150,7 @@ async fn remove(
     capsules.conclude(&context, change.await?, input.sign).await
 }
 
-/// The schedule of a folder.
+/// A folder's snapshot schedule.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduleInput {
@@ -158,7 +158,7 @@ pub struct ScheduleInput {
     pub folder: String,
     /// The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept.
     pub every_seconds: Option<u64>,
-    /// The number of its own snapshots that the schedule keeps. Default: as before, or 30.
+    /// How many scheduled snapshots to retain. Default: the previous setting, or 30.
     pub keep: Option<usize>,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -194,7 +194,7 @@ async fn schedule(
     capsules.conclude(&context, change.await?, input.sign).await
 }
 
-/// A place in the tree.
+/// The path whose snapshots to list.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -203,10 +203,10 @@ pub struct ListInput {
     pub path: String,
 }
 
-/// Snapshots and schedules, in the order of their folders.
+/// Snapshots and schedules, sorted by folder.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct FolderSnapshots {
-    /// The snapshots, the oldest of a folder first.
+    /// The snapshots, oldest first within each folder.
     pub snapshots: Visible<FolderSnapshot>,
     /// The schedules.
     pub schedules: Visible<SnapshotSchedule>,
@@ -220,7 +220,7 @@ async fn list(
     let path = path::prefix(&input.path)?;
     let listed = capsules.inspect(context.read, move |this, view| {
         let check = ReadCheck::of_list(&this.realm, &context, path.as_str())?;
-        // A grant that covers only the current state reveals no snapshots. `sys/*` covers both methods.
+        // Hide snapshots from callers restricted to the current state. `sys/*` matches both methods.
         let may_see_past =
             !may(&context, grant::PRESENT, &path) || may(&context, grant::PAST, &path);
         // A snapshot of a parent folder also contains the files below the path.

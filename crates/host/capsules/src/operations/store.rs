@@ -1,4 +1,4 @@
-//! Operations that ask the store of every member.
+//! Operations that fan out to every member's chunk store.
 
 use super::{on_sys, with};
 use crate::{
@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 /// The program name in grants for node-local actions.
 const NODE: &str = "node";
-/// The web page must not wait long for an offline member.
+/// Timeout for status reports. Short, so that an offline member does not stall the web UI.
 const REPORT_WAIT: Duration = Duration::from_secs(3);
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -65,23 +65,23 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "{T}Answers")]
 pub struct Answers<T> {
-    /// The answers, in the order of the members' numbers.
+    /// The responses, sorted by member id.
     pub members: Vec<Answer<T>>,
 }
 
-/// The answer of one member, or its error.
+/// One member's response or error.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "{T}Answer")]
 pub struct Answer<T> {
-    /// The number of the member.
+    /// The member's id.
     pub member: u64,
-    /// The answer. Null if there is an error.
+    /// The response, or null on error.
     pub answer: Option<T>,
-    /// The reason why there is no answer.
+    /// The error, if the request failed.
     pub error: Option<String>,
 }
 
-/// Asks all members. This node answers even before the realm knows its label.
+/// Sends a request to all members, including this node even if its label is not yet published.
 async fn ask_all<T: DeserializeOwned>(
     capsules: &Capsules,
     question: Question,
@@ -101,7 +101,7 @@ async fn ask_all<T: DeserializeOwned>(
 }
 
 async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
-    // The figures of the trash may lag, rather than fail the report on a realm in trouble.
+    // Best effort: stale trash statistics are better than no report from an unhealthy realm.
     let _ = timeout(REPORT_WAIT, capsules.trash.fill(Freshness::Local)).await;
     let index = capsules.realm.view(context.read).await?.applied().index;
     ask_all(&capsules, Question::Report { index }, REPORT_WAIT, capsules.report_at(index).boxed())
@@ -114,7 +114,7 @@ async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result
     Ok(health)
 }
 
-/// A path is shown only to a caller that may read there.
+/// Removes paths that the caller may not read.
 fn hide_paths(context: &Context, health: &mut Health) {
     for affected in [&mut health.degraded, &mut health.being_repaired, &mut health.lost] {
         affected.paths.retain(|path| may(context, "get", path));
@@ -124,11 +124,11 @@ fn hide_paths(context: &Context, health: &mut Health) {
     }
 }
 
-/// The member whose membership is about to end.
+/// The member to drain before it is removed.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DrainInput {
-    /// The number of the member. Default: this node.
+    /// The member's id. Default: this node.
     pub member: Option<u64>,
 }
 
@@ -160,7 +160,7 @@ async fn verify(
     let question = Question::Verify { prefix: prefix.clone() };
     let mut answers = ask_all(&capsules, question, Duration::MAX, own).await?;
     let (table, now_us) = capsules.realm.grants()?;
-    // A reader of the log knows all names, and an owner needs them to get the files from a backup.
+    // Callers who can read the log already see every path, and owners need the paths to restore files from a backup.
     let is_known = |path: &String| {
         !is_private(&table, path.as_bytes(), now_us)
             || may(&context, "get", path)
@@ -175,7 +175,7 @@ async fn verify(
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
     let own = capsules.care.collector.collect().boxed();
     let mut answers = ask_all(&capsules, Question::Collect, Duration::MAX, own).await?;
-    // A skipped member runs its own collection when it is back.
+    // Skipped members collect their own garbage when they come back online.
     let fleet = capsules.inspect(Freshness::Local, |this, view| this.records.fleet(view)).await?;
     let silent = capsules.realm.silences().await?;
     answers

@@ -49,7 +49,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ]
 }
 
-/// A page of the trash.
+/// Options for listing the trash.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TrashListInput {
@@ -80,13 +80,13 @@ pub struct TrashedVersion {
     pub modified_us: u64,
     /// The time at which the version was deleted or replaced.
     pub deleted_us: u64,
-    /// When it expires from the trash. A snapshot may keep it for longer.
+    /// When the version expires from the trash. A snapshot may keep it for longer.
     pub until_us: u64,
     /// Whether the path has another value now.
     pub replaced: bool,
 }
 
-/// Versions in the order of their paths, the newest first.
+/// Trashed versions, sorted by path, then newest first.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct TrashPage {
     /// The versions whose paths the caller may list.
@@ -139,25 +139,26 @@ async fn list(
     page.await
 }
 
-/// One transaction on the trash.
+/// The result of one batch of restores or permanent deletions.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct TrashStep {
     /// Files that were restored or permanently deleted.
     pub capsules: u64,
-    /// The sum of their sizes.
+    /// Total size of the restored or deleted files.
     pub bytes: u64,
     /// Files that were skipped because their paths are taken or a snapshot contains them.
     pub skipped: u64,
     /// The paths that were restored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<String>,
-    /// The first 100 paths that are taken.
+    /// The first 100 paths skipped because they already exist.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub taken: Vec<String>,
-    /// The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it.
+    /// The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
+    /// explicitly.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub spared: BTreeSet<String>,
-    /// If work may be left, call again with this as `after`.
+    /// Set if more work may remain. Pass it as `after` in the next call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// The result of the transaction.
@@ -165,20 +166,20 @@ pub struct TrashStep {
     pub change: Concluded,
 }
 
-/// The versions to restore. By default, the newest one of each free path.
+/// The versions to restore. Defaults to the newest version of each path that no longer exists.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UndeleteInput {
     /// A file or a folder.
     pub path: String,
-    /// Also replace the current values. Files among them go to the trash.
+    /// Overwrite existing values. Overwritten files are moved to the trash.
     #[serde(default)]
     pub replace: bool,
-    /// Only the version of the file `path` whose UUID starts with this text.
+    /// Restore only the version of `path` with this UUID prefix.
     pub version: Option<String>,
     /// For each path, the first version that was deleted or replaced at this time or later.
     pub since_us: Option<u64>,
-    /// The versions of this snapshot.
+    /// Restore the versions in this snapshot.
     pub snapshot: Option<String>,
     /// The `next` value of the previous call.
     pub after: Option<String>,

@@ -1,4 +1,4 @@
-//! Operations on the publishers whose signatures the realm accepts for transforms.
+//! Operations on trusted transform publishers.
 
 use super::{of_owner, on_sys, with};
 use crate::{
@@ -69,7 +69,7 @@ async fn add(capsules: Arc<Capsules>, context: Context, input: AddInput) -> Resu
     capsules.conclude(&context, change, input.sign).await
 }
 
-/// A publisher that the realm trusts.
+/// The publisher to stop trusting.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RemoveInput {
@@ -102,7 +102,7 @@ async fn remove(
 /// All trusted publishers.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Trusted {
-    /// The publishers, in the order of their keys.
+    /// The publishers, sorted by key.
     pub publishers: Vec<Publisher>,
 }
 

@@ -1,7 +1,7 @@
 //! Sorted key-value pairs, stored contiguously with prefix compression.
 //!
 //! ```text
-//! pair    the length that its key shares with the key before, the rest of the key, the value
+//! pair    length of the prefix shared with the previous key, key suffix, value
 //! ```
 //!
 //! The key suffix and the value are each length-prefixed. The block's lower bound serves as the key before the first
@@ -34,10 +34,10 @@ fn shared_length(one: &[u8], other: &[u8]) -> usize {
     iter::zip(one, other).take_while(|(a, b)| a == b).count()
 }
 
-/// The place in a block at which a key is, or would be.
+/// A key's position in a block, or its insertion point if absent.
 pub(super) struct Spot<'a> {
     key: &'a [u8],
-    /// The length that `key` shares with the key before the spot.
+    /// Length of the prefix that `key` shares with the preceding key.
     shared: usize,
     /// The pairs with smaller keys.
     before: &'a [u8],
@@ -47,7 +47,7 @@ pub(super) struct Spot<'a> {
 }
 
 impl<'a> Spot<'a> {
-    /// `key` must not be smaller than `bound`. The search does not reconstruct any keys.
+    /// Locates `key` without decompressing any keys. `key` must not be smaller than `bound`.
     pub(super) fn find(bound: &[u8], block: &'a [u8], key: &'a [u8]) -> Self {
         let mut shared = shared_length(bound, key);
         let mut unread = block;
@@ -56,7 +56,7 @@ impl<'a> Spot<'a> {
             let spot = Self { key, shared, before, value: None, behind: unread };
             let Some(pair) = Pair::read(&mut unread) else { return spot };
             match pair.shared.cmp(&shared) {
-                // The pair still has the byte that made the key before it smaller than `key`.
+                // This key diverges from `key` at the same byte as its predecessor, so it is also smaller.
                 Ordering::Greater => continue,
                 Ordering::Less => return spot,
                 Ordering::Equal => {}
@@ -71,7 +71,7 @@ impl<'a> Spot<'a> {
         }
     }
 
-    /// The block with `value` at this spot. Without a `value`, the block without the key.
+    /// Returns a copy of the block with the key set to `value`, or removed if `value` is `None`.
     pub(super) fn with(&self, value: Option<&[u8]>) -> Box<[u8]> {
         let mut middle = Vec::new();
         if let Some(value) = value {
@@ -90,7 +90,7 @@ impl<'a> Spot<'a> {
     }
 }
 
-/// Reads the pairs of a block in their order.
+/// Iterates over a block's pairs in key order.
 pub(super) struct Reader<'a> {
     /// The key of the last pair that was read.
     pub(super) key: Vec<u8>,
@@ -110,14 +110,14 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A block in two parts.
+/// The result of splitting a block.
 pub(super) struct Halves {
     pub(super) lower: Box<[u8]>,
     pub(super) bound_of_upper: Box<[u8]>,
     pub(super) upper: Box<[u8]>,
 }
 
-/// None if no pair begins in the second half of the bytes.
+/// Splits a block near its midpoint. Returns `None` if no pair starts in the second half.
 pub(super) fn halve(bound: &[u8], block: &[u8]) -> Option<Halves> {
     let mut reader = Reader::new(bound, block);
     while reader.unread.len() > block.len() / 2 {

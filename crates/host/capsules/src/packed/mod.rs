@@ -18,11 +18,11 @@ use std::{
 };
 use uuid::Uuid;
 
-/// A larger block is halved. A search reads half a block, and a change copies a whole one.
+/// Size above which a block is split. Lookups scan half a block on average, and updates copy the entire block.
 const BLOCK_BYTES_MAX: usize = 2_048;
 
 pub(crate) struct PackedMap<V> {
-    /// By their lower bounds. No block is empty.
+    /// Non-empty blocks, keyed by lower bound.
     blocks: BTreeMap<Box<[u8]>, Box<[u8]>>,
     len: usize,
     values: PhantomData<V>,
@@ -44,7 +44,7 @@ impl<V: Packed> PackedMap<V> {
         V::unpack(&mut Spot::find(bound, block, key).value?)
     }
 
-    /// The pairs from `start` on, in the order of their keys.
+    /// Iterates in key order, starting at `start`.
     pub(crate) fn from(&self, start: impl AsRef<[u8]>) -> impl Iterator<Item = (Vec<u8>, V)> {
         let first = self.block_of(start.as_ref()).map_or(Unbounded, |(bound, _)| Included(bound));
         let mut blocks = self.blocks.range::<[u8], _>((first, Unbounded));
@@ -67,7 +67,7 @@ impl<V: Packed> PackedMap<V> {
         self.from([])
     }
 
-    /// For a map whose keys are UUIDs: the pairs from `start` on.
+    /// Iterates from `start`, decoding the keys as UUIDs.
     pub(crate) fn by_uuid(&self, start: Uuid) -> impl Iterator<Item = (Uuid, V)> {
         self.from(start).filter_map(|(key, value)| Some((Uuid::from_slice(&key).ok()?, value)))
     }
@@ -77,7 +77,7 @@ impl<V: Packed> PackedMap<V> {
         value.pack(&mut packed);
         let last = self.blocks.range_mut::<[u8], _>((Unbounded, Included(key))).next_back();
         let Some((bound, block)) = last else {
-            // The empty bound lets any later small key join this block.
+            // Use an empty lower bound, so that smaller keys can be inserted into this block later.
             self.blocks.insert(Box::default(), Spot::find(&[], &[], key).with(Some(&packed)));
             self.len += 1;
             return;
@@ -107,14 +107,14 @@ impl<V: Packed> PackedMap<V> {
         removed
     }
 
-    /// The block that has `key`, or would get it, with its bound.
+    /// Returns the lower bound and contents of the block whose range covers `key`.
     fn block_of(&self, key: &[u8]) -> Option<(&[u8], &[u8])> {
         let (bound, block) =
             self.blocks.range::<[u8], _>((Unbounded, Included(key))).next_back()?;
         Some((bound, block))
     }
 
-    /// The memory of the map, if the nodes of its tree are half full.
+    /// Estimates memory usage, assuming half-full B-tree nodes.
     #[cfg(test)]
     pub(crate) fn bytes(&self) -> usize {
         let in_tree = 2 * size_of::<[Box<[u8]>; 2]>();

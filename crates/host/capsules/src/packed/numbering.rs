@@ -1,9 +1,9 @@
-//! Interns values that many packed values share, as small numbers.
+//! Reference-counted interner that maps commonly shared values to small integers.
 
 use super::packed_fields;
 use std::{borrow::Borrow, collections::HashMap, hash::Hash, sync::Arc};
 
-/// Stands for a value from [`Numbering::take`] until [`Numbering::release`].
+/// Handle to an interned value, valid from [`Numbering::take`] until [`Numbering::release`].
 #[derive(Clone, Copy)]
 pub(crate) struct Number {
     slot: u32,

@@ -2,7 +2,7 @@ use super::*;
 use althing_protocol::Hash;
 
 #[test]
-fn a_packed_map_agrees_with_a_plain_one() {
+fn packed_map_matches_a_reference_map() {
     let mut packed = PackedMap::default();
     let mut plain = BTreeMap::new();
     let mut blocks_max = 0;
@@ -15,7 +15,7 @@ fn a_packed_map_agrees_with_a_plain_one() {
         let expected = plain.range(key.clone()..).map(|(k, v)| (Vec::clone(k), String::clone(v)));
         assert!(packed.from(&key).take(20).eq(expected.take(20)), "step {step}");
         assert_eq!(packed.get(&key), plain.get(&key).cloned(), "step {step}");
-        // The map grows and shrinks by turns.
+        // Alternate between growing and shrinking the map.
         if chance > if step % 4_000 < 1_500 { 64 } else { 250 } {
             let value = step.to_string().repeat(usize::from(size % 50));
             packed.insert(&key, &value);
@@ -33,7 +33,7 @@ fn a_packed_map_agrees_with_a_plain_one() {
 }
 
 #[test]
-fn the_paths_of_a_folder_take_a_few_bytes_each_in_any_order() {
+fn sibling_paths_compress_well_in_any_insertion_order() {
     for is_rising in [true, false] {
         let mut packed = PackedMap::default();
         for step in 0..1_000 {
@@ -56,7 +56,7 @@ fn numbers_of_every_length_round_trip() {
 }
 
 #[test]
-fn a_value_keeps_its_number_until_the_last_release() {
+fn interned_handle_is_stable_until_the_last_release() {
     let mut numbering = Numbering::<String>::default();
     let first = numbering.take("a".to_owned());
     let second = numbering.take("a".to_owned());

@@ -8,7 +8,7 @@ use uuid::Uuid;
 pub(crate) trait Packed: Sized {
     fn pack(&self, out: &mut Vec<u8>);
 
-    /// Takes the value from the front of `bytes`. None only if `pack` has not written them.
+    /// Decodes a value and advances `bytes`. Returns `None` only for input not produced by `pack`.
     fn unpack(bytes: &mut &[u8]) -> Option<Self>;
 }
 

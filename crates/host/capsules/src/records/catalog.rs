@@ -1,6 +1,6 @@
-//! The paths that hold capsules, derived from the records. One scan builds the catalog, and the log keeps it current.
+//! In-memory index of capsule paths, built by an initial scan and then updated from the log.
 //!
-//! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
+//! The tree may hold millions of other keys. The index makes a listing's cost proportional to its output.
 
 use super::Records;
 use crate::{
@@ -27,7 +27,7 @@ use uuid::Uuid;
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
-/// Paths that wait in [`Index::written`].
+/// Maximum number of paths queued in [`Index::written`].
 const WRITTEN_MAX: usize = 16_384;
 
 pub(crate) type Path = Arc<str>;
@@ -42,20 +42,20 @@ packed_fields!(Listed { hint, size });
 
 #[derive(Default)]
 pub(crate) struct Index {
-    /// Whether the first scan has ended.
+    /// Whether the initial scan has finished.
     is_scanned: bool,
     paths: PackedMap<Listed>,
-    /// Number and bytes of the capsules outside the reserved path.
+    /// Count and total size of capsules, excluding reserved paths.
     pub(crate) totals: (u64, u64),
     /// The prefixes whose policies have `on-read` transforms.
     transforming: BTreeSet<Path>,
-    /// Capsules whose results may have no measure yet. Only the leader works on them.
+    /// Capsules whose transformed size and ETag may still need computing. Only the leader processes this queue.
     pub(crate) to_measure: BTreeSet<Path>,
     /// See [`Capsules::take_written`](crate::Capsules::take_written).
     pub(crate) written: Option<Vec<String>>,
-    /// The held capsules, by their ids.
+    /// Capsules held by contracts, keyed by id.
     holds: HashMap<Hash, (Uuid, Name)>,
-    /// The count of changes of holds that `holds` includes.
+    /// Value of the hold change counter when `holds` was last updated.
     hold_changes: u64,
     pub(crate) trash: Versions,
     pub(crate) census: Census,
@@ -88,7 +88,7 @@ impl Index {
                 self.census.remove(id, name);
             }
         }
-        // A record under a lost key is left out here. A read of its path names the key.
+        // Skip records sealed with a lost key. Reading such a path reports the missing key.
         if let Some(Ok(Some(record))) = value.map(|value| Record::open(keys, key, value)) {
             self.note_written(path);
             let path = Path::from(path);
@@ -143,7 +143,7 @@ impl Index {
         self.hold_changes = changes;
     }
 
-    /// The paths from `start` on, in the order of their bytes.
+    /// Iterates over paths in byte order, starting at `start`.
     pub(crate) fn from(&self, start: &str) -> impl Iterator<Item = Path> {
         self.paths.from(start).map(|(path, _)| String::from_utf8_lossy(&path).into())
     }
@@ -154,7 +154,7 @@ impl Index {
         alike.filter(move |path| is_prefix(prefix.as_bytes(), path.as_bytes()))
     }
 
-    /// Those of them that may have a result of `on-read` transforms.
+    /// Returns the paths under `prefix` that may have `on-read` transforms.
     pub(crate) fn transformed(&self, prefix: &str) -> Vec<Path> {
         self.under(prefix).filter(|path| self.is_transformed(path)).collect()
     }
@@ -163,12 +163,12 @@ impl Index {
         path::has_policy(path) && path::prefixes(path).any(|it| self.transforming.contains(it))
     }
 
-    /// Whether the capsule has a path, a hold or a place in the trash.
+    /// Whether the capsule is referenced by a path, a hold or the trash.
     pub(crate) fn knows(&self, id: Uuid) -> bool {
         self.census.names(id).next().is_some()
     }
 
-    /// Whether only the trash has the capsule, and neither versioning nor a snapshot keeps it there.
+    /// Whether the capsule exists only in the trash and is not retained by versioning or a snapshot.
     pub(crate) fn is_expiring(&self, id: Uuid, snapshots: &Snapshots) -> bool {
         let expires =
             |at| self.trash.at(at).is_some_and(|it| !it.is_kept() && !snapshots.have(&it));
@@ -182,7 +182,7 @@ impl Index {
 }
 
 impl Records {
-    /// Brings the catalog to a state that is as fresh as `read`.
+    /// Updates the catalogue to the freshness that `read` requires.
     pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
         self.realm.view(read).await?;
         let this = Arc::clone(self);
@@ -190,7 +190,8 @@ impl Records {
         self.tasks.spawn(async move { this.advance().await }).await
     }
 
-    /// The same, but does not wait for the first scan. False if only the state is as fresh as `read`.
+    /// Like [`Self::catch_up`], but returns false instead of waiting for the initial scan. The state is refreshed
+    /// either way.
     pub(crate) async fn try_catch_up(self: &Arc<Self>, read: Freshness) -> Result<bool> {
         let is_scanned = self.index().is_scanned;
         match is_scanned {
@@ -204,13 +205,13 @@ impl Records {
         let known = position.1;
         let now = self.inspect(Freshness::Local, move |this, view| {
             let Some(keys) = this.keyring.get(view)? else { return Ok(None) };
-            // New holds come first and releases last. So a capsule that goes from a path to a hold, or back, is
-            // never without a name, and keeps its row.
+            // Apply new holds first and releases last, so that a capsule moving between a path and a hold stays
+            // referenced and keeps its layout override.
             let released =
                 if known == keys.all().len() { this.follow_holds(view, &keys)? } else { None };
             Ok(Some((view.applied().index, keys, released, this.fleet(view)?)))
         });
-        // Without keys there is no capsule, so such a realm pays nothing here.
+        // A realm without keys has no capsules to index.
         let Some((last, keys, released, fleet)) = now.await? else { return Ok(()) };
         while released.is_some() && position.0 < last {
             let keys = Arc::clone(&keys);
@@ -231,7 +232,8 @@ impl Records {
         Ok(())
     }
 
-    /// Indexes new holds, and returns the released ones and the change count. None if the state has lost track. Blocks.
+    /// Indexes new holds and returns the released ones and the change count, or `None` if the change history was
+    /// truncated. Blocks.
     fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<(Vec<Hash>, u64)>> {
         let seen = self.index().hold_changes;
         let Some(changed) = holds::changed_since(view, seen).map_err(halted)? else {
@@ -306,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_photo_takes_at_most_120_bytes_including_the_startup_queues() {
+    fn index_uses_at_most_120_bytes_per_photo_including_startup_queues() {
         const PHOTOS: usize = 3_000;
         let keys = Keys::of(Secret::random());
         let mut index = Index::default();

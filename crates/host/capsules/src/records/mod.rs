@@ -1,4 +1,4 @@
-//! The records in the realm's state, as this node finds and writes them. No grant is checked here.
+//! Reads and writes capsule records in the replicated state. Does not check grants.
 
 mod catalog;
 
@@ -15,7 +15,7 @@ pub(crate) struct Records {
     pub(crate) realm: Arc<Realm>,
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) tasks: Tasks,
-    /// The last entry that the catalog includes, and the number of realm keys that opened its records.
+    /// Last log index applied to the catalogue, and the number of realm keys available when it was built.
     position: tokio::sync::Mutex<(u64, usize)>,
     index: Mutex<Index>,
 }
@@ -31,7 +31,7 @@ impl Records {
         self.index.lock()
     }
 
-    /// Reads a state that is as fresh as `read`, off the reactor.
+    /// Runs `reader` on a blocking thread with a view of the requested freshness.
     pub(crate) async fn inspect<T: Send + 'static>(
         self: &Arc<Self>,
         read: Freshness,
@@ -40,7 +40,7 @@ impl Records {
         self.inspect_with(self, read, reader).await
     }
 
-    /// The same, for work that needs another `part`.
+    /// Like [`Self::inspect`], but passes `part` to `reader` instead of `self`.
     pub(crate) async fn inspect_with<P: Send + Sync + 'static, T: Send + 'static>(
         &self,
         part: &Arc<P>,
@@ -64,7 +64,7 @@ impl Records {
         Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
     }
 
-    /// The first path of a capsule from `start` on. Unlike the catalog, this reads each plain key before it. Blocks.
+    /// Finds the first capsule path at or after `start` by scanning all keys, without using the catalogue. Blocks.
     pub(crate) fn first(&self, view: &View, prefix: &str, start: &str) -> Result<Option<Path>> {
         let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
         let mut start = start.as_bytes().to_vec();
@@ -80,7 +80,7 @@ impl Records {
         Ok(None)
     }
 
-    /// The capsule at `path` in a state that is as fresh as `read`, if there is one.
+    /// Looks up the capsule at `path` with the requested freshness.
     pub(crate) async fn fetch(
         self: &Arc<Self>,
         read: Freshness,

@@ -1,4 +1,4 @@
-//! Finds the positions in a capsule, and overwrites them on their way to a guest.
+//! Finds location metadata in a capsule and blanks it out when streaming to a guest.
 
 use super::{Positions, Rights};
 use crate::{Body, Capsules, Found, collect, tasks::turn};
@@ -11,14 +11,14 @@ use parking_lot::Mutex;
 use std::{collections::HashMap, ops::Range, sync::Arc};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-/// Files that a node scans for positions concurrently. Further scans wait.
+/// Maximum concurrent scans for location metadata. Further scans wait.
 const SCANS_MAX: usize = 4;
-/// Size of the verdict cache, which is cleared when full.
+/// Size of the scan result cache, which is cleared when full.
 const VERDICTS_BYTES_MAX: usize = 4 << 20;
 
 type Verdict = std::result::Result<Arc<Blanks>, Obstacle>;
 
-/// Bounds the searches, and remembers their verdicts, because a player asks for many ranges of one video.
+/// Limits concurrent scans and caches their results, since video players make many range requests per file.
 pub(crate) struct Scans {
     room: Arc<Semaphore>,
     verdicts: Mutex<Verdicts>,
@@ -49,7 +49,7 @@ impl Verdicts {
     }
 }
 
-/// A capsule as the searching thread sees it. The request does the reads, so the search ends with the request.
+/// Forwards the scanner thread's reads to the request task, so that cancelling the request stops the scan.
 struct Relay {
     size: u64,
     reads: mpsc::Sender<Read>,
@@ -73,8 +73,8 @@ impl Source for Relay {
 }
 
 impl Capsules {
-    /// `found` as this caller may know it. With a hash of the original, a guest could test guesses at the position.
-    /// [`open`](Self::open) and [`list`](Self::list) do this themselves.
+    /// Redacts `found` for the caller, since the original's hash would let a guest brute-force the location.
+    /// [`open`](Self::open) and [`list`](Self::list) already do this.
     ///
     /// # Errors
     /// When the grants cannot be read.
@@ -82,15 +82,15 @@ impl Capsules {
         Ok(Found { positions: Rights::of(&self.realm, context)?.positions(&found), ..found })
     }
 
-    /// Checks before a read whether a position would block it.
+    /// Checks in advance whether a read would be denied because of location metadata.
     ///
     /// # Errors
-    /// `denied` if the caller may not see the file's position, and it cannot be removed.
+    /// `denied` if the file has location metadata that the caller may not see and that cannot be removed.
     pub async fn check_positions(&self, context: &Context, found: &Found) -> Result<()> {
         self.blanks_for(context, found).await.map(drop).map_err(|error| found.named(error))
     }
 
-    /// A copy uses the stored bytes, and may end up where the caller can see positions.
+    /// Rejects copying a file with hidden location metadata, since the caller might read the unredacted copy.
     pub(crate) async fn allow_copying(&self, context: &Context, found: &Found) -> Result<()> {
         match self.blanks_for(context, found).await.map_err(|error| found.named(error))? {
             None => Ok(()),
@@ -101,7 +101,7 @@ impl Capsules {
         }
     }
 
-    /// The bytes in `range` after the transforms, without the positions that the caller may not see.
+    /// Streams `range` after transforms, blanking any location metadata hidden from the caller.
     pub(crate) async fn bytes_for(
         &self,
         context: &Context,
@@ -125,7 +125,7 @@ impl Capsules {
         Ok(blanked.boxed())
     }
 
-    /// None if the caller gets the file as it is.
+    /// Returns the ranges to blank, or `None` if the caller may read the file unmodified.
     async fn blanks_for(&self, context: &Context, found: &Found) -> Result<Option<Arc<Blanks>>> {
         if Rights::of(&self.realm, context)?.positions(found) == Positions::Shown {
             return Ok(None);
@@ -139,7 +139,7 @@ impl Capsules {
         Ok(Some(blanks).filter(|blanks| !blanks.is_empty()))
     }
 
-    /// Scans the bytes that a read returns. Checks no grants.
+    /// Scans the transformed content for location metadata. Does not check grants.
     pub(crate) async fn find_positions(&self, found: &Found) -> Result<Verdict> {
         let version = found.source_version();
         if let Some(known) = self.scans.verdicts.lock().by_version.get(&version) {
@@ -166,7 +166,7 @@ impl Capsules {
     }
 }
 
-/// Whether an uploader's field of this name holds a position, or a checksum of the original.
+/// Whether the metadata field `name` holds a location or a checksum of the original.
 pub(crate) fn hides_metadata(name: &str) -> bool {
     const CHECKSUMS: [&str; 7] =
         ["md5", "sha1", "sha256", "crc", "hash", "checksum", "s3cmd-attrs"];
@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn verdicts_are_forgotten_at_the_limit() {
+    fn scan_cache_is_cleared_when_full() {
         let mut verdicts = Verdicts::default();
         for number in 0..30_000 {
             verdicts.insert(number.to_string(), Err(Obstacle::Damaged));

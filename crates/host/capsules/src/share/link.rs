@@ -1,16 +1,16 @@
-//! The grants of a new link. The node and the command line both make links.
+//! Builds the grants for a share link. Used by both the node and the CLI.
 
 use super::{BROWSE, NO_POSITIONS, POSITIONS, names};
 use crate::{limits::LINK_PATHS_MAX, path};
 use althing_protocol::{Error, Result, SYS, grant::PRESENT, is_prefix, v1::Grant};
 use std::collections::BTreeSet;
 
-/// Whether a reader learns where photos and videos were taken.
+/// Whether readers can see where photos and videos were taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Positions {
-    /// Files are read as they are.
+    /// Files are served unmodified.
     Shown,
-    /// Reads blank the positions, or fail.
+    /// Location metadata is blanked out. Reads fail if that is not possible.
     Hidden,
 }
 
@@ -42,7 +42,7 @@ impl Link {
         Ok(Self { folder: folder.to_owned(), chosen })
     }
 
-    /// The paths at which the guest may read, in order.
+    /// Returns the shared paths, sorted.
     pub fn paths(&self) -> Vec<&str> {
         match &self.chosen {
             Some(chosen) => chosen.iter().map(String::as_str).collect(),
@@ -50,10 +50,10 @@ impl Link {
         }
     }
 
-    /// The guest's grants. `grants_at` returns a guest's grants for one path.
+    /// Builds the link's grants, calling `grants_at` for each path.
     ///
     /// # Errors
-    /// Those of `grants_at`.
+    /// Any error from `grants_at`.
     pub fn grants(
         &self,
         positions: Positions,

@@ -1,12 +1,12 @@
-//! Shared links: limits which files a guest sees, and hides where they were taken.
+//! Share links: restrict which files a guest can see and strip their location metadata.
 //!
 //! ```text
-//!   link       makes the grants of a link
-//!   rights     reads them
-//!   blanking   removes positions from a read
+//!   link       builds a link's grants
+//!   rights     evaluates those grants
+//!   blanking   strips location metadata on read
 //! ```
 //!
-//! A link's options are pseudo-methods in its grants, like `present`. `*` includes none of them.
+//! Link options such as `present` are encoded as pseudo-methods in grants. The `*` wildcard does not match them.
 
 mod blanking;
 mod link;
@@ -16,9 +16,9 @@ pub(crate) use blanking::{Scans, hides_metadata};
 pub use link::{Link, Positions};
 pub(crate) use rights::Rights;
 
-/// A grant that names `present` hides positions, unless it also names this word.
+/// Pseudo-method that reveals locations, which grants with `present` otherwise hide.
 const POSITIONS: &str = "positions";
-/// Hides positions, for a guest whose grant does not name `present`.
+/// Pseudo-method that hides locations in a grant without `present`.
 const NO_POSITIONS: &str = "no_positions";
 /// Allows listing a folder, showing only the files that the caller has other grants for. Older nodes do not know this
 /// method, and reject such listings.

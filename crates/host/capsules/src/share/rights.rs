@@ -1,4 +1,4 @@
-//! What a caller's grants say about positions and chosen files.
+//! Evaluates a caller's share link grants: location visibility and selected files.
 
 use super::{BROWSE, Positions, names};
 use crate::{Found, access::need};
@@ -8,7 +8,7 @@ use althing_protocol::{PublicKey, Result, SYS, v1::Grant};
 use althing_realm::{GrantTable, Realm};
 use std::sync::Arc;
 
-/// The grants of one caller at one moment.
+/// A snapshot of one caller's grants.
 pub(crate) struct Rights {
     table: Arc<GrantTable>,
     now_us: u64,
@@ -25,7 +25,8 @@ impl Rights {
         self.table.live_grants(Subject::Key(&self.key), self.now_us).map(|(_, grant)| grant)
     }
 
-    /// Positions are hidden if only the grants of links let the caller read the file.
+    /// Decides location visibility. Locations are hidden if the caller can read the file only through links that hide
+    /// them.
     pub(crate) fn positions(&self, found: &Found) -> Positions {
         let hides = found.positions == Positions::Hidden
             || found.paths().any(|path| self.hides_positions_at(path));
@@ -42,19 +43,20 @@ impl Rights {
         if longest(Positions::Hidden).is_none() {
             return false;
         }
-        // In a private folder, the grants for the folders above it don't count.
+        // Grants on parent folders do not apply inside a private folder.
         let reserving = self.table.exclusive_grants(self.now_us).filter(|it| it.covers(&get));
         let floor = reserving.map(|grant| grant.prefix.len()).max().unwrap_or(0);
         longest(Positions::Shown).is_none_or(|length| length < floor)
     }
 
-    /// Whether the caller has a link to chosen files, in a folder that covers `prefix`.
+    /// Whether the caller has a share link to selected files in a folder that covers `prefix`.
     pub(crate) fn browses(&self, prefix: &str) -> bool {
         let browse = need(BROWSE, prefix);
         self.grants().any(|grant| names(grant, BROWSE) && grant.covers(&browse))
     }
 
-    /// The path of a chosen file in `folder`. The guest needs to see the folder in order to get there.
+    /// Returns the path of a shared file under `folder`. If there is one, the guest must be able to see `folder` to
+    /// reach it.
     pub(crate) fn chosen_in(&self, folder: &str) -> Option<&[u8]> {
         if !self.browses(folder) {
             return None;

@@ -1,4 +1,4 @@
-//! The questions that members ask each other about their stores.
+//! Sends chunk store queries to multiple members.
 
 use super::Store;
 use crate::{
@@ -14,13 +14,13 @@ use serde::de::DeserializeOwned;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::timeout;
 
-/// Neither the web page nor a move should wait long for an offline member.
+/// Response timeout. Short, so that an offline member does not stall the web UI or a data move.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(4);
-/// The leader has waited for a silent member already.
+/// Shorter timeout for members that the leader already considers unresponsive.
 const SILENT_WAIT: Duration = Duration::from_millis(250);
 
 impl Store {
-    /// The answers of `members`, by id. If this node is among them, `own` produces its answer.
+    /// Queries `members` and returns the responses by id. `own` computes this node's response.
     pub(crate) async fn ask_each<T: DeserializeOwned>(
         &self,
         members: Vec<u64>,

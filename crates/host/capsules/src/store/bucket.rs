@@ -1,4 +1,4 @@
-//! Copies and shards as objects in a bucket of S3: `NAME` and `shards/NAME/FORM`.
+//! Stores copies and shards in an S3 bucket, as `NAME` and `shards/NAME/FORM`.
 
 use super::{PART_BYTES_MAX, Part};
 use crate::layout::Form;
@@ -12,24 +12,24 @@ use object_store::{
 };
 use std::time::Duration;
 
-/// A bucket that holds the chunks of a node in place of its disk.
+/// Settings for storing a node's chunks in an S3 bucket instead of on disk.
 #[derive(Clone)]
 pub struct BucketOptions {
     /// `https://HOST/BUCKET`, optionally followed by a folder.
     pub url: String,
     /// The region of the bucket.
     pub region: String,
-    /// The public half of the credentials.
+    /// The access key id.
     pub access_key: String,
-    /// The secret half.
+    /// The secret access key.
     pub secret_key: String,
 }
 
 impl BucketOptions {
-    /// A client of the bucket, and the folder that the address names. Sends nothing yet.
+    /// Returns an S3 client and the folder given in the URL. Makes no requests.
     ///
     /// # Errors
-    /// The reason and the remedy, which names the keys of the configuration's `section`.
+    /// A message that explains the problem and which keys in the config `section` to fix.
     pub fn connect(
         &self,
         section: &str,
@@ -39,7 +39,7 @@ impl BucketOptions {
         let [scheme @ ("http:" | "https:"), "", host, bucket, folder @ ..] = &parts[..] else {
             return Err("names no bucket; write it like https://s3.example.org/BUCKET".into());
         };
-        // Without credentials, the library would ask the network for some.
+        // Without explicit credentials, the library would try to discover them over the network.
         if self.access_key.is_empty() || self.secret_key.is_empty() {
             return Err(format!(
                 "requires credentials; set {section}.access_key and {section}.secret_key"
@@ -73,7 +73,7 @@ pub(crate) struct Bucket {
 }
 
 impl Bucket {
-    /// Each member has its own folder, so no node deletes the copy of another node.
+    /// Opens the bucket with a per-member folder, so that nodes never delete each other's copies.
     pub(super) fn open(options: &BucketOptions, realm: &RealmId, member: u64) -> Result<Self> {
         let url = options.url.trim_end_matches('/');
         let connected = options.connect("bucket", ClientOptions::new());

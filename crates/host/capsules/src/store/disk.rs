@@ -16,8 +16,8 @@ use tempfile::NamedTempFile;
 pub(crate) struct Disk {
     pub(super) dir: PathBuf,
     free_bytes_min: u64,
-    /// The folders whose names this process has flushed. That a folder exists proves nothing: its flush may have
-    /// failed, or may still be under way on another thread.
+    /// Directories whose entries this process has fsynced. Existence is not enough: the fsync may have failed or still
+    /// be running on another thread.
     flushed: parking_lot::Mutex<BTreeSet<PathBuf>>,
     pub(super) queue: parking_lot::Mutex<Queue>,
 }
@@ -42,7 +42,8 @@ impl Disk {
         self.folder(part).join(part.name.to_string())
     }
 
-    /// The forms that this disk may have. They are few, so the search for a chunk's shards lists no large folder.
+    /// Lists the copy and shard forms that may exist on this disk. There are few, so shard lookups can probe each
+    /// instead of listing a large directory.
     fn all_forms(&self) -> io::Result<Vec<Form>> {
         let mut forms = vec![Form::Copy];
         for entry in if_exists(fs::read_dir(self.dir.join("shards")))?.into_iter().flatten() {
@@ -51,7 +52,7 @@ impl Disk {
         Ok(forms)
     }
 
-    /// The place of the keyring's copy of the wrapped keys.
+    /// Returns the path of the keyring's backup of the wrapped keys.
     pub(crate) fn spare_keys(&self) -> PathBuf {
         self.dir.join("keys.json")
     }
@@ -89,7 +90,8 @@ impl Disk {
         Some(free.saturating_sub(self.free_bytes_min))
     }
 
-    /// The log may be on the same disk, and a leader with low disk space steps down, so chunks are rejected earlier.
+    /// Checks for free space. Leaves a reserve because the log may share this disk, and a leader steps down when space
+    /// is low.
     pub(crate) fn check_room(&self, bytes: u64) -> Result<()> {
         if self.free_bytes().is_none_or(|free| free.saturating_sub(bytes) >= self.free_bytes_min) {
             return Ok(());
@@ -109,12 +111,12 @@ impl Disk {
         self.write(parts).map_err(failed(&self.dir))
     }
 
-    /// Each step runs for all parts before the next, so the file system can merge their flushes.
+    /// Writes `parts` in phases, so that the file system can merge their flushes.
     fn write(&self, parts: &[(Part, Bytes)]) -> io::Result<()> {
         let write = |(_, bytes): &(Part, Bytes)| {
             let mut file = self.temporary()?;
             file.write_all(bytes)?;
-            // With this hint, Linux begins to write now, and not only at the flush.
+            // This hint makes Linux start writeback now instead of at fsync.
             let _ = fadvise(&file, 0, None, Advice::DontNeed);
             Ok(file)
         };
@@ -128,7 +130,7 @@ impl Disk {
         folders.iter().try_for_each(|folder| File::open(folder)?.sync_all())
     }
 
-    /// Makes a folder of parts, and flushes its name and the names above it.
+    /// Creates `folder` and fsyncs its directory entry and those of its ancestors.
     fn make_durable_folder(&self, folder: &Path) -> io::Result<()> {
         if self.flushed.lock().contains(folder) && folder.exists() {
             return Ok(());
@@ -143,12 +145,12 @@ impl Disk {
         Ok(())
     }
 
-    /// None if the part is missing or corrupt.
+    /// Reads and verifies a part. Returns `None` if it is missing or corrupt.
     pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
         Ok(read_file(&self.file(part)).map_err(failed(&self.dir))?.filter(|bytes| part.is(bytes)))
     }
 
-    /// Drops the part from the page cache, so that the next read shows the bytes on the disk.
+    /// Evicts the part from the page cache, so that the next read hits the disk.
     pub(super) fn uncache(&self, part: Part) {
         if let Ok(file) = File::open(self.file(part)) {
             let _ = fadvise(&file, 0, None, Advice::DontNeed);
@@ -159,14 +161,14 @@ impl Disk {
         self.file(part).exists()
     }
 
-    /// The forms in which this disk has each of `names`.
+    /// Returns the copies and shards stored on this disk for each of `names`.
     pub(crate) fn forms(&self, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
         let all = self.all_forms().map_err(failed(&self.dir))?;
         let forms = |name| all.iter().copied().filter(move |&form| self.has(Part { name, form }));
         Ok(names.iter().map(|name| forms(*name).collect()).collect())
     }
 
-    /// The bytes that the chunks `names` take here, in all their forms.
+    /// Returns the total size of all local copies and shards of `names`.
     pub(crate) fn stored_bytes(&self, names: &[Hash]) -> Result<u64> {
         let forms = self.all_forms().map_err(failed(&self.dir))?;
         let parts =
@@ -188,7 +190,7 @@ impl Disk {
         })
     }
 
-    /// Reads only the folders, which is much faster than looking at each file.
+    /// Calls `take` for each part using only directory listings, which is much faster than a `stat` per file.
     pub(crate) fn each_name(&self, mut take: impl FnMut(Part)) -> Result<()> {
         let name = |part, _: &DirEntry| {
             take(part);
@@ -215,7 +217,7 @@ impl Disk {
     }
 }
 
-/// The bytes of `file`, unchecked. Reads no more than the size of the largest part.
+/// Reads `file` without verifying it, up to the maximum part size.
 pub(crate) fn read_file(file: &Path) -> io::Result<Option<Vec<u8>>> {
     let Some(file) = if_exists(File::open(file))? else { return Ok(None) };
     let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
@@ -228,7 +230,7 @@ pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + Copy {
     move |error| Error::unavailable(format!("{}: {error}; check this disk", path.display()))
 }
 
-/// Makes a folder and the folders above it, so that they survive a power cut.
+/// Durably creates `folder` and its ancestors.
 fn make_folder(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent().filter(|_| !folder.exists()) else { return Ok(()) };
     make_folder(parent)?;

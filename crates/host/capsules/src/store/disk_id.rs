@@ -1,7 +1,7 @@
 //! Distinguishes the capsule disk from its empty mount point. All functions block.
 //!
-//! A folder that is a link or a mount point gets a random id: in `FOLDER/id`, and beside the folder in `FOLDER.id`.
-//! A plain folder needs none, because no mount brings its chunks back.
+//! A symlink or mount point gets a random id, stored in both `FOLDER/id` and `FOLDER.id`. An ordinary folder needs
+//! none, since its chunks cannot be on an unmounted disk.
 
 use super::{failed, write_whole};
 use althing_protocol::{Error, Result, if_exists};
@@ -10,7 +10,7 @@ use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
 
 const ID: &str = "id";
 
-/// Two first puts must not write two ids.
+/// Prevents concurrent first puts from writing different disk ids.
 static CLAIMING: Mutex<()> = Mutex::new(());
 
 /// Whether `dir` exists and is on a different disk from its parent.
@@ -30,7 +30,7 @@ pub fn is_other_disk(dir: &Path) -> bool {
     fs::read(dir.with_extension(ID)).is_ok_and(|id| fs::read(dir.join(ID)).ok() != Some(id))
 }
 
-/// Lets the node fill the folder that is at `dir` now. The node may be running.
+/// Accepts the folder currently at `dir` as the chunk store. Safe to call while the node is running.
 ///
 /// # Errors
 /// When `dir` is a dangling symlink, or the data directory cannot be written.
@@ -48,7 +48,7 @@ pub fn accept_disk(dir: &Path) -> Result<()> {
     if_exists(fs::remove_file(&note)).map(drop).map_err(failed(&note))
 }
 
-/// Refuses another folder: a later mount would hide its chunks.
+/// Fails if `dir` has the wrong disk id, since a later mount would shadow any chunks written there.
 pub(super) fn check(dir: &Path) -> Result<()> {
     if is_other_disk(dir) {
         return Err(Error::conflict(format!(
@@ -60,7 +60,7 @@ pub(super) fn check(dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// As [`check`], and gives a new disk its id.
+/// Like [`check`], but also assigns an id to a new disk.
 pub(super) fn claim(dir: &Path) -> Result<()> {
     check(dir)?;
     let (note, _alone) = (dir.with_extension(ID), CLAIMING.lock());

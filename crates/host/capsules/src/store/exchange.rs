@@ -1,4 +1,4 @@
-//! Client and server sides of part requests. A request to this node itself uses no pipe.
+//! Client and server for transferring copies and shards between nodes. Local requests bypass the network.
 
 use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, read::note_streamed, workers::compute};
 use crate::{
@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 use tokio::{sync::Semaphore, time::Instant};
 
-/// Bytes on their way to one member.
+/// Maximum bytes in flight to one member.
 const LANE_BYTES_MAX: usize = BATCHES_MAX * BATCH_BYTES;
-/// Batches on their way to one member, however small they are.
+/// Maximum batches in flight to one member, regardless of size.
 const LANE_BATCHES_MAX: usize = 32;
-/// Chunks in one request. A slow disk or a bucket must answer for all of them before the line counts as stalled.
+/// Maximum chunks per request, so that a slow disk or bucket can respond before the stall timeout.
 const ASKED_MAX: usize = 64;
 
 #[derive(Serialize, Deserialize)]
@@ -23,9 +23,9 @@ const ASKED_MAX: usize = 64;
 pub(crate) enum PartRequest {
     /// Report which of these parts are missing, then receive, store and flush them.
     Keep(Vec<Part>),
-    /// Send the part, or an empty frame. The receiver checks the bytes.
+    /// Send the part, or an empty frame if it is missing. The receiver verifies it.
     Fetch(Part),
-    /// Report the stored forms of each of these chunks.
+    /// Report which copies and shards of each chunk are stored.
     Forms(Vec<String>),
     /// Read this part back, and report its size if it is intact.
     Check(Part),
@@ -34,7 +34,7 @@ pub(crate) enum PartRequest {
 }
 
 impl Store {
-    /// Answers another member.
+    /// Handles a request from another member.
     pub(crate) async fn serve(&self, line: &mut Line, request: PartRequest) -> Result<()> {
         match request {
             PartRequest::Keep(parts) => self.serve_keep(line, parts).await,
@@ -52,7 +52,7 @@ impl Store {
         }
     }
 
-    /// Has `member` flush `parts`. A started send continues if the caller stops waiting. A queued send is dropped.
+    /// Queues `parts` for durable storage on `member`. Cancellation drops a queued send, but not one in progress.
     pub(super) async fn send_in_turn(
         self: Arc<Self>,
         member: u64,
@@ -108,7 +108,7 @@ impl Store {
         line.say(&()).await
     }
 
-    /// A part that is here already is read: a put must not count on a damaged file.
+    /// Returns the missing or corrupt parts. Existing files are verified, so that a put never relies on a corrupt one.
     async fn not_whole(&self, parts: Vec<Part>) -> Vec<Part> {
         let missing = self.local_chunks.lacking(parts.clone()).await.unwrap_or_default();
         let mut lacking = Vec::new();
@@ -132,7 +132,7 @@ impl Store {
         self.local_chunks.put(parts).await.map(|()| self.counters.stored_bytes.add(sum))
     }
 
-    /// The bytes of a part, checked. None if `member` does not have them.
+    /// Fetches and verifies a part from `member`. Returns `None` if it has no intact one.
     pub(super) async fn fetch_at(&self, member: u64, part: Part) -> Result<Option<Bytes>> {
         let begun = Instant::now();
         let request = Request::Parts(PartRequest::Fetch(part));
@@ -144,7 +144,7 @@ impl Store {
         fetched.map_err(of_member(member))
     }
 
-    /// The forms in which `member` has each of `names`. No part is read.
+    /// Queries which copies and shards of `names` are stored on `member`, without verifying them.
     pub(crate) async fn forms_at(&self, member: u64, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
         if member == self.realm.me() {
             return self.local_chunks.forms(names.to_vec()).await;
@@ -163,7 +163,7 @@ impl Store {
         Ok(all)
     }
 
-    /// Has `member` read `part` back from its storage. Returns the size if the part is intact.
+    /// Verifies `part` on `member`'s storage. Returns its size if it is intact.
     pub(crate) async fn check_at(&self, member: u64, part: Part) -> Result<Option<u64>> {
         if member == self.realm.me() {
             return self.local_chunks.read_back(part).await;
@@ -178,7 +178,7 @@ impl Store {
     }
 }
 
-/// The next frame, if it is this part.
+/// Reads the next frame and returns it if it verifies as `part`.
 async fn receive(line: &mut Line, part: Part) -> Result<Option<Bytes>> {
     let bytes = line.frame().await?;
     compute(bytes.len(), move || Ok(part.is(&bytes).then_some(bytes))).await

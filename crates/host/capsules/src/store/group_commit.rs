@@ -8,11 +8,11 @@ use bytes::Bytes;
 use std::{mem, sync::Arc};
 use tokio::sync::oneshot::{self, Sender};
 
-/// A larger part would hold up the rest of its group.
+/// Maximum part size for group commit. Larger parts would delay the rest of the group.
 const GROUPED_BYTES_MAX: usize = 256 << 10;
-/// While this many threads write, parts wait for the next group.
+/// Number of active writer threads at which new parts start to queue.
 const WRITERS_USUAL: usize = 2;
-/// A full group gets a further thread, because some file systems join only flushes that run at once.
+/// Group size that spawns an extra writer, because some file systems only merge concurrent flushes.
 const GROUP_PARTS_MAX: usize = 8;
 
 type Group = Vec<(Vec<(Part, Bytes)>, Sender<Result<()>>)>;
@@ -20,12 +20,12 @@ type Group = Vec<(Vec<(Part, Bytes)>, Sender<Result<()>>)>;
 #[derive(Default)]
 pub(super) struct Queue {
     waiting: Group,
-    /// A writer ends only when no part waits.
+    /// Number of writer threads. They exit only when the queue is empty.
     writers: usize,
 }
 
 impl Disk {
-    /// As [`put`](Self::put), off the reactor. If the disk fails, it fails for the whole group.
+    /// Async version of [`put`](Self::put) with group commit. A disk error fails the entire group.
     pub(super) async fn put_grouped(self: &Arc<Self>, parts: Vec<(Part, Bytes)>) -> Result<()> {
         if !matches!(&parts[..], [(_, bytes)] if bytes.len() <= GROUPED_BYTES_MAX) {
             return blocking_with(self, move |disk| disk.put(&parts)).await;

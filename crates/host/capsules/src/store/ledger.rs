@@ -1,7 +1,7 @@
-//! The chunks that puts may share, and the chunks that work on this node depends on.
+//! Tracks deduplication fingerprints and the chunks pinned by in-progress work.
 //!
-//! One lock covers both. So a put finds and holds a chunk atomically, and a collection either sees the hold or has
-//! already made the chunk unavailable for reuse. `docs/internals/capsules.md` has the full argument.
+//! A single lock covers both, so a put looks up and pins a chunk atomically, and GC either sees the pin or has already
+//! withdrawn the chunk from reuse. See `docs/internals/capsules.md` for the full argument.
 
 use super::{Root, Roots};
 use crate::{
@@ -22,17 +22,17 @@ pub(crate) struct Ledger(Arc<Mutex<Pages>>);
 #[derive(Default)]
 struct Pages {
     by_print: PackedMap<Hash>,
-    /// Records in a state before this entry may name chunks that a collection deletes.
+    /// Log index of the last GC. Records from older states may reference deleted chunks.
     collected_at: u64,
     holds: HashMap<u64, Vec<Link>>,
-    /// The holds of backups, each on all chunks of a state.
+    /// Holds taken by backups, each pinning every chunk of one state.
     state_holds: HashMap<u64, Arc<Roots>>,
-    /// For each collection that runs: the holds that have ended since it began.
+    /// For each running GC, the holds released since it started.
     witnesses: HashMap<u64, Held>,
     next_id: u64,
-    /// The entry by which this node last returned from being passed over.
+    /// Log index at which this node last rejoined after being skipped by GC.
     returned_at: u64,
-    /// On a node that is often off: the last entry that it has applied.
+    /// The last applied log index. Only set on `often_off` nodes.
     applied: Option<watch::Receiver<u64>>,
 }
 
@@ -64,11 +64,11 @@ impl Pages {
     }
 }
 
-/// The chunks that work has held.
+/// Chunks pinned during a garbage collection.
 #[derive(Default)]
 pub(crate) struct Held {
     pub(crate) links: HashSet<Link>,
-    /// These stay packed, because they name all chunks of the realm.
+    /// Chunks pinned by backups. Kept packed, since each set covers the entire realm.
     states: Vec<Arc<Roots>>,
 }
 
@@ -77,7 +77,7 @@ impl Held {
         self.links.contains(link) || self.states.iter().any(|it| it.contains(Root::of(link)))
     }
 
-    /// At least the links that may lead to one of the chunks `names`.
+    /// Returns a superset of the pinned links that may reference any chunk in `names`.
     pub(crate) fn links_to(mut self, names: &HashSet<Hash>) -> HashSet<Link> {
         for roots in &self.states {
             let data = names.iter().map(|name| Root::data(*name)).filter(|it| roots.contains(*it));
@@ -86,7 +86,7 @@ impl Held {
         self.links
     }
 
-    /// Blocks.
+    /// Returns all pinned links, including those of backups. Blocks.
     pub(crate) fn all_links(self) -> Result<Vec<Link>> {
         let mut links = Vec::from_iter(self.links);
         for roots in &self.states {
@@ -100,8 +100,8 @@ impl Held {
 }
 
 impl Ledger {
-    /// For a node that collections may pass over. Its puts share no chunks, because it may not know which are being
-    /// deleted, and each hold notes the entry at which it began.
+    /// Creates a ledger for a node that GC may skip. Deduplication is off, since the node may miss deletions, and each
+    /// hold records its starting log index.
     pub(crate) fn often_off(applied: watch::Receiver<u64>) -> Self {
         Self(Arc::new(Mutex::new(Pages { applied: Some(applied), ..Pages::default() })))
     }
@@ -121,7 +121,7 @@ impl Ledger {
         hold
     }
 
-    /// Lets puts share the chunks of a record in the state at entry `index`. False if that state is too old.
+    /// Registers a record's chunks for deduplication. Returns false if its state, at `index`, predates the last GC.
     pub(crate) fn learn(&self, links: &[Link], index: u64) -> bool {
         let mut pages = self.0.lock();
         let is_fresh = index >= pages.collected_at;
@@ -137,8 +137,7 @@ impl Ledger {
         pages.applied.is_none() && pages.returned_at < index
     }
 
-    /// Clears all fingerprints, and accepts new ones only from states since the entry `index`. Returns whether there
-    /// were any.
+    /// Clears all fingerprints and rejects new ones from states older than `index`. Returns whether any were cleared.
     pub(crate) fn return_at(&self, index: u64) -> bool {
         let mut pages = self.0.lock();
         if pages.returned_at >= index {
@@ -148,7 +147,7 @@ impl Ledger {
         std::mem::take(&mut pages.by_print).len() > 0
     }
 
-    /// Notes all holds from now on, for a collection.
+    /// Starts recording holds for a garbage collection.
     pub(crate) fn witness(&self) -> Witness {
         let mut pages = self.0.lock();
         let id = pages.id();
@@ -157,11 +156,11 @@ impl Ledger {
     }
 }
 
-/// Keeps chunks from being collected, on all nodes, until it is dropped.
+/// Guard that protects chunks from garbage collection on all nodes until dropped.
 pub(crate) struct Hold {
     ledger: Ledger,
     id: u64,
-    /// A collection that passes this node over after this entry may miss the hold.
+    /// A GC that skips this node after this log index may miss the hold.
     pub(crate) unwitnessed_since: u64,
 }
 
@@ -170,7 +169,7 @@ impl Hold {
         self.ledger.0.lock().holds.entry(self.id).or_default().push(link);
     }
 
-    /// Finds and holds a chunk that has this plaintext.
+    /// Looks up a chunk by plaintext fingerprint and pins it.
     pub(super) fn find(&self, print: Print, size: u64) -> Option<Link> {
         let mut pages = self.ledger.0.lock();
         let link =
@@ -179,7 +178,7 @@ impl Hold {
         Some(link)
     }
 
-    /// Lets other puts share chunks of this hold.
+    /// Makes `links` available to other puts for deduplication.
     pub(super) fn share(&self, links: &[Link]) {
         let mut pages = self.ledger.0.lock();
         if self.unwitnessed_since >= pages.returned_at {
@@ -200,7 +199,7 @@ impl Drop for Hold {
     }
 }
 
-/// This node's part in one collection.
+/// Records this node's holds for the duration of one garbage collection.
 pub(crate) struct Witness {
     ledger: Ledger,
     id: u64,
@@ -234,7 +233,7 @@ mod tests {
     const LINK: Link = Link { name: Hash([1; 32]), print: Some(PRINT), size: 3, is_list: false };
 
     #[test]
-    fn a_put_that_begins_and_ends_during_a_collection_is_witnessed() {
+    fn gc_sees_a_put_that_starts_and_finishes_while_it_runs() {
         let ledger = Ledger::default();
         ledger.learn(&[LINK], 1);
         let witness = ledger.witness();
@@ -243,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_is_witnessed_with_its_lists_and_the_chunks_in_question() -> Result<()> {
+    fn gc_sees_list_chunks_and_candidate_chunks_pinned_by_a_backup() -> Result<()> {
         let other = Root::data(Hash([2; 32]));
         let list = Root { name: Hash([3; 32]), is_list: true };
         let mut roots = Roots::new(&std::env::temp_dir())?;
@@ -276,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_retired_chunk_is_not_found_and_no_old_state_brings_it_back() {
+    fn collected_chunk_is_not_reused_or_relearned_from_stale_state() {
         let ledger = Ledger::default();
         ledger.learn(&[LINK], 1);
         assert_eq!(ledger.witness().retire(&[LINK.name].into(), 2).links, [].into());

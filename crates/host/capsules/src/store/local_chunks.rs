@@ -1,6 +1,6 @@
 //! The copies and shards of this node, on its disk or in a bucket.
 //!
-//! With a bucket, new chunks go there, and the disk still serves the chunks from before.
+//! If a bucket is configured, new chunks are written to it and older ones are still read from disk.
 
 use super::{Part, bucket::Bucket, disk::Disk, failed, read_file};
 use crate::{Options, layout::Form, tasks::FewThreads};
@@ -40,7 +40,7 @@ impl LocalChunks {
         }
     }
 
-    /// None if the part is missing or corrupt.
+    /// Reads and verifies a part. Returns `None` if it is missing or corrupt.
     pub(crate) async fn read(&self, part: Part) -> Result<Option<Vec<u8>>> {
         match (blocking_with(&self.disk, move |disk| disk.get(part)).await?, &self.bucket) {
             (None, Some(bucket)) => {
@@ -51,7 +51,8 @@ impl LocalChunks {
         }
     }
 
-    /// For another member, which checks the bytes itself. A damaged file must not hide a whole part in the bucket.
+    /// Reads a part for a peer that will verify it. With a bucket, verifies anyway so that a corrupt file cannot shadow
+    /// an intact object.
     pub(super) async fn read_unchecked(&self, part: Part) -> Result<Option<Vec<u8>>> {
         let read = move |disk: &Disk| read_file(&disk.file(part)).map_err(failed(&disk.dir));
         match self.bucket {
@@ -60,7 +61,7 @@ impl LocalChunks {
         }
     }
 
-    /// The size of the part, if it reads back intact from the storage medium.
+    /// Verifies a part, bypassing the page cache. Returns its size if it is intact.
     pub(crate) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
         self.pardon(vec![part]).await;
         let uncache = move |disk: &Disk| {
@@ -71,7 +72,7 @@ impl LocalChunks {
         Ok(self.read(part).await?.map(|bytes| bytes.len() as u64))
     }
 
-    /// The forms in which this node has each of `names`. No part is read.
+    /// Returns the locally stored copies and shards for each of `names`, without verifying them.
     pub(crate) async fn forms(&self, names: Vec<Hash>) -> Result<Vec<Vec<Form>>> {
         let (mut all, names) =
             blocking_with(&self.disk, |disk| Ok((disk.forms(&names)?, names))).await?;
@@ -84,7 +85,7 @@ impl LocalChunks {
         Ok(all)
     }
 
-    /// Those of `parts` that are not here. No part is read.
+    /// Returns the parts that are missing locally. Does not verify the others.
     pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
         self.pardon(parts.clone()).await;
         let absent = |disk: &Disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect());
@@ -111,9 +112,9 @@ impl LocalChunks {
         *self.doomed.lock().await = parts;
     }
 
-    /// Removes a doomed part. False if some work has begun to rely on the part.
+    /// Deletes a part that is pending deletion. Returns false if it has since come back into use.
     pub(crate) async fn remove_doomed(&self, part: Part) -> Result<bool> {
-        // Hold the lock during the removal, so that work that starts now finds no file.
+        // Hold the lock while deleting, so that a concurrent user sees the part as missing.
         let mut doomed = self.doomed.lock().await;
         if !doomed.remove(&part) {
             return Ok(false);
@@ -145,13 +146,14 @@ impl LocalChunks {
         Ok(sum)
     }
 
-    /// The bytes that chunks may still take. None if no bound is known.
+    /// Returns the space available for chunks, or `None` if there is no known limit.
     pub(crate) async fn room_bytes(&self) -> Result<Option<u64>> {
         let room = blocking_with(&self.disk, |disk| Ok(disk.room_bytes())).await?;
         Ok(room.filter(|_| self.bucket.is_none()))
     }
 
-    /// The room for placement: 0 on a full or missing disk, and `u64::MAX` if no bound is known. Blocks.
+    /// Returns the free space to advertise for placement: 0 if the disk is full or missing, `u64::MAX` if there is no
+    /// known limit. Blocks.
     pub(crate) fn offered_bytes(&self) -> u64 {
         if self.is_full() || self.check_is_mounted().is_err() {
             return 0;
@@ -163,12 +165,12 @@ impl LocalChunks {
         self.bucket.is_some()
     }
 
-    /// Refuses the mount point of a missing disk. Blocks.
+    /// Fails if the chunk disk is not mounted. Blocks.
     pub(crate) fn check_is_mounted(&self) -> Result<()> {
         if self.bucket.is_some() { Ok(()) } else { super::disk_id::check(&self.disk.dir) }
     }
 
-    /// Whether the disk refuses new chunks. Blocks.
+    /// Whether the disk is too full for new chunks. Blocks.
     pub(crate) fn is_full(&self) -> bool {
         self.bucket.is_none()
             && self.disk.room_bytes().is_some_and(|room| room < super::BATCH_BYTES as u64)

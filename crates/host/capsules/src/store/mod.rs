@@ -1,17 +1,17 @@
-//! The chunks of the whole realm, as one node reaches them. The store knows no path and no grant.
+//! The distributed chunk store. Paths and grants are handled by higher layers.
 //!
 //! ```text
 //!   write      bytes -> chunks                     read       chunks -> bytes
 //!   spread     chunks -> parts on members          gather     parts on members -> a chunk
-//!   part       a copy or a shard of a chunk        shard      the bytes of shards
-//!   exchange   parts from node to node             rebuild    makes missing parts again
-//!   pulse      the members that answer late        room       the free space of the keepers
+//!   part       a copy or a shard of a chunk        shard      erasure coding
+//!   exchange   transfers between nodes             rebuild    recreates missing parts
+//!   pulse      member responsiveness               room       free space checks
 //!   placement  the keepers                         ledger     fingerprints for dedupe, and holds
-//!   local_chunks  the parts of this node: disk, or bucket
-//!   group_commit  small parts that arrive together
-//!   roots      the chunks that a backup holds
-//!   ask        questions to the members            throttle   bulk work yields to the log
-//!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
+//!   local_chunks  local storage: disk or bucket
+//!   group_commit  batches small concurrent writes
+//!   roots      chunks pinned by a backup
+//!   ask        queries to members                  throttle   bulk work yields to the log
+//!   workers    CPU pool for puts                   disk_id    detects an unmounted disk
 //! ```
 
 mod ask;
@@ -73,14 +73,14 @@ use pulse::Pulses;
 use std::{collections::HashMap, sync::Arc};
 use tokio::sync::Semaphore;
 
-/// A put cuts, sends and flushes about this many bytes at once.
+/// Approximate size of the batches that a put chunks, sends and flushes.
 const BATCH_BYTES: usize = 4 << 20;
-/// Full batches that all puts of a node work on at once.
+/// Maximum full batches in flight across all puts on a node.
 const BATCHES_MAX: usize = 3;
-/// Answers of other members that operations wait for at once.
+/// Maximum concurrent requests from operations to other members.
 const QUESTIONS_MAX: usize = 32;
 
-/// Stored bytes, and their hash.
+/// An encoded chunk and its hash.
 #[derive(Clone)]
 pub(crate) struct Chunk {
     pub(crate) name: Hash,
@@ -102,13 +102,13 @@ pub(crate) struct Store {
     pub(crate) counters: Arc<Counters>,
     puts: Arc<Semaphore>,
     batches: Throttle,
-    /// Bounds the bytes on their way to each keeper.
+    /// Limits the bytes in flight to each keeper.
     lanes: Mutex<HashMap<u64, Arc<Semaphore>>>,
-    /// Bounds the chunks on their way here.
+    /// Limits concurrent chunk fetches.
     fetches: Arc<Semaphore>,
-    /// Bounds the pipes that operations open.
+    /// Limits concurrent requests from operations to other members.
     questions: Arc<Semaphore>,
-    /// The members that gave the last chunk.
+    /// Location hint: the members that supplied the previous chunk.
     trail: Trail,
     pub(crate) pulses: Pulses,
 }
@@ -118,7 +118,7 @@ impl Store {
         let realm = Arc::clone(&tasks.0.realm);
         let local_chunks = LocalChunks::open(options, &realm.id(), realm.me())?;
         local_chunks.disk.clear_scratch()?;
-        // A folder without parts may be a bare mount point, so it gets its id only with its first part.
+        // An empty folder may be an unmounted mount point, so defer assigning its id until the first write.
         let has_parts = ["chunks", "shards"].iter().any(|name| options.dir.join(name).exists());
         if (has_parts || is_other_disk(&options.dir))
             && let Err(error) = disk_id::claim(&options.dir)
@@ -149,7 +149,7 @@ impl Store {
         Ok(Placement::of(&self.realm.members()?))
     }
 
-    /// The members that know capsules. Empty once the realm has stopped.
+    /// Returns the members that support capsules, or none if the realm has stopped.
     pub(crate) fn members(&self) -> Vec<u64> {
         self.placement().map(|placement| placement.members).unwrap_or_default()
     }

@@ -7,14 +7,14 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// With one shard of data, a shard holds a whole chunk.
+/// Maximum part size, reached when a single data shard holds an entire chunk.
 pub(super) const PART_BYTES_MAX: usize = STORED_BYTES_MAX + shard::FRAME_BYTES;
 
-/// A chunk in one form.
+/// Identifies a full copy or one shard of a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "(String, Form)", try_from = "(String, Form)")]
 pub(crate) struct Part {
-    /// The name of the chunk.
+    /// The chunk's hash.
     pub(crate) name: Hash,
     pub(crate) form: Form,
 }
@@ -24,7 +24,7 @@ impl Part {
         Self { name, form: Form::Copy }
     }
 
-    /// Whether `bytes` are an intact copy of this part. Hashes all of them.
+    /// Verifies by hash that `bytes` are this part's intact content.
     pub(crate) fn is(self, bytes: &[u8]) -> bool {
         match self.form {
             Form::Copy => Hash::of(bytes) == self.name,
@@ -34,7 +34,7 @@ impl Part {
 }
 
 impl Chunk {
-    /// The parts of this chunk in `forms`, in that order. Each stripe is coded once.
+    /// Encodes this chunk into each of `forms`, in order. Erasure coding runs once per stripe.
     pub(super) fn parts(&self, forms: &[Form]) -> Result<Vec<(Part, Bytes)>> {
         let mut parts = Vec::new();
         for run in forms.chunk_by(|one, next| one.stripe() == next.stripe()) {

@@ -1,19 +1,19 @@
-//! The members that keep chunks. Every node computes the same answer from the members' labels.
+//! Determines which members store chunks. The result derives from member labels, so all nodes agree.
 
 use crate::limits::COPIES_MAX;
 use althing_protocol::v1;
 
-/// A node that supports capsules reports this label. An older binary does not, and is never asked for chunks.
+/// Member label that advertises capsule support. Older releases lack it and never receive chunk requests.
 pub const LABEL: &str = "capsules";
-/// The label's value for a node that offers to keep chunks.
+/// Label value for a node that stores chunks.
 pub const KEEPS: &str = "keeps";
-/// The label's value for a node that passes chunks on to the keepers.
+/// Label value for a node that only forwards chunks to keepers.
 pub const PASSES: &str = "passes";
 
-/// The label with the size of a member's disk, in bytes. A release that does not place by room lacks it.
+/// Member label with the disk size in bytes. Absent on releases without capacity-aware placement.
 pub const SIZE_LABEL: &str = "capsules_size";
 
-/// A node with the setting `node.often_off` reports this label. It counts only for a learner.
+/// Member label set by `node.often_off`. Only honoured for learners.
 pub const OFTEN_OFF: &str = "often_off";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,15 +22,15 @@ pub(crate) struct Placement {
     pub(crate) willing: Vec<u64>,
     /// All members that support capsules, keepers first.
     pub(crate) members: Vec<u64>,
-    /// Those of them without [`SIZE_LABEL`].
+    /// Members on an older release, which do not report [`SIZE_LABEL`].
     pub(crate) older: Vec<u64>,
-    /// The members for which no work waits.
+    /// Members that are expected to be offline often, and are never waited for.
     pub(crate) often_off: Vec<u64>,
 }
 
 impl Placement {
-    /// Voters come first, because they are the machines that stay on. Old members come before new ones, so that a
-    /// fourth machine moves no data.
+    /// Ranks `members`. Voters come first because they are always on, then older members, so that adding a fourth
+    /// machine moves no data.
     pub(crate) fn of(members: &[v1::Member]) -> Self {
         let rank = |member: &v1::Member| {
             let label = member.labels.iter().find(|label| label.name == LABEL)?;
@@ -50,8 +50,8 @@ impl Placement {
         Self { willing: members[..willing].to_vec(), members, older, often_off }
     }
 
-    /// The copies that a put with the default placement waits for: two, unless one keeper is all there is. A keeper
-    /// that is often off does not count while it is silent or full. Of two keepers, either one may be silent.
+    /// Returns the write quorum for default placement: two copies, or one if there is only one keeper. Ignores
+    /// `often_off` keepers that are offline or full. With exactly two keepers, either may be offline.
     pub(crate) fn copies_needed(
         &self,
         is_silent: impl Fn(u64) -> bool,
@@ -72,7 +72,7 @@ mod tests {
     use v1::MemberRole::{Learner, Voter};
 
     #[test]
-    fn voters_come_first_and_an_older_binary_is_left_alone() {
+    fn voters_rank_first_and_nodes_without_capsule_support_are_excluded() {
         let keeps = Some(KEEPS);
         let all = [
             (Voter, None),
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_put_waits_for_no_silent_partner_and_for_no_keeper_that_is_often_off() {
+    fn write_quorum_excludes_an_offline_second_keeper_and_often_off_keepers() {
         for (keepers, often_off, silent, needed) in [
             (&[1, 2][..], &[][..], &[][..], 2),
             (&[1, 2], &[], &[2], 1),

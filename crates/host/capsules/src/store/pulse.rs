@@ -5,12 +5,12 @@ use parking_lot::Mutex;
 use std::{collections::HashMap, time::Duration};
 use tokio::time::Instant;
 
-/// A read asks other members too after this time, plus [`SLOWDOWN_MAX`] times the member's last fetch.
+/// Base delay before a read hedges to other members. [`SLOWDOWN_MAX`] times the member's last fetch time is added.
 const READ_PATIENCE: Duration = Duration::from_millis(500);
 const SLOWDOWN_MAX: u32 = 4;
-/// If no send to a member advances for this long, a put looks for a stand-in.
+/// A put picks a substitute for a member after this long without progress.
 const WRITE_PATIENCE: Duration = Duration::from_secs(3);
-/// A suspect has this long to show that it is back.
+/// Shorter write timeout for members already suspected to be offline.
 const SUSPECT_PATIENCE: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub(crate) struct Pulses(Mutex<HashMap<u64, Pulse>>);
 
 #[derive(Clone, Copy, Default)]
 struct Pulse {
-    /// The member was late or out of reach, and has not answered since.
+    /// Whether the member timed out or was unreachable, and has not responded since.
     is_suspect: bool,
     last_fetch: Duration,
     send_advanced: Option<Instant>,
@@ -37,7 +37,7 @@ impl Pulses {
         self.with(member, |pulse| pulse.is_suspect = true);
     }
 
-    /// Notes how a request has ended. A refusal is an answer too.
+    /// Records a request's outcome. A rejection still shows that the member is reachable.
     pub(crate) fn note<T>(&self, member: u64, outcome: &Result<T>) {
         let is_away = outcome.as_ref().is_err_and(|error| error.kind == Kind::Unavailable);
         self.with(member, |pulse| pulse.is_suspect = is_away);
@@ -53,8 +53,8 @@ impl Pulses {
         });
     }
 
-    /// A read asks the lowest-ranked member for a copy of the chunk `name`. The rank is the last fetch time, scaled by
-    /// 1 to 5 depending on the name. So members of similar speed share a read, and a slow one does not delay it.
+    /// Ranks `member` as a source for chunk `name`; lowest wins. The last fetch time is scaled by a per-chunk factor of
+    /// 1 to 5, which spreads reads over similarly fast members and avoids slow ones.
     pub(super) fn rank(&self, member: u64, name: Hash) -> Duration {
         self.with(member, |pulse| pulse.last_fetch) * (64 + u32::from(name.0[member as usize % 32]))
     }
@@ -87,7 +87,7 @@ mod tests {
     use althing_protocol::Error;
 
     #[test]
-    fn a_silent_member_is_waited_for_once_and_a_slow_member_gets_more_time() {
+    fn unresponsive_member_times_out_once_and_slow_member_gets_a_longer_deadline() {
         let pulses = Pulses::default();
         let begun = Instant::now();
         assert_eq!(pulses.write_deadline(1, begun), begun + WRITE_PATIENCE);

@@ -1,4 +1,4 @@
-//! From links to a stream of bytes.
+//! Streams file content from a list of chunk links.
 
 use super::{Disk, Part, Store, gather::Trail};
 use crate::{
@@ -14,12 +14,12 @@ use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 use tokio::sync::Notify;
 
-/// Chunks that a read loads at once: two for each of three members. Where memory is scarce, half as many.
+/// Read-ahead in chunks: two for each of three members. Halved on low-memory machines.
 const AHEAD: usize = 6;
 
-/// Signals each chunk that passes to a reader or to another member, so that the allocator can keep their buffers.
+/// Notified whenever a chunk is streamed to a reader or peer, so that the allocator retains the buffers for reuse.
 pub static STREAMED: Notify = Notify::const_new();
-/// The allocator reuses smaller buffers anyway.
+/// Minimum chunk size that notifies [`STREAMED`]. The allocator reuses smaller buffers anyway.
 const STREAMED_BYTES_MIN: usize = 512 << 10;
 
 pub(super) fn note_streamed(chunk: &[u8]) {
@@ -29,8 +29,8 @@ pub(super) fn note_streamed(chunk: &[u8]) {
 }
 
 impl Store {
-    /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read. The members
-    /// of the `likely` layout are asked first.
+    /// Streams `range` of the content in `links`, reading only the overlapping chunks. Tries the members in `likely`
+    /// first.
     pub(crate) fn read(
         self: &Arc<Self>,
         keys: &Arc<Keys>,
@@ -49,7 +49,7 @@ impl Store {
         });
         let store = Arc::clone(self);
         let keys = Arc::clone(keys);
-        // Reads of capsules with different layouts would mislead each other, so each read has its own trail.
+        // Use a separate location hint per read, since concurrent reads may have different layouts.
         let trail =
             likely.map_or_else(|| self.trail.branch(), |it| Trail::along(it, self.realm.me()));
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
@@ -67,7 +67,7 @@ impl Store {
         loads.try_buffered(if memory::is_scarce() { AHEAD / 2 } else { AHEAD }).boxed()
     }
 
-    /// The plaintext of a data chunk. An intact local copy costs only one thread switch.
+    /// Fetches and decodes a data chunk. An intact local copy costs only one thread switch.
     async fn plain(&self, keys: Arc<Keys>, trail: &Trail, link: Link) -> Result<Bytes> {
         let unpack = move |stored: Bytes| chunk::unpack(&keys, stored, link.size);
         let unpack_here = unpack.clone();
@@ -82,7 +82,7 @@ impl Store {
         blocking(move || unpack(stored)).await
     }
 
-    /// The chunks of data that `link` stands for. None if `link` names a list that no member has.
+    /// Expands `link` into data chunk links. Returns `None` if it refers to a lost list chunk.
     pub(crate) async fn leaves(&self, link: Link) -> Result<Option<Vec<Link>>> {
         match link.is_list {
             true => Ok(self.get(link.name).await?.and_then(|stored| chunk::unpack_list(&stored))),
@@ -91,7 +91,7 @@ impl Store {
     }
 }
 
-/// The links that `range` touches, each with the part of the range inside the link.
+/// Returns the links that overlap `range`, each with the overlap relative to its start.
 pub(crate) fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64>)> {
     let mut start = 0;
     let part = |link: &Link| {
@@ -103,7 +103,7 @@ pub(crate) fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64
     links.iter().filter_map(part).collect()
 }
 
-/// Not `not-found`: a client that mirrors a folder would conclude that the capsule was deleted.
+/// Builds the error for a lost chunk. Avoids `not-found`, which sync clients would treat as a deletion.
 pub(crate) fn lost(link: &Link) -> Error {
     Error::internal(format!(
         "chunk {}: is missing or damaged on every node, or too many of its shards are; if a disk is missing, mount it. \

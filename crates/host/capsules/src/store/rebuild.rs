@@ -1,4 +1,4 @@
-//! Rebuilds missing or damaged parts. No key is needed, and every repair of a part writes the same bytes.
+//! Rebuilds missing or corrupt copies and shards. Rebuilding is deterministic and needs no keys.
 
 use super::{Chunk, Part, Store, workers::compute};
 use crate::layout::Form;
@@ -12,7 +12,7 @@ impl Store {
         self.mend(chunk, vec![part.form]).await.map(Some)
     }
 
-    /// Writes these forms of `chunk` on this node, and returns their size.
+    /// Writes the given copies or shards of `chunk` locally and returns their total size.
     pub(super) async fn mend(&self, chunk: Chunk, forms: Vec<Form>) -> Result<u64> {
         let parts = compute(chunk.bytes.len(), move || chunk.parts(&forms)).await?;
         let sum = parts.iter().map(|(_, bytes)| bytes.len() as u64).sum();

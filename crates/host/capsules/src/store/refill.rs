@@ -1,4 +1,4 @@
-//! Fills the folder of capsules of a stopped node, with few flushes. All functions block.
+//! Bulk-loads chunks into a stopped node's store, batching flushes. All functions block.
 
 use super::{Disk, Part, disk_id, failed};
 use althing_protocol::{Hash, Result};
@@ -12,26 +12,27 @@ use std::thread::{self, JoinHandle};
 use std::{iter, path::Path};
 use tempfile::TempPath;
 
-/// The chunks that are written during a flush share the next flush, up to this number.
+/// Maximum number of chunks per batched flush.
 const BATCH_CHUNKS_MAX: usize = 4_096;
-/// ext4, XFS, Btrfs and F2FS. On others, such as FUSE, `syncfs` may return before the files are on disk.
+/// Magic numbers of ext4, XFS, Btrfs and F2FS. On other file systems, such as FUSE, `syncfs` may return before the data
+/// is durable.
 const FLUSHED_BY_SYNCFS: [u32; 4] = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010];
 
 type Written = (TempPath, Part);
 
-/// Adds chunks to a folder. Chunks that are there already stay. A disk that fails or is full gives an error.
+/// Adds chunks to a store, preserving existing ones. Fails on I/O errors or a full disk.
 pub struct Refill {
     disk: Disk,
     flusher: Option<(SyncSender<Written>, JoinHandle<io::Result<()>>)>,
 }
 
 impl Refill {
-    /// `dir` is the node's folder for chunks. Removes the unnamed files of a killed restore.
+    /// Opens the chunk folder `dir` and removes temporary files left by an interrupted restore.
     pub fn begin(dir: &Path) -> Result<Self> {
         let [disk, target] = [dir; 2].map(|dir| Disk::new(dir.to_owned(), 0));
         disk_id::claim(dir)?;
         disk.clear_scratch()?;
-        // `syncfs` reports the errors since its file was opened, so this file is older than all writes.
+        // Open this before any write, because `syncfs` only reports errors that occur after its file was opened.
         let file_system = disk.temporary().map_err(failed(dir))?.into_file();
         let (sender, written) = sync_channel(BATCH_CHUNKS_MAX);
         let flusher = thread::Builder::new().name("restore-flush".into()).spawn(move || {
@@ -41,12 +42,12 @@ impl Refill {
         Ok(Self { disk, flusher: Some((sender, flusher.map_err(failed(dir))?)) })
     }
 
-    /// Whether the disk has a whole copy of the chunk.
+    /// Whether the disk has an intact copy of the chunk.
     pub fn has(&self, name: Hash) -> bool {
         matches!(self.disk.get(Part::copy(name)), Ok(Some(_)))
     }
 
-    /// Adds a copy of a chunk. The caller has compared `pieces` with `name`.
+    /// Adds a chunk. The caller must have verified that `pieces` hash to `name`.
     pub fn chunk(&mut self, name: Hash, pieces: &[Bytes]) -> Result<()> {
         let mut file = self.disk.temporary().map_err(failed(&self.disk.dir))?;
         pieces.iter().try_for_each(|it| file.write_all(it)).map_err(failed(&self.disk.dir))?;
@@ -55,23 +56,23 @@ impl Refill {
         if is_sent { Ok(()) } else { self.finish() }
     }
 
-    /// Waits until all chunks are durable. No chunk may follow.
+    /// Waits until all chunks are durable. No more may be added afterwards.
     pub fn finish(&mut self) -> Result<()> {
-        // Without its sender, the thread ends.
+        // Dropping the sender stops the flusher thread.
         let flushed = self.flusher.take().map(|(_, thread)| thread).map(JoinHandle::join);
         let flushed = flushed.and_then(Result::ok).unwrap_or(Err(io::ErrorKind::BrokenPipe.into()));
         flushed.map_err(failed(&self.disk.dir))
     }
 }
 
-/// The caller may remove the folder next, and a running flush would make it again.
+/// Waits for the flusher, which could otherwise recreate the folder after the caller deletes it.
 impl Drop for Refill {
     fn drop(&mut self) {
         drop(self.finish());
     }
 }
 
-/// The files get their names only after a flush, so a power cut leaves no torn chunk.
+/// Flushes the files before renaming them into place, so that a power cut cannot leave a torn chunk.
 fn persist(disk: &Disk, file_system: &File, batch: Vec<Written>) -> io::Result<()> {
     sync(file_system, batch.iter().map(|(file, _)| file))?;
     let mut folders = BTreeSet::new();
@@ -83,7 +84,7 @@ fn persist(disk: &Disk, file_system: &File, batch: Vec<Written>) -> io::Result<(
             }
         }
         file.persist(path)?;
-        // The next chunks reuse these pages, and push nothing else out of the page cache.
+        // Free these pages, so that later chunks do not evict other data from the page cache.
         disk.uncache(part);
     }
     sync(file_system, folders.iter())
@@ -94,6 +95,6 @@ fn sync(file_system: &File, mut paths: impl Iterator<Item: AsRef<Path>>) -> io::
         return paths.try_for_each(|path| File::open(path)?.sync_all());
     }
     syncfs(file_system)?;
-    // Without a journal, ext4 writes its last blocks after it has flushed the disk's cache.
+    // Flush again: without a journal, ext4 writes its last blocks after flushing the disk cache.
     file_system.sync_all()
 }

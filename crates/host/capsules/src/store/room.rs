@@ -1,4 +1,4 @@
-//! Asks the keepers for their room before a large put.
+//! Checks the keepers' free space before a large put.
 
 use super::{PartRequest, Store};
 use crate::wire::Request;
@@ -6,13 +6,13 @@ use althing_protocol::{Cause, Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::time::Duration;
 
-/// A smaller put hits a full disk soon enough without this check.
+/// Minimum put size for the free space check. Smaller puts fail quickly enough without it.
 const ASKED_BYTES_MIN: u64 = 64 << 20;
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 impl Store {
-    /// Refuses `size` if too few keepers can take it, even if each frees `freeable` bytes.
-    /// A silent or older keeper counts as one with room.
+    /// Fails if too few keepers have space for `size`, even after each frees `freeable` bytes. Unresponsive keepers and
+    /// older releases are assumed to have space.
     pub(crate) async fn check_room(&self, size: u64, freeable: u64) -> Result<()> {
         if size < ASKED_BYTES_MIN {
             return Ok(());

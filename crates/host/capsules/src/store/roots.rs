@@ -1,4 +1,4 @@
-//! The chunks that all records of one state name, in little memory.
+//! A memory-efficient set of all chunks referenced by one state's records.
 
 use super::failed;
 use crate::{chunk::Link, packed::PackedMap};
@@ -12,10 +12,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Names written to or read from the file at once.
+/// Number of chunk hashes per page of the spill file.
 const PAGE_NAMES: usize = 1_024;
 
-/// A chunk that a record names: data, or a list of chunks of data.
+/// A data or list chunk that a record references directly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Root {
     /// The hash of the stored bytes.
@@ -33,28 +33,28 @@ impl Root {
         Self { name, is_list: false }
     }
 
-    /// A link that serves to read the chunk and to keep it, but not to share it.
+    /// Converts to a link usable for reading and pinning, but not for deduplication.
     pub(crate) fn link(self) -> Link {
         Link { name: self.name, print: None, size: 0, is_list: self.is_list }
     }
 }
 
-/// A set of roots. A forged record may call any chunk a list, so a name can be here in both ways.
+/// A set of root chunks. A hash can appear as both data and list, since a forged record may mislabel any chunk.
 pub(crate) struct Roots {
     lists: BTreeSet<Hash>,
-    /// The chunks of data, by [`short_key`].
+    /// Data chunks, keyed by [`short_key`].
     data: PackedMap<()>,
-    /// Their whole names, in pages. The file has no name, so a crash leaves none.
+    /// Spill file with the data chunks' full hashes. It is unlinked, so a crash leaves nothing behind.
     file: File,
     folder: PathBuf,
     pages: u64,
-    /// The names after the last full page.
+    /// Hashes not yet written to the spill file.
     newest: Vec<[u8; 32]>,
     chance: [u8; 32],
 }
 
 impl Roots {
-    /// Stores the names in a temporary file in `folder`. Blocks.
+    /// Creates an empty set backed by a temporary file in `folder`. Blocks.
     pub(crate) fn new(folder: &Path) -> Result<Self> {
         Ok(Self {
             lists: BTreeSet::new(),
@@ -67,13 +67,14 @@ impl Roots {
         })
     }
 
-    /// Half as long as a name. Not a substring of it, or a forged record could collide with a real one.
+    /// Shortens `name` to 16 bytes. Uses a keyed hash, since truncation would let a forged record collide with a real
+    /// one.
     fn short_key(&self, name: Hash) -> [u8; 16] {
         let hash = blake3::keyed_hash(&self.chance, &name.0);
         std::array::from_fn(|at| hash.as_bytes()[at])
     }
 
-    /// Blocks.
+    /// Adds `root` to the set. Blocks.
     pub(crate) fn insert(&mut self, root: Root) -> Result<()> {
         if root.is_list {
             self.lists.insert(root.name);
@@ -122,12 +123,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_roots_agree_with_a_plain_set_and_take_at_most_24_bytes_each() {
+    fn roots_match_a_reference_set_and_use_at_most_24_bytes_each() {
         let mut roots = Roots::new(&std::env::temp_dir()).unwrap();
         let mut plain = BTreeSet::new();
         for step in 0..5_000_u32 {
             let [high, low, kind, ..] = Hash::of(&step.to_le_bytes()).0;
-            // The names differ only at their ends, and many come twice.
+            // Generate hashes that differ only in their last bytes, with many duplicates.
             let mut name = Hash::default();
             name.0[30..].copy_from_slice(&[high % 16, low]);
             let root = Root { name, is_list: kind < 8 };

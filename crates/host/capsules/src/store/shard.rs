@@ -1,4 +1,4 @@
-//! The bytes of shards. `docs/internals/shards.md` describes them.
+//! Shard encoding and decoding. See `docs/internals/shards.md` for the format.
 
 use super::Chunk;
 use crate::layout::Stripe;
@@ -8,29 +8,29 @@ use rustfs_erasure_codec::galois_8::ReedSolomon;
 use std::{collections::BTreeMap, ops::Range};
 
 const VERSION: u8 = 1;
-/// Follows the kinds of chunks, so no shard reads as a chunk.
+/// Type tag, numbered after the chunk tags so that a shard never parses as a chunk.
 const KIND: u8 = 2;
-/// Version, kind, data, parity, index, and the name of the chunk.
+/// Length of the identifying header fields: version, kind, data, parity, index and chunk hash.
 const TITLE_BYTES: usize = 5 + HASH_BYTES;
-/// The title, and the length of the chunk.
+/// Total header length, including the chunk length field.
 const HEAD_BYTES: usize = TITLE_BYTES + size_of::<u32>();
 const HASH_BYTES: usize = size_of::<Hash>();
-/// The bytes of a shard around its payload.
+/// Per-shard overhead: header and trailing hash.
 pub(super) const FRAME_BYTES: usize = HEAD_BYTES + HASH_BYTES;
 
-/// Shards of one stripe by their index. Each has passed [`is`].
+/// Shards of one stripe, keyed by index and already verified by [`is`].
 pub(super) type Shards = BTreeMap<u8, Bytes>;
 
 fn title(name: Hash, stripe: Stripe, index: u8) -> Vec<u8> {
     [&[VERSION, KIND, stripe.data, stripe.parity, index][..], &name.0].concat()
 }
 
-/// The library rejects empty shards.
+/// Returns the payload size per shard. At least 1, because the codec rejects empty shards.
 fn payload_bytes(chunk_bytes: usize, stripe: Stripe) -> usize {
     chunk_bytes.div_ceil(stripe.data.max(1).into()).max(1)
 }
 
-/// The length of the chunk, as a shard states it.
+/// Reads the chunk length from a shard's header.
 fn chunk_bytes(shard: &[u8]) -> Option<usize> {
     Some(u32::from_le_bytes(*shard.get(TITLE_BYTES..)?.first_chunk()?) as usize)
 }
@@ -47,7 +47,7 @@ fn failed(error: rustfs_erasure_codec::Error) -> Error {
     Error::internal(format!("erasure coding: {error:?}"))
 }
 
-/// All shards of a chunk, those of data first.
+/// Encodes a chunk into data shards followed by parity shards.
 pub(super) fn cut(chunk: &Chunk, stripe: Stripe) -> Result<Vec<Bytes>> {
     let codec = codec(stripe)?;
     let width = payload_bytes(chunk.bytes.len(), stripe);
@@ -70,7 +70,7 @@ pub(super) fn cut(chunk: &Chunk, stripe: Stripe) -> Result<Vec<Bytes>> {
     Ok(shards.into_iter().map(end).collect())
 }
 
-/// Whether `shard` is intact, and is this shard of this chunk.
+/// Whether `shard` is intact and matches `name`, `stripe` and `index`.
 pub(super) fn is(shard: &[u8], name: Hash, stripe: Stripe, index: u8) -> bool {
     let Some((hashed, hash)) = shard.split_last_chunk() else { return false };
     let width = chunk_bytes(hashed).map(|bytes| payload_bytes(bytes, stripe));
@@ -100,7 +100,7 @@ fn decode(stripe: Stripe, shards: &Shards) -> Option<Vec<u8>> {
     if shards.len() < data || shards.values().any(|shard| shard.len() != FRAME_BYTES + width) {
         return None;
     }
-    // The payloads of data come first, so this buffer begins with the chunk.
+    // Data shards come first, so the decoded chunk is a prefix of this buffer.
     let slots = data.max(usize::from(*shards.keys().last()?) + 1);
     let mut all = vec![0; slots * width];
     let mut payloads: Vec<_> = all.chunks_mut(width).map(|slot| (slot, false)).collect();
@@ -134,9 +134,9 @@ mod tests {
         (0..).zip(shards.iter().cloned()).collect()
     }
 
-    /// Stored shards must fit to shards that a later binary or another processor rebuilds.
+    /// Stored shards must stay compatible with those rebuilt by later releases or on other CPUs.
     #[test]
-    fn the_bytes_of_shards_never_change() {
+    fn shard_encoding_is_stable() {
         let chunk = Chunk::of(&b"althing"[..]);
         let payloads = |stripe| {
             let shards = cut(&chunk, stripe).unwrap();

@@ -1,4 +1,5 @@
-//! Bulk work yields to the log. A step starts while the log is idle, or else runs alone after a pause.
+//! Throttles bulk I/O in favour of log writes. Steps run concurrently while the log is idle, otherwise one at a time
+//! with pauses.
 //!
 //! The pause is a multiple of the last step's duration, so the rule works with any disk, link and processor.
 
@@ -12,20 +13,20 @@ use tokio::{
 
 /// The log counts as idle after this long with no entry in flight.
 const LULL: Duration = Duration::from_millis(5);
-/// Gives bulk work a third of the time under a steady load.
+/// Pause length as a multiple of step duration. Gives bulk work a one-third duty cycle under steady load.
 const REST_PER_STEP: u32 = 2;
-/// A step may have waited for a silent member.
+/// Cap on the pause, since a step's duration may include waiting for an unresponsive member.
 const REST_MAX: Duration = Duration::from_secs(5);
 
 pub(crate) struct Throttle {
     steps_max: u32,
     places: Arc<Semaphore>,
-    /// The log may reach this index without a reason to wait. Steps queue for the lock.
+    /// Log entries up to this index do not count as load. The mutex also queues waiting steps.
     expected: tokio::sync::Mutex<u64>,
     rest_ends: Arc<Mutex<Instant>>,
 }
 
-/// Lasts until it is dropped.
+/// Guard for one unit of bulk work, which finishes on drop.
 pub(crate) struct Step {
     pub(super) is_alone: bool,
     begun: Instant,
@@ -40,7 +41,8 @@ impl Throttle {
         Self { steps_max: steps_max as u32, places, expected: 0.into(), rest_ends }
     }
 
-    /// `log` returns the last applied and the last written entry. No step waits for an entry that a step `announces`.
+    /// Waits for permission to run a step. `log` returns the last applied and last written indexes. Set `announces` if
+    /// the step will append an entry, so that it does not count as load.
     pub(crate) async fn step(&self, log: impl Fn() -> (u64, u64), announces: bool) -> Step {
         let mut expected = self.expected.lock().await;
         let place = Arc::clone(&self.places).acquire_owned().await.ok();
@@ -55,7 +57,7 @@ impl Throttle {
         let rest = async {
             let others = Arc::clone(&self.places).acquire_many_owned(self.steps_max - 1).await;
             let ends = *self.rest_ends.lock();
-            // The first step after a quiet time finds old entries. It must not keep the next steps out.
+            // The first step after an idle period mistakes old entries for load, so it must not block other steps.
             let others = others.ok().filter(|_| ends > Instant::now());
             sleep_until(ends).await;
             others
@@ -65,7 +67,7 @@ impl Throttle {
             () = lull => None,
             others = rest => others,
         };
-        // A put that fails, or a part of an upload, never writes its entry.
+        // Cap the allowance, since failed puts and upload parts never write their announced entry.
         *expected = (*expected + u64::from(announces)).min(log().1 + PUTS_MAX as u64);
         let is_alone = others.is_some();
         let rest_ends = Arc::clone(&self.rest_ends);

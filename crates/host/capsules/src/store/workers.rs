@@ -1,16 +1,17 @@
-//! The threads that cut, hash, compress and encrypt the bytes of puts.
+//! Thread pool for chunking, hashing, compressing and encrypting uploads.
 //!
-//! They yield to the log. And they are few, because the allocator keeps freed chunks for each thread.
+//! The threads have lower priority than log processing. The pool is small because the allocator caches freed chunks per
+//! thread.
 
 use althing_protocol::{Error, Result};
 use rayon::{ThreadPool, ThreadPoolBuildError, ThreadPoolBuilder};
 use std::sync::LazyLock;
 use tokio::sync::oneshot;
 
-/// Processing this many bytes takes about as long as a round trip to another thread.
+/// Inputs up to this size are processed inline, since a thread hand-off would take about as long.
 const INLINE_BYTES_MAX: usize = 16 << 10;
 
-/// One thread for each core, from the first put on.
+/// One thread per core, started on the first put.
 static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(|| {
     ThreadPoolBuilder::new()
         .thread_name(|number| format!("althing-chunk-{number}"))

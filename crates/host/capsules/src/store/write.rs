@@ -1,4 +1,4 @@
-//! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
+//! Writes a byte stream as durable chunks. Receiving and chunking are pipelined with encoding and sending.
 
 use super::{
     BATCH_BYTES, BATCHES_MAX, Chunk, Destination, Hold, LABEL, Store, throttle::Step,
@@ -21,14 +21,14 @@ use std::{
     sync::{Arc, atomic::Ordering::Relaxed},
 };
 
-/// Other sizes would move the chunk boundaries, and new capsules would share no chunks with old ones.
+/// Changing these sizes would shift chunk boundaries and break deduplication against existing capsules.
 const CHUNK_BYTES_MIN: usize = 512 << 10;
 const CHUNK_BYTES_USUAL: usize = 1 << 20;
 /// A record references up to this many chunks directly. Larger capsules use lists.
 const RECORD_LINKS_MAX: usize = 8;
 const LIST_LINKS_MAX: usize = 4_096;
 
-/// Bytes in the store that no record names yet. They stay for as long as this value lives.
+/// Stored data not yet referenced by a record. Its chunks are pinned until this is dropped.
 #[derive(Clone)]
 pub struct Content {
     pub(crate) links: Vec<Link>,
@@ -86,7 +86,7 @@ impl Store {
         Ok(Content { links, hash, hold: writer.hold, keys: writer.keys })
     }
 
-    /// A collection asks only the members with the label for their holds.
+    /// Fails until this node's capsule label is published, because GC ignores holds on unlabelled members.
     pub(crate) fn check_is_known(&self) -> Result<()> {
         if self.placement()?.members.contains(&self.realm.me()) {
             return Ok(());
@@ -103,7 +103,7 @@ impl Store {
 #[derive(Default)]
 struct Cutter {
     buffer: Vec<u8>,
-    /// The part of the last piece for which the buffer had no room.
+    /// Received bytes that did not fit in the buffer.
     rest: Bytes,
     hasher: blake3::Hasher,
     has_ended: bool,
@@ -153,7 +153,7 @@ impl Writer {
         let mut links = Vec::new();
         let mut chunks = Vec::new();
         for piece in pieces {
-            // Under steady load, the log waits for one chunk rather than a whole batch.
+            // Under load, send chunks one at a time so that log writes do not wait behind an entire batch.
             if let Some(step) = step.as_mut().filter(|step| step.is_alone && !chunks.is_empty()) {
                 self.store.spread(&self.to, false, mem::take(&mut chunks)).await?;
                 step.rest().await;
@@ -181,7 +181,7 @@ impl Writer {
         self.store.counters.put_bytes.add(size);
         let (print, keys, piece) =
             compute(piece.len(), move || Ok((packing.print(&keys, &piece), keys, piece))).await?;
-        // The known chunk is read: a new capsule must not inherit damage.
+        // Verify the existing chunk before reusing it, so that the new capsule does not inherit corruption.
         if let Some(link) = print.and_then(|print| self.hold.find(print, size))
             && let Ok(Some(bytes)) = self.store.get(link.name).await
         {
@@ -195,7 +195,7 @@ impl Writer {
         Ok((link, chunk))
     }
 
-    /// The links for the record.
+    /// Returns the record's links, first moving them into list chunks if there are too many.
     async fn store_lists(&self, links: Vec<Link>) -> Result<Vec<Link>> {
         if links.len() <= RECORD_LINKS_MAX {
             return Ok(links);

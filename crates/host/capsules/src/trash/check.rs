@@ -1,7 +1,7 @@
-//! Decides who sees a version. Every route into the trash asks here.
+//! Access control for trashed versions. All trash access goes through this module.
 //!
-//! The grants of the old path are not enough: the file may have gone to a private folder, by a move, or by a copy and
-//! a deletion as S3 clients do it.
+//! Checking grants on the old path is not enough, because the file may since have moved to a private folder, by rename
+//! or by S3-style copy and delete.
 
 use super::{Fate, Position, Trash, Version};
 use crate::{
@@ -17,26 +17,26 @@ use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc};
 use uuid::Uuid;
 
-/// The access check of one request.
+/// Per-request access check for trashed versions.
 pub(crate) struct VersionCheck {
     grants: ReadCheck,
     records: Arc<Records>,
     is_owner: bool,
-    /// A capsule may have thousands of copies, so they are looked at once.
+    /// Cached per capsule, since one may have thousands of copies.
     copies: Mutex<HashMap<Uuid, Copies>>,
 }
 
-/// Where a capsule exists, from the caller's point of view.
+/// Summary of the caller's access to a capsule's copies.
 #[derive(Default)]
 struct Copies {
     /// The caller can read the capsule at one of its present paths.
     is_readable: bool,
-    /// The private folders that are closed to the caller, and until when each had the capsule.
+    /// Private folders that the caller cannot read, each with the last log position at which it held the capsule.
     closed: HashMap<String, Position>,
 }
 
 impl Trash {
-    /// The access check for using `method` on the versions at or below `path`.
+    /// Builds the access check for `method` on versions at or below `path`.
     pub(crate) async fn read_check(
         &self,
         context: &Context,
@@ -55,24 +55,25 @@ impl Trash {
 }
 
 impl VersionCheck {
-    /// Clears a version in the trash, or in the history of its path.
+    /// Authorises access to a version in the trash or in a path's history.
     pub(super) fn clear(&self, version: &Version) -> Option<Clearance> {
         self.clear_path(version).filter(|_| !self.has_become_private(version))
     }
 
-    /// Clears a version in a snapshot. Owners get all of a snapshot, or else any member could empty it by a move.
+    /// Authorises access to a version in a snapshot. Owners also see files since made private, or any user could empty
+    /// a snapshot by moving them.
     pub(super) fn clear_in_snapshot(&self, version: &Version) -> Option<Clearance> {
         if self.is_owner { self.clear_path(version) } else { self.clear(version) }
     }
 
-    /// Clears only the fact that the version's path existed.
+    /// Authorises revealing only that the version's path existed.
     pub(super) fn clear_path(&self, version: &Version) -> Option<Clearance> {
         self.grants.past(&*version.path, version.position.index)
     }
 
     fn has_become_private(&self, version: &Version) -> bool {
         let is_old_file = !version.is_marker && version.position != Position::LAST;
-        // Somebody's private copy must not keep the others from undoing an edit.
+        // One user's private copy must not stop others from undoing an edit.
         if !is_old_file || version.fate == Some(Fate::Overwritten) {
             return false;
         }
@@ -82,10 +83,10 @@ impl VersionCheck {
             Some(Fate::MovedTo(path)) => self.grants.closed_folder(path),
             _ => None,
         };
-        // The fate misses a file that took a detour, or that an older node has put into the trash.
+        // Also check the copies, since `fate` misses indirect moves and versions trashed by older releases.
         let later = copies.closed.iter().filter(|(_, until)| **until > version.position);
         let mut folders = destination.iter().chain(later.map(|(folder, _)| folder));
-        // If two people each keep a private copy, each must get their own one back.
+        // Two users with separate private copies must each be able to restore their own.
         !copies.is_readable && folders.any(|folder| !self.grants.are_apart(&version.path, folder))
     }
 

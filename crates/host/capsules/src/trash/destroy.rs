@@ -1,4 +1,4 @@
-//! Destroys versions at an owner's request, with everything that was attached to them.
+//! Permanently deletes trashed versions and their attachments at an owner's request.
 
 use super::{Filter, Snapshots, Trash, Version};
 use crate::{Change, access::may, attached, limits::PATHS_SHOWN_MAX};
@@ -21,16 +21,16 @@ pub(crate) struct Destruction {
     pub(crate) change: Change,
     pub(crate) files: u64,
     pub(crate) bytes: u64,
-    /// The number of files that stay because a snapshot contains them.
+    /// Number of files skipped because a snapshot contains them.
     pub(crate) in_snapshots: u64,
-    /// The private folders whose versions stay.
+    /// Private folders that were skipped.
     pub(crate) spared: BTreeSet<String>,
     pub(crate) next: Option<String>,
 }
 
 impl Destruction {
-    /// Whether `version` stays, because its folder is closed to the caller and the request names only a path outside
-    /// that folder. Notes such a folder.
+    /// Whether to skip `version` because it is in a private folder that the caller cannot read and did not target
+    /// explicitly. Records skipped folders.
     fn spare(&mut self, check: &ReadCheck, named: &str, version: &Version) -> bool {
         let Some(folder) = check.closed_folder(&version.path) else { return false };
         if is_prefix(folder.as_bytes(), named.as_bytes()) {
@@ -59,7 +59,7 @@ impl Trash {
             if plan.spare(&check, named, &version) {
                 continue;
             }
-            // Listings hide a version that is back at its path, and destroying it loses no file.
+            // Do not count already restored versions: listings hide them, and deleting them loses nothing.
             let file_count = u64::from(version.is_file() && !self.is_at_its_path(view, &version));
             if !request.includes_snapshots && snapshots.have(&version) {
                 plan.in_snapshots += file_count;
@@ -91,7 +91,7 @@ impl Trash {
         Ok(plan)
     }
 
-    /// The other versions of the same capsule, if only the trash still has it.
+    /// Returns the capsule's other trashed versions, provided it exists only in the trash.
     fn other_copies(&self, version: &Version) -> Vec<Version> {
         let index = self.records.index();
         let positions = index.census.only_in_trash(version.id).unwrap_or_default();
@@ -99,7 +99,7 @@ impl Trash {
         others.filter_map(|position| index.trash.at(position)).collect()
     }
 
-    /// The change that deletes `version`, its sidecars, and the attached keys that `kv del` left at its path. Blocks.
+    /// Builds a change that deletes `version`, its sidecars, and any attached keys orphaned by `kv del`. Blocks.
     fn removal(&self, view: &View, context: &Context, version: &Version) -> Result<Change> {
         let mut change = Change::default().delete(&version.position.key());
         if !version.is_file() {
@@ -116,7 +116,7 @@ impl Trash {
         Ok(change)
     }
 
-    /// Blocks.
+    /// Whether the same capsule is currently at the version's path. Blocks.
     fn is_at_its_path(&self, view: &View, version: &Version) -> bool {
         let present = self.records.find(view, &version.path).ok().flatten();
         present.is_some_and(|found| found.record.details.id == version.id)

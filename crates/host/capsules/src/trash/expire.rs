@@ -1,4 +1,4 @@
-//! Removes versions from the trash. The next collection frees their chunks.
+//! Expires versions from the trash. The next garbage collection frees their chunks.
 
 use super::{Position, Snapshots, Trash, Version};
 use crate::{Change, json, limits::TRASH_VERSIONS_MAX};
@@ -6,9 +6,9 @@ use althing_protocol::Result;
 use althing_realm::{Freshness, Realm, View, kv, now_us};
 use std::{ops::Range, sync::Arc};
 
-/// Stores the last time that versions were removed early.
+/// Key that stores when versions were last evicted before expiry.
 const CUT: &str = "/.althing/nodes/trash-cut";
-/// An early removal is reported for a day.
+/// How long an early eviction is reported.
 const CUT_REPORTED_US: u64 = 24 * 60 * 60 * 1_000_000;
 
 /// The time of the last early removal, if it is recent enough to report. Blocks.
@@ -52,8 +52,8 @@ impl Trash {
     }
 }
 
-/// The entries from before this node joined that an older member has seen. Only that member knows how the clocks have
-/// leapt since.
+/// Returns the log range between the oldest member's join and this node's. This node cannot know about clock jumps in
+/// that range.
 fn before_joining(realm: &Realm) -> Result<Range<u64>> {
     let members = realm.members()?;
     let oldest = members.iter().map(|member| member.joined).min();
@@ -65,7 +65,7 @@ fn before_joining(realm: &Realm) -> Result<Range<u64>> {
 #[derive(Debug, PartialEq)]
 struct Due {
     expired: Vec<Position>,
-    /// The oldest unexpired versions, as many as exceed the limit.
+    /// The oldest unexpired versions in excess of the limit.
     surplus: Vec<Position>,
 }
 

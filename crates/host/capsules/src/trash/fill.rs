@@ -1,4 +1,4 @@
-//! Writes the records that apply has dropped into the trash.
+//! Moves records deleted or overwritten by log entries into the trash.
 //!
 //! All nodes see the same records. A cursor advances in the same transaction, so each record is added exactly once,
 //! and a lagging node cannot bring back a version that was destroyed.
@@ -24,9 +24,9 @@ use std::{
 };
 use uuid::Uuid;
 
-/// Stores the first position that no node has processed yet.
+/// Key that stores the first unprocessed log position.
 const CURSOR: &str = "/.althing/nodes/trash-cursor";
-/// The copies of a deleted capsule that are searched for a private one. The check of each request covers the rest.
+/// Maximum copies of a deleted capsule to search for a private one. The per-request access check covers the rest.
 const COPIES_SEARCHED_MAX: usize = 256;
 
 struct Cursor {
@@ -42,11 +42,11 @@ struct Batch {
 }
 
 impl Trash {
-    /// Returns once the trash contains every record that was dropped up to a state as fresh as `read`.
+    /// Moves all dropped records into the trash, up to the freshness that `read` requires.
     pub(crate) async fn fill(self: &Arc<Self>, read: Freshness) -> Result<()> {
         let last = self.records.realm.view(read).await?.applied().index;
-        // The catalog tells where a deleted file lives on. Before its first scan, a file that went to a private folder
-        // would be recorded as plainly deleted. But the trash must be filled even if the catalog fails.
+        // Update the catalogue first, or a move to a private folder would be recorded as a plain deletion. Fill the
+        // trash even if that update fails.
         let caught_up =
             if self.records.inspect_with(self, Freshness::Local, Self::has_pending).await? {
                 self.records.catch_up(Freshness::Local).await
@@ -81,7 +81,7 @@ impl Trash {
         Ok(self.records.realm.dropped_from(view, next.index)?.is_some())
     }
 
-    /// Blocks.
+    /// Reads the trash cursor from `view`. Blocks.
     fn cursor(&self, view: &View) -> Result<Cursor> {
         let mut cursor = match kv::get(view, CURSOR)? {
             Some(stored) => {
@@ -139,8 +139,8 @@ impl Trash {
         Ok(Some(Batch { change, cursor_revision: revision }))
     }
 
-    /// The links of records that entered the trash after the entry `index`, or are still waiting to. A collection
-    /// that read the state at that entry would otherwise miss them. Blocks.
+    /// Returns the links of records trashed after `index` or still pending, which a GC based on that index would
+    /// otherwise miss. Blocks.
     pub(crate) fn new_links(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
         let mut links = HashSet::new();
         let mut next = self.cursor(view)?.next.index;
@@ -159,13 +159,13 @@ impl Trash {
     }
 }
 
-/// What a log entry did to a file whose record it dropped.
+/// Describes how a log entry deleted, moved or replaced a file.
 struct Loss {
     /// The entry wrote the same capsule again, at another path or the same one.
     is_moved: bool,
     /// The entry wrote a new record at the file's path.
     is_replaced: bool,
-    /// That new record has the same content.
+    /// The replacement has identical content.
     has_same_content: bool,
     /// Versioning applies, and the next version of the path has a different id.
     has_newer_version: bool,
@@ -173,9 +173,9 @@ struct Loss {
 
 /// How long a dropped record stays in the trash.
 enum Retention {
-    /// Until it is released from the history of its path.
+    /// Until the version is removed from its path's history.
     Versioning,
-    /// For the time that the policy of its path sets.
+    /// For the retention period in the path's policy.
     TrashTime,
     /// Only while a snapshot contains it.
     SnapshotsOnly,
@@ -203,7 +203,7 @@ struct Entry<'a> {
     keys: &'a Keys,
     index: u64,
     time_us: u64,
-    /// The dropped values by the path of their file.
+    /// Dropped values, grouped by the file they belong to.
     old: HashMap<&'a str, Vec<&'a AtPath>>,
     new: HashMap<&'a str, Record>,
     new_ids: HashSet<Uuid>,
@@ -229,7 +229,8 @@ impl<'a> Entry<'a> {
         Self { records, view, keys, index, time_us: dropped.time_us, old, new, new_ids, later }
     }
 
-    /// Extends `change` with whichever apply to `old`: a delete marker, the mark of a hidden file, the record. Blocks.
+    /// Adds the writes for `old` to `change`: a delete marker, a moved-to-private marker and the trashed record, as
+    /// applicable. Blocks.
     fn add_to(
         &self,
         mut change: Change,
@@ -257,7 +258,7 @@ impl<'a> Entry<'a> {
         Ok(change)
     }
 
-    /// Whether the file of a dropped `record` has left a shared path for a private one.
+    /// Whether `record`'s file was moved from a shared path to a private one.
     fn has_become_private(&self, record: &Record) -> Result<bool> {
         let Some(Origin { path, fate: Some(Fate::MovedTo(_)), .. }) = &record.details.origin else {
             return Ok(false);
@@ -266,7 +267,7 @@ impl<'a> Entry<'a> {
         Ok(!is_private(&grants, path.as_bytes(), now_us))
     }
 
-    /// If `old` was a file under versioning, the id of the capsule or delete marker that follows it. Blocks.
+    /// Returns the id of the version or delete marker that supersedes `old`, if it was a versioned file. Blocks.
     fn successor(&self, old: &AtPath) -> Result<Option<VersionId>> {
         let path = old.path.as_str();
         let Some(versioning) = Versioning::of(self.view, path)? else { return Ok(None) };
@@ -280,7 +281,7 @@ impl<'a> Entry<'a> {
         }))
     }
 
-    /// The record of `old` with its origin. None if `old` was neither a file nor the sidecar of a lost one. Blocks.
+    /// Builds the trash record for `old`. Returns `None` unless it was a file or a removed file's sidecar. Blocks.
     fn record_for_trash(
         &self,
         old: &AtPath,
@@ -288,12 +289,12 @@ impl<'a> Entry<'a> {
     ) -> Result<Option<Record>> {
         let path = file_of(&old.path);
         let is_sidecar = old.path != path;
-        // A sidecar shares the fate of its file, if the entry dropped that too.
+        // A sidecar dropped in the same entry as its file is treated like that file.
         let file = if is_sidecar { self.dropped_at(path).unwrap_or(old) } else { old };
         let Some(mut record) = open(self.keys, old) else { return Ok(None) };
         let Some(content) = open(self.keys, file) else { return Ok(None) };
 
-        // Outside a mount, no capsule loses its path when a hold ends.
+        // Releasing a hold only counts as a deletion inside a mount.
         let was_only_held = file.modify == 0;
         if was_only_held && !mount::is_mounted(self.view, path)? {
             return Ok(None);
@@ -331,7 +332,8 @@ impl<'a> Entry<'a> {
         Ok(Some(record))
     }
 
-    /// The version remembers a private path, because the file there may be edited or destroyed while the version lasts.
+    /// Determines whether the file was overwritten or made private. The private path is recorded now, since that file
+    /// may later be edited or destroyed.
     fn fate(&self, file: &Record, loss: &Loss) -> Result<Option<Fate>> {
         if loss.is_replaced && !loss.is_moved && !loss.has_same_content {
             return Ok(Some(Fate::Overwritten));
@@ -351,12 +353,12 @@ impl<'a> Entry<'a> {
         Ok(private.map(Fate::MovedTo))
     }
 
-    /// The value that the entry dropped at the path of a file.
+    /// Returns the dropped value of the file itself, excluding its attached keys.
     fn dropped_at(&self, path: &str) -> Option<&AtPath> {
         self.old[path].iter().copied().find(|value| value.path == path)
     }
 
-    /// The dropped values that a node had sealed for `file`.
+    /// Returns the dropped values attached to `file` that have a valid seal.
     fn attached(&self, file: &AtPath) -> BTreeMap<String, String> {
         let sealed = |it: &&AtPath| {
             let (_, name) = attached::split(&it.path).filter(|_| it.modify >= file.create)?;
@@ -367,13 +369,15 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Whether `new` was stored from the bytes of `old`. A move gives a new UUID if the new path has a stricter policy.
+/// Whether `new` was created from `old`'s content. Compares hashes, since moving to a stricter policy assigns a new
+/// UUID.
 fn is_made_from(new: &Record, old: &Record) -> bool {
     let input = new.details.sent.as_ref().map(|(hash, _)| hash);
     new.details.hash == old.details.hash || input == Some(&old.details.hash)
 }
 
-/// How long the trash keeps versions of `path`. An unreadable policy must neither block nor disable the trash. Blocks.
+/// Returns the trash retention for `path`. An unreadable policy yields the default, so that it neither blocks nor
+/// disables the trash. Blocks.
 pub(super) fn trash_time_us(view: &View, path: &str) -> u64 {
     let time = Rule::nearest(view, path).and_then(|rule| rule.policy.trash_time());
     time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)

@@ -1,7 +1,7 @@
 //! Keeps `ingest` from republishing a file that somebody has moved to a private folder.
 //!
-//! To the next ingest, that file is simply missing, and its user may not look into the private folder. So the nodes
-//! remember the move, in a key that reveals neither path.
+//! The next ingest would see the file as missing, and its user may lack access to the private folder. The move is
+//! therefore recorded under a hashed key that reveals neither path.
 
 use super::Trash;
 use crate::record::Record;
@@ -9,22 +9,22 @@ use althing_protocol::{Cause, Error, Hash, Result};
 use althing_realm::{Freshness, kv};
 use std::sync::Arc;
 
-/// The metadata in which `ingest` identifies a file's machine, folder and first path. Moves keep it.
+/// Metadata field where `ingest` records a file's source machine, folder and original path. Preserved by moves.
 pub const INGEST_SOURCE: &str = "ingest-source";
 
 const HIDDEN: &str = "/.althing/nodes/hidden/";
 
-/// The key that marks `record` as hidden. None unless `ingest` has put it.
+/// Returns the moved-to-private marker key for `record`, or `None` if it was not ingested.
 pub(super) fn key(record: &Record) -> Option<String> {
     let details = &record.details;
     let source = details.metadata.get(INGEST_SOURCE)?;
-    // A scanner may reuse a name for the next document, so the content counts too.
+    // Include the content hash, since scanners may reuse file names.
     let content = details.sent.as_ref().map_or(&details.hash, |(hash, _)| hash);
     Some(format!("{HIDDEN}{}", Hash::of(format!("{source} {content}").as_bytes())))
 }
 
 impl Trash {
-    /// Refuses the new `record` for `path` if `ingest` has put it before, and it was then hidden.
+    /// Rejects `record` if the same file was ingested earlier and then moved to a private folder.
     pub(crate) async fn refuse_hidden(self: &Arc<Self>, path: &str, record: &Record) -> Result<()> {
         let Some(key) = key(record) else { return Ok(()) };
         // The move may have happened a moment ago, on another node.

@@ -17,7 +17,7 @@ pub struct PathVersion {
     pub path: String,
     /// The id.
     pub id: VersionId,
-    /// None for a delete marker.
+    /// The capsule, or `None` for a delete marker.
     pub found: Option<Found>,
     /// When the file was written or deleted.
     pub modified_us: u64,
@@ -36,19 +36,19 @@ pub struct VersionListing {
     pub versions: Vec<PathVersion>,
     /// The folders.
     pub folders: Vec<String>,
-    /// If there is another page, the path or folder that it follows.
+    /// The path or folder to resume after, if there is another page.
     pub next: Option<String>,
-    /// The last version of that path, if the path may have more.
+    /// The version to resume after, if the path in `next` may have more.
     pub next_id: Option<VersionId>,
 }
 
 impl Trash {
-    /// The next older version of `path` that versioning keeps, or else the newest one of the next path.
+    /// Returns the next older history version of `path`, or else the newest of the next path.
     pub(super) fn kept_after(&self, path: &str, position: Position) -> Option<Version> {
         self.records.index().trash.kept_after(path.into(), position)
     }
 
-    /// The versions of `path` that versioning keeps, the newest first.
+    /// Iterates over the version history of `path`, newest first.
     pub(super) fn kept(&self, path: &str) -> impl Iterator<Item = Version> {
         let first = self.kept_after(path, Position::LAST);
         iter::successors(first, move |last| self.kept_after(path, last.position))
@@ -123,7 +123,7 @@ impl Trash {
         Ok(visible)
     }
 
-    /// The paths and folders of `selection` that have a kept version that passes `check`.
+    /// Returns the paths and folders in `selection` with a history version that passes `check`.
     fn kept_items(
         &self,
         selection: &Selection,
@@ -150,10 +150,10 @@ impl Trash {
 }
 
 impl Capsules {
-    /// The version of `path` that the trash lists with the UUID `id`, under the current policy of that path.
+    /// Opens the trashed version `id` of `path`, applying the path's current policy.
     ///
     /// # Errors
-    /// `denied`; `not-found`, also for a version that the caller does not see.
+    /// `denied`; `not-found` if the version is missing or hidden from the caller.
     pub async fn open_deleted(
         self: &Arc<Self>,
         context: &Context,
@@ -184,7 +184,7 @@ impl Capsules {
     /// The version `id` of `path`, or else its newest version. With `raw`, reads return the original.
     ///
     /// # Errors
-    /// `denied`. A version from before the caller's grant does not exist for that caller.
+    /// `denied`. Versions that predate the caller's grant are treated as missing.
     pub async fn open_version(
         self: &Arc<Self>,
         context: &Context,
@@ -193,7 +193,7 @@ impl Capsules {
         raw: bool,
     ) -> Result<Option<PathVersion>> {
         let path = path::parse(path)?;
-        // Read the current capsule first, so that the trash has every version that this state lacks.
+        // Read the current capsule before the trash, so that a concurrently replaced version is not missed.
         let present = match self.open(context, &path, false).await {
             Err(error) if error.kind == Kind::NotFound => None,
             opened => Some(opened?),
@@ -248,7 +248,7 @@ impl Capsules {
             for item in trash.kept_items(&selection, &check).take(selection.limit + 1) {
                 items.entry(item).or_default();
             }
-            // Past the end of this page of current capsules, a path would wrongly appear to have no capsule.
+            // Stop where the page of current capsules ends, or later paths would wrongly appear deleted.
             items.retain(|item, _| end.as_ref().is_none_or(|end| item <= end));
             let mut page = VersionListing::default();
             for (item, found) in items {
@@ -294,7 +294,7 @@ impl Capsules {
 }
 
 impl PathVersion {
-    /// Makes the version read as [`Capsules::open`] would.
+    /// Applies the same redaction and `raw` handling as [`Capsules::open`].
     async fn prepare(&mut self, capsules: &Capsules, context: &Context, raw: bool) -> Result<()> {
         if let Some(found) = self.found.take() {
             let found = capsules.for_reader(context, found)?;

@@ -3,10 +3,10 @@
 //! ```text
 //!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select, check ─> undelete
 //!                                                  ├─> destroy    at an owner's request
-//!                                                  ├─> expire     when their time is up
-//!                                                  ├─> a cut      earlier, for a put without room: care/collect/room
-//!                                                  ├─> snapshots  keep the versions of one moment
-//!                                                  └─> versioning keeps the history of a path, until a release
+//!                                                  ├─> expire     after the retention period
+//!                                                  ├─> evict      early, when a disk is full: care/collect/room
+//!                                                  ├─> snapshots  retain a point in time
+//!                                                  └─> versioning retains a path's history until it is deleted
 //! ```
 //!
 //! `docs/internals/capsules.md` explains the design.
@@ -50,10 +50,10 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
-/// A version is stored at this prefix plus its position. The key does not reveal the old path, which may be private.
+/// Key prefix for trashed versions, followed by the log position. Keys omit the old path, which may be private.
 pub(crate) const VERSIONS: &str = "/.althing/nodes/trash/";
 
-/// The `until_us` of a version that versioning keeps: the end of the year 9999, which every client can still display.
+/// Sentinel `until_us` for versions retained by versioning: the end of year 9999, which all clients can display.
 const KEPT_US: u64 = 253_402_300_799_000_000;
 
 /// Fills, searches and empties the trash.
@@ -62,7 +62,7 @@ pub(crate) struct Trash {
     ledger: Ledger,
     /// Ensures that only one task per node fills the trash at a time.
     filling: tokio::sync::Mutex<()>,
-    /// Ensures that only one task per node removes versions of a path at a time. The path's hash picks the lock.
+    /// Serialises version removal per path on this node. Locks are striped by path hash.
     removing: [tokio::sync::Mutex<()>; 32],
 }
 
@@ -72,7 +72,7 @@ impl Trash {
     }
 }
 
-/// The place of a dropped record in the log.
+/// The log position at which a record was dropped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Position {
     /// The entry that dropped the record.
@@ -103,8 +103,8 @@ impl Position {
         format!("{VERSIONS}{self}")
     }
 
-    /// The text that the record is sealed for. It is not a path, so no route can read the record and bypass the
-    /// grants and policy of its old path, not even on an older node.
+    /// Returns the associated data for sealing a trashed record. It is not a valid path, so ordinary reads cannot
+    /// bypass the old path's grants and policy, even on older releases.
     pub(crate) fn seal(self) -> String {
         format!("trash {self}")
     }
@@ -116,7 +116,7 @@ impl fmt::Display for Position {
     }
 }
 
-/// Where a record in the trash came from, and how long it stays.
+/// A trashed record's original location and retention.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(crate) path: String,
@@ -125,7 +125,7 @@ pub(crate) struct Origin {
     /// The entry that wrote the record.
     revision: u64,
     dropped_us: u64,
-    /// From this time on, only a snapshot keeps the version.
+    /// Expiry time. After it, the version is retained only if a snapshot contains it.
     until_us: u64,
     /// Whether the record is a delete marker, which has no content.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -133,18 +133,18 @@ pub(crate) struct Origin {
     /// The attached values that were dropped with the record, by name, in base64. Sidecars are separate versions.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     attached: BTreeMap<String, String>,
-    /// None after a plain deletion. Older nodes note no fate.
+    /// How the file was removed. `None` for plain deletions and for records from older releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fate: Option<Fate>,
 }
 
-/// How a file lost its path, where that decides who sees the version.
+/// How a file was removed from its path, for cases that affect access control.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Fate {
-    /// Other content took its place.
+    /// The file was overwritten with different content.
     Overwritten,
-    /// The file lived on at this private path.
+    /// The file was moved to this private path.
     MovedTo(String),
 }
 

@@ -1,4 +1,4 @@
-//! Finds the private copies that the catalog cannot show: they have lost their path, and are not in the trash yet.
+//! Finds private copies that are missing from the catalogue because they are deleted but not yet in the trash.
 
 use super::fill::open;
 use crate::keys::Keys;
@@ -7,7 +7,7 @@ use althing_realm::{Realm, access::is_private};
 use std::collections::HashMap;
 use uuid::Uuid;
 
-/// The records that waiting entries dropped at private paths. One fill reads each of those entries once.
+/// Cache of records dropped from private paths by unprocessed log entries, so that each entry is read once per pass.
 #[derive(Default)]
 pub(super) struct PrivateDrops {
     next_index: u64,
@@ -20,10 +20,10 @@ struct PrivateDrop {
 }
 
 impl PrivateDrops {
-    /// A private path that the capsule `id` lost after the entry `index`, which must not decrease between calls.
-    /// Blocks.
+    /// Returns a private path that capsule `id` was removed from after `index`. `index` must not decrease between
+    /// calls. Blocks.
     ///
-    /// Ask the catalog first. This reads the newest state, so it then sees every deletion that the catalog has seen.
+    /// Call this after querying the catalogue. It reads the latest state, so no deletion can be missed by both.
     pub(super) fn after(
         &mut self,
         realm: &Realm,

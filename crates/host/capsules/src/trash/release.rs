@@ -1,4 +1,4 @@
-//! Deletions under versioning. A version that is released from its path's history starts its normal time in the trash.
+//! Deletion in versioned folders. A version removed from a path's history starts its normal trash retention.
 
 use super::{
     Origin, Position, Trash, Version, VersionId, Versioning,
@@ -19,7 +19,7 @@ use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use std::sync::Arc;
 
-/// Set in the number of a delete marker, so that the marker sorts after the records that its entry dropped.
+/// Bit set in a delete marker's position so that it sorts after the records dropped by the same log entry.
 const MARKER_BIT: u32 = 1 << 31;
 
 /// A new delete marker. It is already expired, so an older node never mistakes it for a file.
@@ -54,17 +54,17 @@ impl Marker {
 
 /// What happens at a path when one of its versions is removed.
 enum PathEffect {
-    /// The path keeps its capsule, or stays empty.
+    /// The current version, if any, is unaffected.
     Unchanged,
     /// This older version becomes the current one.
     Promote(Version),
-    /// The path loses its capsule, and no version takes over.
+    /// The current version is deleted with no replacement.
     Delete,
 }
 
 impl Capsules {
-    /// Finishes a deletion of `path`. If versioning applies there, returns the id of the delete marker. `removed` is
-    /// the entry that removed the capsule, if the path had one.
+    /// Completes a deletion and returns the delete marker's id if `path` is versioned. `removed` is the log index of
+    /// the removal, if a capsule existed.
     ///
     /// # Errors
     /// `denied` without the grant to delete.
@@ -153,7 +153,7 @@ impl Capsules {
         let check = self.trash.read_check(context, "delete", path).await?;
         let version = self.trash.history(path, present.as_ref()).find(|it| it.version_id == id);
         let Some(version) = version else { return Ok(false) };
-        // A version from before the caller's grant does not exist for that caller.
+        // Versions that predate the caller's grant are treated as missing.
         if check.clear_path(&version).is_none() {
             return Ok(false);
         }
@@ -204,7 +204,7 @@ impl Trash {
         }
     }
 
-    /// The change that makes an old version the current one.
+    /// Builds a change that makes an old version current.
     async fn promotion(self: &Arc<Self>, context: &Context, version: Version) -> Result<Change> {
         let check = self.read_check(context, "get", &version.path).await?;
         if check.clear(&version).is_none() {
@@ -237,7 +237,8 @@ impl Trash {
     }
 }
 
-/// The change that starts the trash time of `version`. A delete marker is removed immediately. Blocks.
+/// Builds a change that starts the trash retention period for `version`. Delete markers are removed immediately.
+/// Blocks.
 fn release_change(records: &Records, view: &View, version: &Version) -> Result<Change> {
     let position = version.position;
     let key = position.key();
@@ -247,7 +248,7 @@ fn release_change(records: &Records, view: &View, version: &Version) -> Result<C
     let Some(keys) = records.keyring.get(view)? else { return Ok(Change::default()) };
     let Some(mut record) = record(view, &keys, position)? else { return Ok(Change::default()) };
     let Some(origin) = &mut record.details.origin else { return Ok(Change::default()) };
-    // A clock that is behind must not shorten the time in the trash.
+    // A slow local clock must not shorten retention.
     let start_us = now_us().max(view.applied().timestamp_us);
     origin.until_us = start_us.saturating_add(trash_time_us(view, &version.path));
     let change = Change::default().expect(&key, Some(kv::revision(view, &key)?));

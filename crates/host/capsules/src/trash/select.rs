@@ -27,7 +27,7 @@ impl Filter {
 }
 
 impl Trash {
-    /// Brings the trash and the catalog to a state that is as fresh as `read`.
+    /// Updates the trash and the catalogue to the freshness that `read` requires.
     pub(crate) async fn catch_up(self: &Arc<Self>, read: Freshness) -> Result<()> {
         self.fill(read).await?;
         self.records.catch_up(Freshness::Local).await

@@ -1,7 +1,7 @@
 //! Snapshots of folders, and their schedules.
 //!
-//! A snapshot is a single key, and copies nothing. It contains the files that existed when the key was written.
-//! Each of them is still at its path, or it is a version that the trash keeps for as long as the key exists.
+//! A snapshot is a single key and copies no data. It covers the files that existed when the key was written. If one is
+//! later deleted or replaced, the trash retains it for as long as the key exists.
 
 use super::{Trash, Version};
 use crate::{Change, json, limits::SNAPSHOTS_MAX, path};
@@ -15,21 +15,21 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-/// A snapshot is stored at this prefix plus its name and its folder.
+/// Key prefix for snapshots, followed by the name and folder.
 const SNAPSHOTS: &str = "/.althing/nodes/snapshots/";
-/// A schedule is stored at this prefix plus its folder.
+/// Key prefix for snapshot schedules, followed by the folder.
 const SCHEDULES: &str = "/.althing/snapshot-schedules";
 
-/// The files that a folder had at one moment.
+/// A point-in-time snapshot of a folder.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct FolderSnapshot {
     /// The folder.
     pub folder: String,
     /// The name.
     pub name: String,
-    /// The moment, in microseconds since the Unix epoch.
+    /// When the snapshot was taken, in microseconds since the Unix epoch.
     pub time_us: u64,
-    /// The moment, as an entry of the log.
+    /// The log index at which the snapshot was taken.
     pub index: u64,
     /// Whether a schedule took the snapshot, and will remove it.
     pub scheduled: bool,
@@ -53,14 +53,14 @@ impl FolderSnapshot {
     }
 }
 
-/// Takes snapshots of a folder.
+/// A schedule for periodic snapshots of a folder.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SnapshotSchedule {
     /// The folder.
     pub folder: String,
     /// The time between two snapshots.
     pub every_seconds: u64,
-    /// The number of its own snapshots that the schedule keeps.
+    /// How many scheduled snapshots to retain.
     pub keep: usize,
 }
 
@@ -69,7 +69,7 @@ impl SnapshotSchedule {
         format!("{SCHEDULES}{folder}")
     }
 
-    /// Blocks.
+    /// Loads all schedules. Blocks.
     pub(crate) fn all(view: &View) -> Result<Vec<Self>> {
         let all = kv::below(view, SCHEDULES)?;
         all.iter().map(|(folder, stored)| json::decode(&Self::key(folder), &stored.value)).collect()
@@ -81,7 +81,7 @@ impl SnapshotSchedule {
         if own.len() > self.keep {
             return Ok(Change::default().delete(&own[0].key()));
         }
-        // A snapshot from a clock that was ahead must not stop the schedule.
+        // Use the absolute difference, so that a future-dated snapshot cannot stall the schedule.
         let age_seconds = own.last().map(|last| now_us().abs_diff(last.time_us) / 1_000_000);
         if age_seconds.is_some_and(|age| age < self.every_seconds) {
             return Ok(Change::default());
@@ -90,16 +90,16 @@ impl SnapshotSchedule {
     }
 }
 
-/// The snapshots in one state.
+/// All folder snapshots as of one log index.
 pub(crate) struct Snapshots {
-    /// By folder, the oldest first.
+    /// Snapshots by folder, oldest first.
     all: BTreeMap<String, Vec<FolderSnapshot>>,
-    /// The last entry of the state.
+    /// Log index at which the snapshots were loaded.
     index: u64,
 }
 
 impl Snapshots {
-    /// Blocks.
+    /// Loads all snapshots from `view`. Blocks.
     pub(crate) fn of(view: &View) -> Result<Self> {
         let mut all = BTreeMap::<_, Vec<_>>::new();
         let mut keys = kv::below(view, SNAPSHOTS)?;
@@ -123,7 +123,8 @@ impl Snapshots {
         self.all.get(folder).into_iter().flatten()
     }
 
-    /// Whether a snapshot contains `version`. A version dropped after this state counts, as a later snapshot might.
+    /// Whether any snapshot contains `version`. Conservatively true if it was dropped after loading, since a newer
+    /// snapshot might.
     pub(crate) fn have(&self, version: &Version) -> bool {
         let mut above = path::prefixes(&version.path).flat_map(|folder| self.of_folder(folder));
         version.position.index > self.index
@@ -142,7 +143,7 @@ impl Snapshots {
         ))
     }
 
-    /// The change that creates the snapshot `new`.
+    /// Builds a change that creates the snapshot `new`.
     pub(crate) fn add(&self, new: &FolderSnapshot) -> Result<Change> {
         let FolderSnapshot { folder, name, .. } = new;
         if self.of_folder(folder).any(|it| it.name == *name) {

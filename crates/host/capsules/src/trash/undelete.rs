@@ -1,5 +1,4 @@
-//! Restores versions to their old paths. This is the only way out of the trash, so the grants and the policy of the
-//! old path always apply.
+//! Restores trashed versions. They can only be restored to their original path, so its grants and policy always apply.
 
 use super::{Filter, Origin, Position, Snapshots, Trash, Version, VersionCheck, record};
 use crate::{
@@ -20,7 +19,7 @@ pub(crate) struct Choice {
     pub(crate) snapshot: Option<String>,
     /// A prefix of the version's UUID.
     pub(crate) version: Option<String>,
-    /// Chooses the first version that lost its path at this time or later.
+    /// Selects the first version deleted or replaced at or after this time.
     pub(crate) since_us: Option<u64>,
     pub(crate) replace: bool,
 }
@@ -43,8 +42,8 @@ impl Choice {
     }
 }
 
-/// When an S3 client deletes all versions by id, each older version is current for a moment. The version that was
-/// dropped last is then not the one that was written last.
+/// Detects an S3 client deleting all versions by id. Each older version briefly becomes current, so deletion order
+/// differs from write order.
 fn was_deleted_by_version_id(newest_first: &[Version]) -> bool {
     let last_is_released = newest_first.first().is_some_and(|it| !it.is_kept());
     let was_versioned = newest_first.iter().any(|it| !it.version_id.is_null());
@@ -54,7 +53,7 @@ fn was_deleted_by_version_id(newest_first: &[Version]) -> bool {
 /// What to do with attached keys that `kv del` left behind when it deleted a file.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum LeftoverKeys {
-    /// Write them again. They count only if they are at least as new as the file's key.
+    /// Rewrite the attached keys, since they are ignored if older than the file's key.
     Restore,
     Ignore,
 }
@@ -82,7 +81,7 @@ pub(crate) struct Undeletion {
     pub(crate) occupied: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
-    /// The sources that the trash no longer needs after the change.
+    /// Trashed versions that can be removed once the restore commits.
     pub(crate) spent: Vec<Position>,
 }
 
@@ -105,7 +104,8 @@ impl Trash {
         Ok(plan)
     }
 
-    /// If the sources are still in the trash once a change holds their chunks, no collection can have freed those.
+    /// Checks that `sources` are still in the trash. Called after pinning their chunks, this proves that GC has not
+    /// freed them.
     pub(super) async fn check_still_in_trash(&self, sources: Vec<Version>) -> Result<()> {
         let checked = self.records.inspect(Freshness::Linearizable, move |_, view| {
             for version in &sources {
@@ -151,7 +151,8 @@ impl Trash {
             }
             let leftovers = if is_free { LeftoverKeys::Restore } else { LeftoverKeys::Ignore };
             let Restoration { change, sources } = self.restore(view, &keys, version, leftovers)?;
-            // A longer history must stay complete, or a later choice by time would pick the wrong version.
+            // Remove the trashed version only if it is the only one. A gap in a longer history would break later
+            // restores by time.
             if is_free && versions.len() == 1 && !snapshots.have(version) {
                 plan.spent.extend(sources.iter().map(|source| source.position));
             }
@@ -167,7 +168,7 @@ impl Trash {
         Ok(plan)
     }
 
-    /// The change that writes `file` and its attached keys. Blocks.
+    /// Builds a change that restores `file` and its attached keys. Blocks.
     pub(super) fn restore(
         &self,
         view: &View,
@@ -212,7 +213,7 @@ impl Trash {
     }
 }
 
-/// Blocks.
+/// Reseals a trashed record for its original path. Blocks.
 fn reseal(view: &View, keys: &Keys, version: &Version) -> Result<Resealed> {
     let mut record = record(view, keys, version.position)?.ok_or_else(|| gone(version))?;
     let origin = record.details.origin.take().ok_or_else(|| gone(version))?;

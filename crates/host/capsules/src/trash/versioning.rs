@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 use uuid::Uuid;
 
-/// The versioning state of a top-level folder is stored at this prefix plus the folder's name.
+/// Key prefix for versioning states, followed by the top-level folder's name.
 const VERSIONING: &str = "/.althing/nodes/versioning/";
 const ENABLED: &[u8] = b"enabled";
 const SUSPENDED: &[u8] = b"suspended";
 
-/// The state of a top-level folder that keeps old versions.
+/// A top-level folder's versioning state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versioning {
     /// Each put and each deletion is a version with its own id.
@@ -23,7 +23,7 @@ pub enum Versioning {
 }
 
 impl Versioning {
-    /// The state that applies to `path`. The empty capsule that marks a top-level folder is not versioned. Blocks.
+    /// Returns the versioning state for `path`. A top-level folder's own marker is never versioned. Blocks.
     pub(crate) fn of(view: &View, path: &str) -> Result<Option<Self>> {
         match path.strip_prefix('/').and_then(|path| path.split_once('/')) {
             Some((name, rest)) if !rest.is_empty() => Self::of_folder(view, name),
@@ -31,7 +31,7 @@ impl Versioning {
         }
     }
 
-    /// The state of the top-level folder `name`. Blocks.
+    /// Returns the versioning state of the top-level folder `name`. Blocks.
     pub fn of_folder(view: &View, name: &str) -> Result<Option<Self>> {
         let stored = kv::get(view, &format!("{VERSIONING}{name}"))?;
         Ok(stored.map(|it| if it.value == SUSPENDED { Self::Suspended } else { Self::Enabled }))
@@ -41,7 +41,7 @@ impl Versioning {
         self.id(Uuid::from_bytes(rand::random()))
     }
 
-    /// The id of the delete markers that the entry `index` causes.
+    /// Returns the id for delete markers created by log entry `index`.
     pub(super) fn marker_id(self, index: u64) -> VersionId {
         self.id(Uuid::from_u64_pair(u64::MAX, index))
     }
@@ -105,10 +105,11 @@ impl Found {
 }
 
 impl Capsules {
-    /// Sets the state of the top-level folder `name`, on behalf of this node.
+    /// Sets the versioning state of the top-level folder `name`, signing with the node's key.
     ///
     /// # Errors
-    /// `conflict` when turning versioning off for a folder that is not empty. Private capsules and old versions count.
+    /// `conflict` when turning versioning off for a folder that contains anything, including private capsules or old
+    /// versions.
     pub async fn set_versioning(&self, name: &str, versioning: Option<Versioning>) -> Result<()> {
         // Earlier deletions must be processed under the old state.
         self.trash.catch_up(Freshness::Linearizable).await?;
@@ -132,7 +133,7 @@ impl Capsules {
         first.is_some_and(|version| version.path.starts_with(folder))
     }
 
-    /// Ignores the empty capsule that marks the folder itself.
+    /// Whether `folder` contains any capsule other than its own folder marker.
     fn has_capsules_below(&self, folder: &str) -> bool {
         let index = self.records.index();
         let paths = index.from(folder).skip_while(|path| **path == *folder);

@@ -1,4 +1,4 @@
-//! The versions in the trash, by path and by age. The catalog keeps them current.
+//! In-memory index of trashed versions by path and age, maintained by the catalogue.
 
 use super::{Fate, KEPT_US, Position, VersionId, file_of};
 use crate::{
@@ -10,14 +10,14 @@ use crate::{
 use althing_realm::AgeClock;
 use uuid::Uuid;
 
-/// What a search needs to know about a record in the trash.
+/// Indexed metadata for a trashed record.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Version {
     pub(crate) path: Path,
     pub(crate) position: Position,
     pub(crate) id: Uuid,
     pub(crate) size: u64,
-    /// The entry that gave the version its path.
+    /// Log index at which the version was written to its path.
     pub(super) revision: u64,
     pub(crate) modified_us: u64,
     pub(crate) dropped_us: u64,
@@ -59,7 +59,7 @@ impl Version {
         })
     }
 
-    /// A stand-in for the capsule that is currently at its path.
+    /// Represents the current, live capsule as a version.
     pub(super) fn present(found: &Found) -> Self {
         Self {
             path: found.path.as_str().into(),
@@ -70,12 +70,12 @@ impl Version {
         }
     }
 
-    /// Whether versioning keeps the version. If so, it neither expires nor is removed to free space.
+    /// Whether the version is retained by versioning, which exempts it from expiry and eviction.
     pub(crate) fn is_kept(&self) -> bool {
         self.is_marker || self.until_us == KEPT_US
     }
 
-    /// The end of its time in the trash, which a leap of the clock postpones.
+    /// Returns the expiry time, extended to compensate for clock jumps.
     pub(crate) fn ends_us(&self, clock: &AgeClock) -> u64 {
         if self.is_kept() || !self.has_trash_time() {
             return self.until_us;
@@ -88,7 +88,7 @@ impl Version {
             || (self.until_us <= clock.now_us && self.ends_us(clock) <= clock.now_us)
     }
 
-    /// False if only a snapshot keeps the version.
+    /// Whether the version has its own retention period, rather than being kept only for a snapshot.
     fn has_trash_time(&self) -> bool {
         self.until_us > self.dropped_us
     }
@@ -97,29 +97,29 @@ impl Version {
         !self.is_marker && file_of(&self.path) == &*self.path
     }
 
-    /// Whether the version had its path in the state after the entry `index`.
+    /// Whether this was the current version at log index `index`.
     pub(super) fn lived_at(&self, index: u64) -> bool {
-        // A file in a mount has no revision. Its dataset has separate snapshots.
+        // Files in mounts have revision 0 and are excluded, since datasets have their own snapshots.
         self.revision > 0 && (self.revision..self.position.index).contains(&index)
     }
 
-    /// The `after` of the page that follows this version.
+    /// Returns a pagination cursor that resumes after this version.
     pub(crate) fn cursor(&self) -> String {
         format!("{}{}", self.position, self.path)
     }
 
-    /// The `after` of the page that begins with this version's path.
+    /// Returns a pagination cursor that starts at this version's path.
     pub(crate) fn cursor_of_path(&self) -> String {
         format!("{}{}", Position::LAST, self.path)
     }
 }
 
-/// Sorts the oldest first.
+/// Builds an index key that sorts oldest first.
 fn age_key(position: Position) -> Vec<u8> {
     [&position.index.to_be_bytes()[..], &position.number.to_be_bytes()].concat()
 }
 
-/// Sorts by path, and newest first within a path. No stored path has the byte 0.
+/// Builds an index key that sorts by path, then newest first. NUL is a safe separator, as paths never contain it.
 fn path_key(path: &str, position: Position) -> Vec<u8> {
     let newest_first = age_key(position).into_iter().map(|byte| !byte);
     path.bytes().chain([0]).chain(newest_first).collect()
@@ -127,11 +127,11 @@ fn path_key(path: &str, position: Position) -> Vec<u8> {
 
 #[derive(Default)]
 pub(crate) struct Versions {
-    /// By [`age_key`].
+    /// Keyed by [`age_key`].
     by_age: PackedMap<Version>,
-    /// By [`path_key`].
+    /// Keyed by [`path_key`].
     by_path: PackedMap<Position>,
-    /// The part of `by_path` that versioning keeps.
+    /// The subset of `by_path` retained by versioning.
     kept: PackedMap<Position>,
     /// The number of files, without sidecars and delete markers.
     pub(crate) count: u64,
@@ -185,7 +185,7 @@ impl Versions {
         position: Position,
     ) -> Option<Version> {
         let start = match path.split_once('\0') {
-            // Such a cursor sorts after all versions of the path before the 0, and before any other path.
+            // A cursor containing NUL sorts after all versions of the path preceding the NUL, and before the next path.
             Some((before, _)) => [before.as_bytes(), &[1]].concat(),
             None => [path_key(path, position), vec![0]].concat(),
         };
@@ -202,7 +202,7 @@ mod tests {
     use std::{cmp::Reverse, collections::BTreeMap};
 
     #[test]
-    fn the_versions_agree_with_a_plain_map() {
+    fn version_index_matches_a_reference_map() {
         const PATHS: [&str; 5] = ["/a", "/a b", "/a/b", "/ab", "/ä"];
         const CURSORS: [&str; 7] = ["", "/a", "/a\0", "/a\0z", "/a/", "/ab", "/ä"];
         let mut versions = Versions::default();

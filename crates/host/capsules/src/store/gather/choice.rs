@@ -1,19 +1,20 @@
-//! Chooses the parts that a read fetches.
+//! Selects which copies or shards to fetch for a read.
 
 use crate::layout::{Form, Stripe};
 use std::collections::BTreeSet;
 
-/// A part of the chunk that another member has.
+/// A copy or shard available from another member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Offer {
     pub(super) member: u64,
     pub(super) form: Form,
 }
 
-/// The offers that complete `counted`, the parts that are here or on their way. None if the offers fall short.
+/// Selects the offers needed on top of `counted`, the parts already received or in flight. Returns `None` if there are
+/// too few.
 ///
-/// The best choice has the fewest suspects, then the fewest bytes, then the least parity. `needed` gives the number
-/// of parts for a stripe, or for copies.
+/// Minimises unresponsive members first, then bytes transferred, then parity shards. `needed` returns how many parts a
+/// stripe requires, or how many copies for `None`.
 pub(super) fn choose(
     offers: &[Offer],
     counted: &BTreeSet<Form>,
@@ -45,7 +46,7 @@ pub(super) fn choose(
 mod tests {
     use super::*;
 
-    /// The members to ask. Member 1 offers the first of `offers`, and so on.
+    /// Returns the members that `choose` selects. Member n offers the nth item of `offers`, starting at 1.
     fn asked(offers: &[&str], counted: &[&str], suspect: u64) -> Option<Vec<u64>> {
         let form = |text: &&str| Form::of_shard(text).unwrap_or(Form::Copy);
         let offers = (1..).zip(offers).map(|(member, text)| Offer { member, form: form(text) });
@@ -57,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn a_read_avoids_suspects_then_bytes_then_parity() {
+    fn choice_minimises_unresponsive_members_then_bytes_then_parity() {
         let all = ["2+1.2", "2+1.1", "2+1.0", "copy"];
         assert_eq!(asked(&all[..3], &[], 0), Some(vec![3, 2]));
         assert_eq!(asked(&all[..3], &[], 2), Some(vec![3, 1]));

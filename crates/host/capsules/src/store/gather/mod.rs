@@ -1,7 +1,7 @@
-//! Finds a chunk without knowing its layout: any copy will do, and so will enough shards on any members.
+//! Retrieves a chunk from any copy or any sufficient set of shards, regardless of its layout.
 //!
-//! A search starts with the local parts and the members that supplied the last chunk. If those are insufficient or
-//! slow, it asks all members for their forms.
+//! Tries local parts and the previous chunk's sources first. If those are insufficient or slow, queries all members for
+//! what they store.
 
 mod choice;
 #[cfg(test)]
@@ -24,10 +24,10 @@ use std::{
 };
 use tokio::time::Instant;
 
-/// Chunks that a node fetches at once. Pipes share the connection of the log, so their number is bounded.
+/// Maximum concurrent chunk fetches. Limited because they share a connection with log replication.
 pub(super) const FETCHES_MAX: usize = 8;
 
-/// The other members that supplied the last chunk or offered a copy of it, each with its form.
+/// Location hint for the next fetch: the members that supplied the previous chunk or offered a copy, and their forms.
 #[derive(Clone, Default)]
 pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
 
@@ -38,7 +38,7 @@ impl Trail {
         Self(Arc::new(Mutex::new(others.map(|(member, form)| Offer { member, form }).collect())))
     }
 
-    /// A copy of this trail without the parity shards, since the member with the data may be back.
+    /// Clones the hint without parity shards, since the member with the data shard may be online again.
     pub(super) fn branch(&self) -> Self {
         let mut offers = self.0.lock().clone();
         offers.retain(|offer| !offer.form.is_parity());
@@ -48,23 +48,24 @@ impl Trail {
 
 pub(super) struct Gathered {
     pub(super) bytes: Bytes,
-    /// The forms whose local files are damaged.
+    /// Local copies or shards found to be corrupt.
     damaged: Vec<Form>,
 }
 
 impl Store {
-    /// The verified stored bytes of a chunk. None if all members responded and their parts cannot rebuild it.
+    /// Fetches and verifies an encoded chunk. Returns `None` if all members responded and it still cannot be rebuilt.
     pub(crate) async fn get(&self, name: Hash) -> Result<Option<Bytes>> {
         self.get_along(&self.trail, name).await
     }
 
-    /// A read replaces damaged files of this node. It adds no file, because it does not know the layout.
+    /// Fetches a chunk using the hint `trail` and repairs corrupt local parts. Missing parts are not created, as the
+    /// layout is unknown here.
     pub(super) async fn get_along(&self, trail: &Trail, name: Hash) -> Result<Option<Bytes>> {
         let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
             return Ok(None);
         };
         if !damaged.is_empty() {
-            // The reader gets the bytes even if the local write fails.
+            // A failed repair must not fail the read.
             drop(self.mend(Chunk { name, bytes: bytes.clone() }, damaged).await);
         }
         Ok(Some(bytes))
@@ -76,14 +77,14 @@ impl Store {
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;
         match Search::new(self, name).run(trail).await {
-            // A part that moves may have left one member and reached another one between their answers.
+            // Retry once: a part may have moved between two members while they were being queried.
             Ok(None) => Search::new(self, name).run(&Trail::default()).await,
             outcome => outcome,
         }
     }
 }
 
-/// A member, and the form that it is asked for. Without a form, it is asked which forms it has.
+/// A request to a member for a copy or shard, or, if `None`, for a list of those it stores.
 type Question = (u64, Option<Form>);
 
 enum Answer {
@@ -96,7 +97,7 @@ struct Search<'a> {
     name: Hash,
     /// Intact parts, each with the member that supplied it.
     parts: BTreeMap<Form, (u64, Bytes)>,
-    /// Parts that the search has not asked for yet. Before the survey, they are guesses.
+    /// Candidate parts not yet requested. These are only guesses until all members have been queried.
     offers: Vec<Offer>,
     /// Pending requests that are not overdue, with their deadlines. A late response is still used.
     prompt: HashMap<Question, Instant>,
@@ -163,13 +164,13 @@ impl<'a> Search<'a> {
         damaged
     }
 
-    /// The number of parts that the next try needs.
+    /// Returns the number of parts required for the next decoding attempt.
     fn needed(&self, stripe: Option<Stripe>) -> usize {
         let shards = |stripe| self.misfits.get(&stripe).map_or(stripe.data.into(), |had| had + 1);
         stripe.map_or(1, shards)
     }
 
-    /// The chunk and the stripe that it was rebuilt from, once there are enough parts.
+    /// Rebuilds the chunk if there are enough parts, and returns it with the stripe used.
     async fn assemble(&mut self) -> Result<Option<(Bytes, Option<Stripe>)>> {
         let mut stripes = BTreeMap::<_, shard::Shards>::new();
         for (form, (_, bytes)) in &mut self.parts {
@@ -200,7 +201,7 @@ impl<'a> Search<'a> {
         *trail.0.lock() = used;
     }
 
-    /// Asks for as many parts as are missing, and no more.
+    /// Requests exactly as many parts as are still needed.
     fn ask_for_more(&mut self) -> Result<()> {
         let is_suspect = |member| self.store.pulses.is_suspect(member);
         let coming = self.prompt.keys().filter_map(|(_, form)| *form);
@@ -217,7 +218,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Asks all other members which forms they have. Their answers replace the guesses.
+    /// Queries all other members for their copies and shards, discarding the guessed locations.
     fn survey(&mut self) -> Result<()> {
         if !std::mem::replace(&mut self.has_surveyed, true) {
             self.offers.clear();
@@ -252,8 +253,8 @@ impl<'a> Search<'a> {
                 self.offers.extend(forms.map(|form| Offer { member, form }));
             }
             Ok(Answer::Part(form, Some(bytes))) => drop(self.parts.insert(form, (member, bytes))),
-            // If one guess is wrong, the chunk has another layout, and the other guesses are wrong too.
-            // A guess may name a former member, so its failure says nothing about the chunk.
+            // One wrong guess implies a different layout, so discard all guesses. Ignore the error, since the guess may
+            // refer to a former member.
             _ if !self.has_surveyed => self.offers.clear(),
             Ok(Answer::Part(_, None)) => {}
             Err(error) => self.failure = Some(error),
@@ -268,7 +269,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// The chunk is not known to be lost, so a reader may try again.
+/// Builds a retryable error for a chunk that is unreachable but not known to be lost.
 fn out_of_reach(name: Hash, error: Error) -> Error {
     let message = format!(
         "chunk {name}: the responding members have too few copies or shards of it; {}",

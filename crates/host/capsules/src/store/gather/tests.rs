@@ -3,7 +3,7 @@ use althing_protocol::Hash;
 use std::{collections::BTreeSet, time::Duration};
 
 #[test]
-fn prompt_members_share_a_read_and_a_slow_member_gets_no_chunk() {
+fn reads_are_spread_over_fast_members_and_skip_a_slow_one() {
     let pulses = Pulses::default();
     for (member, ms) in [(1, 3), (2, 4), (3, 20)] {
         pulses.fetched(member, Duration::from_millis(ms));

@@ -3,7 +3,8 @@ use althing_protocol::{Hash, Kind};
 use futures::future::join_all;
 use std::fs;
 
-/// Puts more parts at once than the usual writers and one group can hold. Each put returns after its file is written.
+/// Runs enough concurrent puts to occupy the writers and overflow a group. Checks that each file exists when its put
+/// returns.
 async fn put_many(disk: &Arc<Disk>) -> Vec<Result<()>> {
     let put = |number: u8| async move {
         let part = Part::copy(Hash::of(&[number]));

@@ -1,34 +1,34 @@
-//! When a put may be acknowledged, and which member stands in for another one.
+//! Decides when a put is durable enough to acknowledge, and picks substitutes for failed members.
 
 use crate::{Layout, layout::Form, limits::COPIES_MAX};
 use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
-/// A member, and a form that it keeps.
+/// A member and the copy or shard assigned to it.
 pub(super) type Assignment = (u64, Form);
 
 pub(super) struct Goal {
-    /// The sends that a put begins with.
+    /// The initial assignments, before any substitution.
     pub(super) assignments: Vec<Assignment>,
     need: Need,
-    /// The members that should have a part in the end.
+    /// Number of members that should eventually store a part.
     width: usize,
-    /// The members that may stand in, those of the layout first.
+    /// Candidate substitutes, layout members first.
     reserve: Vec<u64>,
 }
 
 #[derive(Clone, Copy)]
 enum Need {
     Copies(usize),
-    /// This many copies of a list, so that it is as durable as the shards that it references.
+    /// This many copies of a list chunk, so that it is as durable as the shards it references.
     List(usize),
-    /// Any one member may die.
+    /// Enough shards to survive the loss of any one member.
     Shards,
 }
 
 impl Goal {
-    /// The default placement. Its layout leaves out absent and full members, so the keepers decide how many copies
-    /// are `needed`.
+    /// Creates the goal for default placement. `needed` is based on all keepers, since `layout` omits absent and full
+    /// ones.
     pub(super) fn of_default(layout: &Layout, needed: usize, willing: &[u64]) -> Self {
         let assignments = layout.forms(false).collect();
         let reserve = reserve(layout, willing);
@@ -40,7 +40,7 @@ impl Goal {
         }
     }
 
-    /// `willing` has all members that offer to keep chunks.
+    /// Creates the goal for an explicit layout. `willing` lists all members that offer chunk storage.
     pub(super) fn of_layout(layout: &Layout, is_list: bool, willing: &[u64]) -> Result<Self> {
         layout.check().map_err(Error::invalid)?;
         let need = match layout.stripe {
@@ -60,18 +60,19 @@ impl Goal {
         }
     }
 
-    /// A missing shard costs a whole chunk to rebuild. So a put of shards waits for all members that are not late.
+    /// Whether the put can stop waiting. Sharded puts wait for every send that is not overdue, since rebuilding a shard
+    /// reads an entire chunk.
     pub(super) fn is_over(&self, flushed: &[Assignment], are_the_rest_late: bool) -> bool {
         self.is_met(flushed) && (are_the_rest_late || matches!(self.need, Need::Copies(_)))
     }
 
-    /// Whether `flushed` is acceptable if no other member accepts anything. The shards then have no more redundancy
-    /// either.
+    /// Whether a list chunk may settle for `flushed` when no other member accepts writes. Its shards are then no more
+    /// redundant either.
     pub(super) fn is_bearable(&self, flushed: &[Assignment]) -> bool {
         matches!(self.need, Need::List(_)) && outlives_any_one(flushed)
     }
 
-    /// Returns one more send if `hoped` is insufficient and substitutes can make up for it. Prefers shards on other
+    /// Picks a substitute assignment if `hoped` misses the goal and substitutes can meet it. Prefers shards on other
     /// members to full copies.
     pub(super) fn stand_in(
         &self,
@@ -94,14 +95,14 @@ impl Goal {
         all.get(hoped.len()).copied().filter(|_| self.is_met(&all) || self.is_bearable(&all))
     }
 
-    /// Whether the put would succeed if the `full` members had room.
+    /// Whether the put would succeed if the `full` members had free space.
     pub(super) fn lacks_only_room(&self, flushed: &[Assignment], full: &[u64]) -> bool {
         let members = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member).chain(full));
         let hoped: Vec<_> = members.into_iter().map(|member| (*member, Form::Copy)).collect();
         self.is_met(&hoped) || self.is_bearable(&hoped)
     }
 
-    /// `last` is the error of the last member that failed.
+    /// Builds the error for a put with too little redundancy. `last` is the most recent member error.
     pub(super) fn missed(&self, flushed: &[Assignment], last: Error) -> Error {
         let all = self.width;
         let got = BTreeSet::from_iter(flushed.iter().map(|(member, _)| member));
@@ -138,7 +139,7 @@ mod tests {
         Goal::of_layout(&layout, is_list, &Vec::from_iter(1..=willing)).unwrap()
     }
 
-    /// The substitutes chosen while `away` accept nothing. None if the put fails.
+    /// Returns the substitutes chosen when the `away` members are offline, or `None` if the put fails.
     fn stand_ins(goal: &Goal, away: &[u64]) -> Option<String> {
         let mut flushed = goal.assignments.clone();
         flushed.retain(|assignment| !away.contains(&assignment.0));
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_has_one_copy_more_than_the_stripe_has_parity() {
+    fn list_chunk_needs_parity_plus_one_copies() {
         assert_eq!(stand_ins(&goal((2, 2), true, 5), &[1, 2]).unwrap(), "copy on 5");
         assert_eq!(stand_ins(&goal((2, 2), true, 4), &[1, 2]).unwrap(), "");
         assert_eq!(stand_ins(&goal((2, 2), true, 4), &[1, 2, 3]), None);

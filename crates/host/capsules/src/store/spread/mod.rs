@@ -19,26 +19,26 @@ pub(crate) struct Destination {
     pub(crate) layout: Layout,
     /// Whether the default placement has chosen the layout. See [`Placement::copies_needed`].
     pub(crate) is_default: bool,
-    /// The announced bytes that are not stored yet.
+    /// Bytes of the declared size still to be stored.
     pub(crate) bytes_left: AtomicU64,
-    /// Whether the size of the whole file is known. Otherwise the put might empty the trash, and fail all the same.
+    /// Whether the total file size is known. If not, evicting trash is unsafe, as the put might still fail.
     pub(crate) is_sized: bool,
     /// Whether the bytes belong to a multipart upload, whose total size is not declared.
     pub(crate) is_multipart: bool,
     pub(crate) reclaim: Arc<dyn Reclaim>,
 }
 
-/// A batch that too few members have taken.
+/// Error for a batch that too few members stored.
 struct Missed {
     error: Error,
     full: Vec<u64>,
-    /// How many of the full members must find room. None if even all of them would be too few.
+    /// How many full members must free space for a retry to succeed. `None` if freeing space cannot help.
     needed: Option<usize>,
 }
 
 impl Store {
-    /// Returns once any one member may die without loss. A member that misses its parts fetches them later. A list
-    /// of chunks is never cut into shards.
+    /// Distributes chunks until they can survive the loss of any one member. Skipped members fetch their parts later.
+    /// List chunks are never sharded.
     pub(super) async fn spread(
         self: &Arc<Self>,
         to: &Destination,
@@ -78,7 +78,7 @@ impl Store {
         };
         let Err(mut error) = batch.reach(&goal).await else { return Ok(None) };
         if to.is_default {
-            // This batch may be the first to miss a keeper.
+            // Recompute the goal, since this batch may be the first to find a keeper unavailable.
             goal = self.default_goal(&placement, &to.layout, &batch.full).await;
             if goal.is_over(&batch.flushed, true) {
                 return Ok(None);
@@ -92,7 +92,8 @@ impl Store {
         Ok(Some(Missed { error, full, needed }))
     }
 
-    /// Asks the leader for the silent members only if one of them could change the goal.
+    /// Computes the goal for default placement. Queries the leader for offline members only if that could change the
+    /// result.
     async fn default_goal(&self, placement: &Placement, layout: &Layout, full: &[u64]) -> Goal {
         let is_full = |keeper| full.contains(&keeper);
         let mut needed = placement.copies_needed(|_| false, is_full);
@@ -104,16 +105,16 @@ impl Store {
     }
 }
 
-/// Chunks on their way. A member flushes its form of all of them, or of none.
+/// A batch of chunks in flight. Each member's write succeeds or fails as a unit.
 struct Batch<'a> {
     store: &'a Arc<Store>,
-    /// For each chunk, its parts in all forms that a member may get.
+    /// For each chunk, every copy or shard that might be sent.
     parts: Vec<Vec<(Part, Bytes)>>,
     sends: FuturesUnordered<BoxFuture<'static, (Assignment, Result<()>)>>,
     running: Vec<(Assignment, Instant)>,
     flushed: Vec<Assignment>,
     failed: Vec<u64>,
-    /// Those that failed for lack of room.
+    /// Members that failed because their disk is full.
     full: Vec<u64>,
 }
 
@@ -152,7 +153,7 @@ impl Batch<'_> {
                         self.store.pulses.suspect(assignment.0);
                     }
                     self.full.extend(error.is(Cause::DiskFull).then_some(assignment.0));
-                    // A substitute that is also offline must not hide why the put needed one.
+                    // Do not let a substitute's error mask the original disk-full error.
                     if !last.is(Cause::DiskFull) || goal.assignments.contains(&assignment) {
                         last = error;
                     }
@@ -184,7 +185,7 @@ impl Batch<'_> {
         (prompt, deadlines.into_iter().min())
     }
 
-    /// A member that has failed or is late with this batch gets no more of it.
+    /// Whether `member` can be a substitute: it must have no failed or overdue send in this batch.
     fn may_stand_in(&self, member: u64, prompt: &[Assignment]) -> bool {
         let is_late = |(assignment, _): &(Assignment, Instant)| {
             assignment.0 == member && !prompt.contains(assignment)

@@ -1,4 +1,4 @@
-//! The last resort of a put for which too few members have room.
+//! Frees disk space as a last resort when too few members can store a put.
 
 use super::{Destination, Missed};
 use crate::store::{Chunk, Store};
@@ -7,21 +7,21 @@ use futures::future::{BoxFuture, join_all};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, atomic::Ordering};
 
-/// The room that a put needs on one member.
+/// The space that a put needs freed on one member.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Shortage {
     pub(crate) bytes: u64,
-    /// Whether versions may leave the trash early for it. Otherwise the member only fails if that would not be enough.
+    /// Whether trash may be evicted early. If false, the member only checks that eviction would free enough.
     pub(crate) may_expire: bool,
 }
 
-/// Has a member free some room. The store itself does not know which chunks are needed.
+/// Frees space on a member. Implemented outside the store, which does not track which chunks are live.
 pub(crate) trait Reclaim: Send + Sync {
     fn reclaim(self: Arc<Self>, member: u64, shortage: Shortage) -> BoxFuture<'static, Result<()>>;
 }
 
 impl Store {
-    /// First all full members delete their unused chunks. Only then is trash evicted, on one member at a time.
+    /// Frees space and retries. Runs GC on all full members first, then evicts trash one member at a time.
     pub(super) async fn retry_with_room(
         self: &Arc<Self>,
         to: &Destination,

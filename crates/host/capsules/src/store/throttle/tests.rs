@@ -11,7 +11,7 @@ fn ms(count: u64) -> Duration {
     Duration::from_millis(count)
 }
 
-/// A log that gets an entry after each `period`, and applies it after `latency`.
+/// Simulates a log that appends an entry every `period` and applies it after `latency`.
 fn writes(period: Duration, latency: Duration) -> impl Fn() -> (u64, u64) {
     let begun = Instant::now();
     let count = move |time: Duration| (time.as_micros() / period.as_micros()) as u64;
@@ -39,7 +39,7 @@ async fn an_idle_log_allows_full_concurrency() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_trickle_of_writes_costs_little() {
+async fn occasional_log_writes_barely_reduce_throughput() {
     for (period, latency, each) in [(100, 3, 60), (20, 3, 60), (200, 40, 900)] {
         let log = writes(ms(period), ms(latency));
         let done = steps(&Throttle::new(STEPS_MAX), log, ms(each)).await;
@@ -49,12 +49,12 @@ async fn a_trickle_of_writes_costs_little() {
 
 #[tokio::test(start_paused = true)]
 async fn under_steady_load_steps_run_singly_for_a_third_of_the_time() {
-    // One client that writes again at once: with a quick disk, and with a slow one.
+    // Simulate one client writing back to back, on a fast and a slow disk.
     for (latency, each) in [(1, 60), (40, 900)] {
         let throttle = Throttle::new(STEPS_MAX);
         let done = steps(&throttle, writes(ms(latency), ms(latency)), ms(each)).await;
         assert!(done.abs_diff(ROUNDS / 3) <= 3, "{done} beside writes of {latency} ms");
-        // The full speed is back when the load ends.
+        // Throughput recovers once the load stops.
         let done = steps(&throttle, || (0, 0), ms(each)).await;
         assert_eq!(done, 3 * ROUNDS);
     }
@@ -77,7 +77,7 @@ async fn puts_do_not_wait_for_their_own_entries() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn entries_that_never_came_do_not_hide_a_later_load() {
+async fn announced_but_unwritten_entries_do_not_mask_later_load() {
     let throttle = Throttle::new(STEPS_MAX);
     for _ in 0..100_000 {
         throttle.step(|| (0, 0), true).await;
@@ -86,7 +86,7 @@ async fn entries_that_never_came_do_not_hide_a_later_load() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn neither_a_stuck_log_nor_a_stuck_step_stops_the_work() {
+async fn work_continues_despite_a_stuck_log_or_step() {
     let throttle = Throttle::new(STEPS_MAX);
     let step = throttle.step(|| (0, 1), false).await;
     sleep(100 * REST_MAX).await;

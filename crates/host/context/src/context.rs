@@ -1,4 +1,4 @@
-//! A feature's access to its node, and its background tasks.
+//! The context through which a feature accesses its node and spawns background tasks.
 
 use crate::records::{Record, Records};
 use crate::task::{self, TaskStatus};
@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::Instrument as _;
 
-/// Interval for polling leadership. The realm's answer may be just as stale.
+/// How often to poll for leadership. The polled value can itself be this stale.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// One feature's handle to the node. All clones share the feature's tasks.
@@ -34,19 +34,18 @@ impl NodeContext {
         Self { realm: Arc::clone(realm), key, tracker, stopping, statuses: Arc::default() }
     }
 
-    /// For work that has no caller. The node's own key acts, within the grants of `role:node`.
+    /// Returns a call context for background work, using the node's key and the `role:node` grants.
     pub fn as_caller(&self, read: Freshness) -> Context {
         let caller = Caller { key: self.key.public(), name: "node".into() };
         Context { caller, read, authority: Arc::new(self.clone()) }
     }
 
-    /// The store for the records that this node writes below `prefix`. Call this once: each store has its own cache
-    /// and its own lock.
+    /// Creates the record store for `prefix`. Call this once per prefix, since each store has its own cache and lock.
     pub fn records<T: Record + Clone>(&self, prefix: &'static str) -> Records<T> {
         Records::new(self.clone(), prefix)
     }
 
-    /// Runs `work`, which may block, on a state that is as fresh as `read`.
+    /// Runs blocking `work` on a view with the requested freshness.
     pub async fn read<T: Send + 'static>(
         &self,
         read: Freshness,
@@ -68,8 +67,8 @@ impl NodeContext {
         self.spawn_graceful(name, stopping.run_until_cancelled_owned(task.boxed()).map(drop));
     }
 
-    /// As [`Self::spawn`], for a task with a last step, such as the release of a lease. The task must end by itself
-    /// once [`Self::stopping`] is cancelled.
+    /// Like [`Self::spawn`], for tasks that need cleanup, such as releasing a lease. The task must exit once
+    /// [`Self::stopping`] is cancelled.
     pub fn spawn_graceful(
         &self,
         name: impl Into<String>,
@@ -78,9 +77,9 @@ impl NodeContext {
         self.list_and_spawn(name.into(), task.boxed());
     }
 
-    /// A task that ends leaves the list, unless it has panicked.
+    /// Registers and spawns a task. It is unregistered on exit, unless it panicked.
     fn list_and_spawn(&self, name: String, task: BoxFuture<'static, ()>) {
-        // A task outlives the call that may have started it.
+        // Use a root span, since the task outlives the request that spawned it.
         let span = tracing::warn_span!(parent: None, "task", name);
         let status = task::status(name);
         let statuses = Arc::clone(&self.statuses);
@@ -97,12 +96,12 @@ impl NodeContext {
         &self.tracker
     }
 
-    /// Is cancelled when the feature stops.
+    /// Returns a token that is cancelled when the feature stops.
     pub fn stopping(&self) -> &CancellationToken {
         &self.stopping
     }
 
-    /// Starts `work` whenever this node begins to lead, and drops it when the node no longer leads. Never returns.
+    /// Runs `work` whenever this node is leader, cancelling it when leadership is lost. Never returns.
     pub async fn while_leader<F: Future<Output = ()>>(&self, mut work: impl FnMut() -> F) {
         let until_leads = |wanted| async move {
             while self.realm.leads() != wanted {

@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 /// Work that this machine can do for the realm. The work stops if no machine with the same duty is left.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Duty {
-    /// The same on all machines that can stand in for each other, like `backup` or `jobs/scan`.
+    /// Identifier shared by all machines that can perform this duty, such as `backup` or `jobs/scan`.
     pub id: String,
     /// The consequence if the work stops, as a clause: "no backups are taken on schedule".
     pub loss: String,
 }
 
 impl Duty {
-    /// Everybody who may see the house reads `loss`, so it names nothing private.
+    /// Creates a duty. `loss` is visible to anyone who can see the cluster status, so it must not contain private data.
     pub fn new(id: impl Into<String>, loss: impl Into<String>) -> Self {
         Self { id: id.into(), loss: loss.into() }
     }

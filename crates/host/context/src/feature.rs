@@ -1,4 +1,4 @@
-//! The trait of a feature, and the list that starts and stops all features of a node.
+//! The [`Feature`] trait, and startup and shutdown of a node's features.
 
 use crate::{Duty, NodeContext, ProblemKinds, ProblemReport, Problems, TaskStatus};
 use althing_operations::{Context, Operation, Registry};
@@ -8,15 +8,15 @@ use futures::future::{BoxFuture, ok};
 use serde_json::Value;
 use std::sync::{Arc, Weak};
 
-/// A part of a node above the realm. Its constructor takes a [`NodeContext`] and the features that it uses.
+/// A node subsystem built on top of the realm. Its constructor takes a [`NodeContext`] and the features it depends on.
 pub trait Feature: Send + Sync + 'static {
     /// A display name, like `mail accounts`.
     fn name(&self) -> &'static str;
 
-    /// The operations that it adds to the registry.
+    /// Returns the operations to register.
     fn operations(self: Arc<Self>) -> Vec<Operation>;
 
-    /// Spawns its tasks, once the registry exists. The reference is weak, because the node holds its features.
+    /// Spawns background tasks once the registry exists. The reference is weak because the node owns its features.
     fn start(self: Arc<Self>, _node: Weak<dyn RunningNode>) {}
 
     /// Describes the problems that [`Self::problems`] can return.
@@ -24,23 +24,23 @@ pub trait Feature: Send + Sync + 'static {
         ProblemKinds::default()
     }
 
-    /// The feature's problems in this node's state, for the page and `althing status`.
+    /// Returns current problems based on local state, for the web UI and `althing status`.
     fn problems(&self, _now_us: u64) -> BoxFuture<'_, Result<Problems>> {
         Box::pin(ok(Problems::default()))
     }
 
-    /// The work that this machine does for the realm, and that not every machine can do. `althing status --without`
-    /// names the work that would stop.
+    /// Returns the work this machine performs that not every machine can. `althing status --without` uses it to report
+    /// what would stop.
     fn duties(&self) -> BoxFuture<'_, Result<Vec<Duty>>> {
         Box::pin(ok(Vec::new()))
     }
 
-    /// The keys that it signs with, so that the log and the grants can show a name for each.
+    /// Returns the feature's signing keys, so that log and grant listings can show their names.
     fn named_keys(&self) -> BoxFuture<'_, Result<Vec<NamedKey>>> {
         Box::pin(ok(Vec::new()))
     }
 
-    /// Stops any work that is not a task of its context. Those tasks have already been cancelled.
+    /// Stops any work not spawned through the context, whose tasks are already cancelled.
     fn stop(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(ok(()))
     }
@@ -51,7 +51,7 @@ pub trait Feature: Send + Sync + 'static {
 pub struct NamedKey {
     /// The public key.
     pub key: PublicKey,
-    /// The name that people see in place of the key.
+    /// The key's display name.
     pub name: String,
     /// The kind of owner, as one word. It becomes the field `is` of `query:name.list.v1`.
     pub kind: &'static str,
@@ -59,10 +59,10 @@ pub struct NamedKey {
 
 /// A feature's interface to the whole node.
 pub trait RunningNode: Send + Sync {
-    /// All its operations.
+    /// Returns the node's operation registry.
     fn registry(&self) -> &Registry;
 
-    /// Admits, counts and runs an operation, exactly as for a client of HTTP.
+    /// Runs an operation with the same admission control and metrics as an HTTP request.
     fn call(
         self: Arc<Self>,
         context: Context,
@@ -70,11 +70,11 @@ pub trait RunningNode: Send + Sync {
         input: Value,
     ) -> BoxFuture<'static, Result<Value>>;
 
-    /// All problems that the node sees. Fails if the node cannot assess the house right now.
+    /// Returns all problems visible to this node. Fails if cluster status is currently unavailable.
     fn problem_report(&self) -> BoxFuture<'_, Result<ProblemReport>>;
 }
 
-/// The features of one node. Each is listed after the features that it uses.
+/// A node's features, in dependency order.
 #[derive(Clone)]
 pub struct Features {
     realm: Arc<Realm>,
@@ -117,7 +117,7 @@ impl Features {
         self.add(|_| Arc::new(OnlyOperations(Box::new(move || operations(&handle)))));
     }
 
-    /// Each feature, in the order of the list.
+    /// Iterates over the features in dependency order.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<dyn Feature>> {
         self.list.iter().map(|(feature, _)| feature)
     }
@@ -137,10 +137,10 @@ impl Features {
         self.list.iter().flat_map(|(feature, node)| node.statuses(feature.name())).collect()
     }
 
-    /// Stops each feature before the features that it uses. Afterwards, no task holds the realm.
+    /// Stops the features in reverse dependency order. Afterwards, no task holds a reference to the realm.
     ///
     /// # Errors
-    /// The first error of a feature. The other features are stopped all the same.
+    /// The first error encountered. The remaining features are still stopped.
     pub async fn stop(&self) -> Result<()> {
         let mut stopped = Ok(());
         for (feature, node) in self.list.iter().rev() {
@@ -151,7 +151,7 @@ impl Features {
         stopped
     }
 
-    /// Tells all tasks to end, and does not wait.
+    /// Cancels all tasks without waiting for them.
     pub fn abandon(&self) {
         self.list.iter().for_each(|(_, node)| node.stopping().cancel());
     }

@@ -3,19 +3,19 @@
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{LogEntry, Realm};
 
-/// Reads pages of a bounded size. The caller keeps its place in the log, beside the data that it derives.
+/// Reads the log in bounded pages. The caller stores its own log position alongside its derived data.
 pub struct Follower {
-    /// Entries of one page.
+    /// Maximum entries per page.
     pub entries_max: u64,
-    /// Bytes of one page. A larger entry comes alone.
+    /// Maximum bytes per page. A larger entry gets a page to itself.
     pub bytes_max: usize,
 }
 
 /// The result of [`Follower::follow`].
 pub enum Followed<T> {
-    /// The index of the page's last entry, and the result of the work on the page.
+    /// The page's last log index and the output of `work`.
     Entries(u64, T),
-    /// The log no longer has the changes of these entries. The caller must read the state instead.
+    /// The entries were truncated from the log. The caller must read the state instead.
     Cut(Error),
 }
 
@@ -32,7 +32,8 @@ impl Follower {
     /// Passes one page to `work`. The entry `first` must be applied, and not after `last`.
     ///
     /// # Errors
-    /// The errors of the disk and of `work`. But `not-found` counts as truncation: an entry can outlive its result.
+    /// I/O errors and errors from `work`. `not-found` is reported as truncation instead, since an entry's result may be
+    /// pruned before the entry.
     pub async fn follow<T, F: Future<Output = Result<T>>>(
         &self,
         realm: &Realm,
@@ -63,7 +64,7 @@ mod tests {
 
     const FOLLOWER: Follower = Follower { entries_max: 2, bytes_max: 1 << 20 };
 
-    /// A realm with more than three entries, and the index of the last one.
+    /// Creates a realm with more than three entries and returns it with its last index.
     async fn realm(dir: &tempfile::TempDir) -> (Arc<Realm>, u64) {
         let options =
             || Options { disk_low_water_bytes: 0, ..Options::new(dir.path().join("realm")) };
@@ -84,7 +85,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_page_ends_at_its_limits_and_at_the_last_entry() {
+    async fn page_respects_size_limits_and_the_last_index() {
         let dir = tempfile::tempdir().unwrap();
         let (realm, last) = realm(&dir).await;
         for (follower, first, last, count) in [
@@ -99,7 +100,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_lost_result_and_an_empty_page_count_as_truncation() {
+    async fn missing_result_or_empty_page_is_reported_as_truncation() {
         let dir = tempfile::tempdir().unwrap();
         let (realm, last) = realm(&dir).await;
         let follow = |first, result| FOLLOWER.follow(&realm, first, last, |_| ready(result));

@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 const PREFIX: &str = "althing";
 /// Delay between attempts to take or renew a lease.
 const PAUSE: Duration = Duration::from_millis(500);
-/// How long a stopping node waits for the release. An unreleased lease expires.
+/// Timeout for releasing a lease on shutdown. If it elapses, the lease is left to expire.
 const RELEASE_WAIT: Duration = Duration::from_secs(2);
 
 /// The grant that lets the nodes of a new realm hold their leases.
@@ -28,14 +28,14 @@ pub fn grants() -> Vec<v1::Grant> {
     }]
 }
 
-/// The command that gives an older realm this grant, if this node may not hold `name`.
+/// If this node may not hold lease `name`, as in older realms, returns the CLI command that grants the permission.
 pub fn missing_grant(node: &NodeContext, name: &str) -> Option<String> {
     let is_missing = node.realm.allow(&node.key.public(), &leases::need(name)).is_err();
     is_missing
         .then(|| format!("althing grant role:{NODE_ROLE} {SYS}/{} --prefix {PREFIX}", leases::HOLD))
 }
 
-/// The lease in `view`, whichever node has it. Blocks.
+/// Looks up lease `name`, regardless of its holder. Blocks.
 ///
 /// # Errors
 /// `internal` if the state cannot be read.
@@ -46,13 +46,13 @@ pub fn find(view: &View, name: &str) -> Result<Option<v1::Lease>> {
         .and_then(|named| named.lease))
 }
 
-/// A lease that a node asks for.
+/// Parameters for acquiring a lease.
 pub struct LeaseTerms {
-    /// Like `althing/mqtt`.
+    /// The lease name, such as `althing/mqtt`.
     pub name: String,
-    /// The holder's work, for `althing leases`.
+    /// The lease's purpose, shown by `althing leases`.
     pub note: &'static str,
-    /// If the holder dies, the other nodes wait at most this long.
+    /// Time to live, which bounds the failover delay if the holder dies.
     pub ttl: Duration,
 }
 
@@ -60,7 +60,7 @@ impl NodeContext {
     /// Tries once to take the lease. After a crash, the node resumes its own lease.
     ///
     /// # Errors
-    /// `conflict` if another node has the lease. If this node knows that already, it writes nothing.
+    /// `conflict` if another node holds the lease. Nothing is written to the log if local state already shows that.
     pub async fn take_lease(&self, terms: &LeaseTerms) -> Result<Arc<Lease>> {
         let LeaseTerms { name, note, ttl } = terms;
         let view = self.realm.view(Freshness::Local).await?;
@@ -86,8 +86,8 @@ impl NodeContext {
 
     /// Competes for a lease until `stop` is cancelled, and runs `work` whenever this node has the lease.
     ///
-    /// Before each attempt, `ask` returns the terms and a value for `work`. If it returns None, the next attempt waits
-    /// for a new entry.
+    /// `ask` is called before each attempt and returns the lease terms and an argument for `work`. If it returns
+    /// `None`, it is retried after the next log entry.
     pub async fn while_leased<T, A, W>(
         &self,
         stop: &CancellationToken,
@@ -131,23 +131,23 @@ impl NodeContext {
     }
 }
 
-/// A lease that this node has, or had. It keeps other nodes out, but not other tasks of this node.
+/// A lease acquired by this node, possibly since lost. It excludes other nodes, but not other local tasks.
 pub struct Lease {
     node: NodeContext,
     name: String,
-    /// The index of the entry that gave the lease.
+    /// Fencing token: the log index at which the lease was granted.
     pub fence: u64,
-    /// The time from a renewal to the end of the lease.
+    /// How long the lease lasts after each renewal.
     pub ttl: Duration,
-    /// The uptime at which the node asked for the lease, or for its last renewal. The entry cannot be older.
+    /// Uptime when the acquisition or last renewal was requested, a lower bound on when it took effect.
     asked: Mutex<Duration>,
 }
 
 impl Lease {
-    /// Renews the lease while `work` runs. Releases the lease after `work` has ended, unless another task still has it.
+    /// Renews the lease while `work` runs, then releases it unless another task still shares it.
     ///
     /// # Errors
-    /// If the lease is lost. Then `work` is dropped.
+    /// If the lease is lost, in which case `work` is cancelled.
     pub async fn hold<T>(self: Arc<Self>, work: impl Future<Output = T>) -> Result<T> {
         task::note_state("has its lease");
         let done = tokio::select! {
@@ -163,7 +163,7 @@ impl Lease {
         done
     }
 
-    /// As [`Self::hold`], for work whose result is worth more than the lease: `work` goes on after a loss.
+    /// Like [`Self::hold`], but lets `work` finish even if the lease is lost.
     pub async fn outlast<T>(self: Arc<Self>, work: impl Future<Output = T>) -> T {
         let mut work = Box::pin(work);
         match self.hold(&mut work).await {
@@ -172,7 +172,8 @@ impl Lease {
         }
     }
 
-    /// Whether the holder may still act. A node that wakes from a long sleep learns here before [`Self::hold`] returns.
+    /// Whether it is still safe to act as the holder. After a long suspend, this detects expiry before [`Self::hold`]
+    /// returns.
     pub fn is_fresh(&self) -> bool {
         uptime::now() < self.asked() + self.ttl * 4 / 5
     }
@@ -181,7 +182,7 @@ impl Lease {
         *self.asked.lock()
     }
 
-    /// Renews the lease. Returns when the lease is lost, or has only a fifth of its time left: the clocks may differ.
+    /// Keeps renewing until the lease is lost or only a fifth of its TTL remains, a margin for clock drift.
     async fn keep(&self) -> Error {
         loop {
             let renewed = self.asked();
@@ -197,7 +198,7 @@ impl Lease {
         }
     }
 
-    /// Retries from the uptime `due` on. Returns the uptime of the successful attempt.
+    /// Renews the lease at uptime `due`, with retries. Returns the uptime of the successful attempt.
     async fn renew(&self, due: Duration) -> Result<Duration> {
         uptime::sleep_until(due).await;
         loop {
@@ -212,26 +213,26 @@ impl Lease {
         }
     }
 
-    /// Writes a key that disappears with the lease.
+    /// Writes a key that is deleted when the lease ends.
     ///
     /// # Errors
-    /// `conflict` for a former holder.
+    /// `conflict` if the lease is no longer held.
     pub async fn put(&self, key: &str, value: Vec<u8>) -> Result<()> {
         let put = v1::Op::put(key, value);
         self.txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, true).await.map(drop)
     }
 
-    /// Runs a transaction, and returns its output. With `bind`, its keys disappear with the lease.
+    /// Runs a transaction and returns its output. With `bind`, the written keys are deleted when the lease ends.
     ///
     /// # Errors
-    /// `conflict` for a former holder.
+    /// `conflict` if the lease is no longer held.
     pub async fn txn(&self, txn: v1::Txn, bind: bool) -> Result<Vec<u8>> {
         let name = self.name.clone();
         let fence = Some(self.fence);
         submit(&self.node, leases::txn(&v1::LeaseTxn { name, fence, txn: Some(txn), bind })).await
     }
 
-    /// Frees the name for the other nodes.
+    /// Releases the lease, ignoring errors.
     async fn release(self) {
         let _ = timeout(RELEASE_WAIT, submit(&self.node, leases::release(&self.held()))).await;
     }

@@ -1,16 +1,16 @@
-//! The seam between a node and its features.
+//! The interface between a node and its features.
 //!
 //! ```text
 //!   Features ── add ──> Feature          operations, tasks, problems, duties
 //!                          │
-//!                          └─> NodeContext    the realm, the node's key, tasks, leases, the leader's work
+//!                          └─> NodeContext    the realm, the node's key, tasks, leases, leader-only work
 //!
-//!   records                              the JSON that a feature stores, with a version
-//!   titles                               the names that people give to things
+//!   records                              versioned JSON storage for features
+//!   titles                               user-assigned display names
 //!   Follower                             reads the log, a page at a time
 //! ```
 //!
-//! Does not know: any feature, capsules, HTTP, tokens.
+//! Out of scope: specific features, capsules, HTTP and tokens.
 
 mod context;
 mod duty;

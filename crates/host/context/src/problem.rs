@@ -3,21 +3,21 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Something that a person has to do.
+/// A fault that needs manual attention.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-// The clients' released name of this type.
+// Keep the type name that released clients use.
 #[schemars(rename = "Need")]
 pub struct Problem {
-    /// Stays the same for as long as the problem lasts.
+    /// An identifier that is stable while the problem lasts.
     pub id: String,
     /// The fault, in a few words.
     pub title: String,
     /// When the fault began, and its consequence.
     pub reason: String,
-    /// Since when, in microseconds since the Unix epoch, where that is known.
+    /// When the problem began, if known, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
-    /// The remedy.
+    /// How to fix the problem.
     pub remedy: String,
     /// The command that fixes the problem or shows more, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -39,7 +39,8 @@ impl Problem {
         Self { id, title, reason, since_us: None, remedy, command: None }
     }
 
-    /// A record that a person has set, and that this node cannot decode. `subject` is like "The automation dry".
+    /// Creates the problem for a user-configured record that cannot be decoded. `subject` describes it, e.g. "The
+    /// automation dry".
     pub fn unreadable(id: impl Into<String>, subject: &str) -> Self {
         let reason = "It has no effect for now. A newer version may have stored it, or its key was changed by hand.";
         let remedy = "If another machine runs a newer version, upgrade this one. Otherwise set it again, or remove it.";
@@ -58,30 +59,30 @@ impl Problem {
     }
 }
 
-/// The problems of one feature at one moment.
+/// A feature's current problems.
 #[derive(Clone, Debug, Default)]
 pub struct Problems {
-    /// The most urgent first.
+    /// Active problems, most urgent first.
     pub present: Vec<Problem>,
-    /// Ids of faults in their grace period. The period may have restarted, so an earlier problem is not resolved.
+    /// Ids of faults still in their grace period. These do not count as resolved, since the period may have restarted.
     pub pending: Vec<String>,
 }
 
 /// Describes all problems that one feature can have.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ProblemKinds {
-    /// Their ids. A trailing `*` matches any suffix.
+    /// Problem id patterns. A trailing `*` matches any suffix.
     pub ids: &'static [&'static str],
-    /// Their rank among the problems of the house.
+    /// Sort priority relative to other features' problems.
     pub urgency: Urgency,
-    /// Whether a node keeps them in its memory, and so finds them only a while after its start.
+    /// Whether the problems are tracked only in memory, and so take a while to be detected after a restart.
     pub are_found_late: bool,
 }
 
-/// The most urgent first.
+/// Problem priority, from most to least urgent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Urgency {
-    /// A person asked to be notified of this. It ranks above an offline machine.
+    /// A user asked to be notified of this problem. Ranks above an offline machine.
     Requested,
     /// Data is not being stored or processed.
     Data,
@@ -93,29 +94,30 @@ pub enum Urgency {
 /// The problems that one member sees.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ProblemReport {
-    /// The most urgent first.
+    /// Active problems, most urgent first.
     pub needs: Vec<ReportedProblem>,
-    /// Ids of problems that may persist although `needs` omits them. A trailing `*` matches any suffix.
+    /// Ids of problems with unknown status, which may be active despite being absent from `needs`. A trailing `*`
+    /// matches any suffix.
     pub unknown: Vec<String>,
 }
 
 /// A problem as `althing status` shows it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ReportedProblem {
-    /// The same on every member, and stable while the problem lasts.
+    /// An identifier that is the same on every member and stable while the problem lasts.
     pub id: String,
     /// The fault, in a few words.
     pub title: String,
-    /// When it began, and its consequence.
+    /// When the fault began, and its impact.
     pub reason: String,
-    /// The remedy.
+    /// How to fix the problem.
     pub remedy: String,
     /// The command for the remedy, if there is one.
     pub command: Option<String>,
 }
 
 impl ProblemReport {
-    /// Whether the member would list the problem `id` if it persisted.
+    /// Whether the report is authoritative for problem `id`, so that its absence means it is resolved.
     pub fn covers(&self, id: &str) -> bool {
         let names =
             |it: &String| it.strip_suffix('*').map_or(it == id, |head| id.starts_with(head));

@@ -15,13 +15,13 @@ pub(crate) const RUNS: &str = "runs";
 pub struct TaskStatus {
     /// The feature that owns the task.
     pub feature: String,
-    /// Its name within that feature.
+    /// The task's name within its feature.
     pub name: String,
-    /// Its state in a few words, like `runs` or `waits for its lease`.
+    /// A short status, such as `runs` or `waits for its lease`.
     pub state: String,
-    /// Whether a panic has ended it. Only restarting the node brings it back.
+    /// Whether the task panicked. It stays down until the node restarts.
     pub has_crashed: bool,
-    /// The last error, after which the task continued.
+    /// The most recent non-fatal error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_error: Option<TaskError>,
 }
@@ -29,12 +29,12 @@ pub struct TaskStatus {
 /// The last error of a background task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaskError {
-    /// Like `unavailable`.
+    /// The error kind, such as `unavailable`.
     pub kind: String,
-    /// It may name a private path, so only a reader of the log gets it.
+    /// The error message. Shown only to callers who may read the log, since it may contain private paths.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// In microseconds since the Unix epoch.
+    /// When the error occurred, in microseconds since the Unix epoch.
     pub time_us: u64,
 }
 
@@ -66,7 +66,7 @@ pub fn note_error(error: &Error) {
     let _ = CURRENT.try_with(|status| status.lock().last_error = Some(error));
 }
 
-/// Notes what the calling background task is doing. Anybody who may see the status can read `state`.
+/// Sets the current background task's status text, which is visible to anyone who can see the node's status.
 pub fn note_state(state: &str) {
     let _ = CURRENT.try_with(|status| state.clone_into(&mut status.lock().state));
 }

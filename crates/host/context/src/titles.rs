@@ -1,7 +1,7 @@
-//! The names that people give to things, in any script.
+//! Titles: user-assigned Unicode display names.
 //!
-//! An id never changes, because keys, grants and programs use it. A title is only for display. It has a key of its own,
-//! so that a released node cannot drop it when it rewrites the record of its subject.
+//! Ids are immutable because keys, grants and programs refer to them; titles are display-only. Each title is stored
+//! under a separate key, so that older releases cannot drop it when they rewrite the main record.
 
 use crate::NodeContext;
 use crate::records::{self, Folder, Record};
@@ -12,11 +12,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The longest title.
+/// Maximum title length.
 pub const TITLE_CHARS_MAX: usize = 80;
-/// The most titles of one kind.
+/// Maximum number of titles per kind.
 pub const TITLES_MAX: usize = 4_096;
-/// This leaves room for a prefix, and for a number that tells equal ids apart.
+/// Maximum length of a generated id, leaving space for a prefix and a disambiguating number.
 const ID_BYTES_MAX: usize = 48;
 
 /// The kind of thing that has a title.
@@ -71,7 +71,7 @@ impl TitleKind {
     }
 }
 
-/// An owner may have written the key by hand.
+/// Sanitises a stored title, since an owner may have edited the key directly.
 fn shown(entry: records::Entry<Title>) -> Option<String> {
     Some(on_one_line(&entry.record.ok()?.title, TITLE_CHARS_MAX))
 }
@@ -87,7 +87,7 @@ pub fn check(title: &str) -> Result<()> {
     )))
 }
 
-/// An id that resembles `title`, such as `kuche-oben` for "Küche oben". Empty if nothing can be transliterated.
+/// Slugifies `title`, e.g. "Küche oben" becomes `kuche-oben`. Empty if nothing can be transliterated.
 pub fn id_of(title: &str) -> String {
     let latin = deunicode::deunicode_with_tofu(title, " ").to_ascii_lowercase();
     let words = latin.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_title_in_any_script_gives_an_id() {
+    fn titles_in_any_script_are_transliterated_to_ids() {
         for (title, id) in [
             ("Lüfter  Keller", "lufter-keller"),
             ("Бабушка", "babushka"),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_title_is_one_short_line() {
+    fn long_or_multiline_titles_are_rejected() {
         for title in ["a\nb", "\u{202e}a", &"ü".repeat(TITLE_CHARS_MAX + 1)] {
             assert!(check(title).is_err(), "{title}");
         }

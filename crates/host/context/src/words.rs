@@ -1,9 +1,9 @@
-//! Numbers, times and sentences, as people read them.
+//! Human-readable formatting of numbers, times and sentences.
 
 use althing_operations::text::on_one_line;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// A small number as a word.
+/// Spells out numbers below ten.
 pub fn count(n: u64) -> String {
     const WORDS: [&str; 10] =
         ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
@@ -17,7 +17,7 @@ pub fn capital(text: &str) -> String {
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
-/// The start of a text that somebody else chose, in quotes.
+/// Truncates untrusted text to one short line and quotes it.
 pub fn quoted(text: &str) -> String {
     format!("\"{}\"", on_one_line(text, 60))
 }
@@ -28,10 +28,10 @@ pub fn said(text: &str) -> String {
     format!("{}.", capital(text))
 }
 
-/// A time of day; with the date when that was another day.
+/// Formats a time of day, including the date unless it is today.
 pub fn time(us: u64, now_us: u64) -> String {
     const DAY_US: u64 = 86_400_000_000;
-    // The format ends with the year 9999.
+    // RFC 3339 cannot represent years after 9999.
     let us = us.min(253_402_300_799_000_000);
     let text =
         humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(us)).to_string();
@@ -44,7 +44,7 @@ pub fn time(us: u64, now_us: u64) -> String {
     }
 }
 
-/// A size in the units of the page and of the commands.
+/// Formats a size in MiB or GiB, matching the web UI and CLI.
 pub fn size(bytes: u64) -> String {
     match bytes >> 20 {
         mib @ ..1024 => format!("{mib} MiB"),

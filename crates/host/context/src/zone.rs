@@ -1,5 +1,5 @@
-//! From the name of a time zone to its POSIX rule. The realm keeps the rule, because the tables of two
-//! machines may differ. The rule is the last line of the zone's TZif file.
+//! Resolves a time zone name to its POSIX TZ rule, the last line of its TZif file. The realm stores the rule because
+//! tzdata may differ between machines.
 
 use althing_protocol::{Error, Result, file_error};
 use std::{
@@ -18,16 +18,16 @@ const REMEDY: &str =
 /// A time zone.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Zone {
-    /// Like `CET-1CEST,M3.5.0,M10.5.0/3`.
+    /// The POSIX TZ rule, such as `CET-1CEST,M3.5.0,M10.5.0/3`.
     pub rule: String,
-    /// Like `Europe/Berlin`.
+    /// The IANA name, such as `Europe/Berlin`.
     pub name: Option<String>,
-    /// Whether the zone plans changes that the rule lacks, as Morocco does for Ramadan.
+    /// Whether the zone has future transitions that the rule cannot express, such as Morocco's for Ramadan.
     pub is_irregular: bool,
 }
 
 impl Zone {
-    /// The zone that `TZ` names, else the zone of the system.
+    /// Returns the zone set by `TZ`, or else the system zone.
     pub fn of_machine() -> Result<Self> {
         match env::var("TZ") {
             Ok(text) if text.is_empty() => Self::find("UTC"),
@@ -37,7 +37,7 @@ impl Zone {
         }
     }
 
-    /// The zone that a person has named.
+    /// Resolves a zone given on the command line.
     pub fn of_flag(text: &str) -> Result<Self> {
         let upper = text.to_ascii_uppercase();
         if ["UTC+", "UTC-", "GMT+", "GMT-"].iter().any(|start| upper.starts_with(start)) {
@@ -48,7 +48,7 @@ impl Zone {
         Self::find(text)
     }
 
-    /// The zone that a client has named. A client must not choose a file of the node.
+    /// Resolves a zone sent by a client. Rejects paths, so that clients cannot make the node read arbitrary files.
     pub fn of_caller(text: &str) -> Result<Self> {
         if text.starts_with('/') || text.contains("..") {
             return Err(Error::invalid(format!("zone {text:?}: is a path; {REMEDY}")));
@@ -56,7 +56,7 @@ impl Zone {
         Self::of_flag(text)
     }
 
-    /// `text` is a name, the absolute path of a file, or a rule. The realm checks a rule.
+    /// Resolves a zone name, absolute file path or POSIX rule. Rules are validated later by the realm.
     fn find(text: &str) -> Result<Self> {
         if text.eq_ignore_ascii_case("UTC") {
             return Ok(Self { rule: "UTC0".into(), name: Some("UTC".into()), is_irregular: false });
@@ -75,7 +75,7 @@ impl Zone {
             let name = if text.starts_with('/') { name_of(&file) } else { Some(spelt) };
             return Ok(Self { name, ..zone });
         }
-        // A rule has its offset before any slash.
+        // A digit before the first slash indicates a POSIX rule's UTC offset.
         if text.chars().take_while(|c| *c != '/').any(|c| c.is_ascii_digit()) {
             return Ok(Self { rule: text.into(), name: None, is_irregular: false });
         }
@@ -85,12 +85,12 @@ impl Zone {
         )))
     }
 
-    /// A file has a block with times of 4 bytes, a block with times of 8 bytes, and the rule.
+    /// Parses a TZif file: a 32-bit data block, a 64-bit data block, and the rule.
     fn decode(file: &[u8]) -> Option<Self> {
         let (_, rest) = block(file, 4)?;
         let (changes, footer) = block(rest, 8)?;
         let rule = str::from_utf8(footer).ok()?.strip_prefix('\n')?.strip_suffix('\n')?;
-        // For old readers, a file may list the changes of its rule until 2038, but no later ones.
+        // Regular transitions may be listed up to 2038 for legacy readers, so any later one is irregular.
         let last = changes.last_chunk().map(|time| i64::from_be_bytes(*time));
         let is_irregular = last.is_some_and(|time| time > i32::MAX.into());
         (!rule.is_empty()).then(|| Self { rule: rule.into(), name: None, is_irregular })
@@ -107,11 +107,12 @@ fn spelling(tables: &Path, name: &str) -> Option<String> {
     path.to_str().map(Into::into)
 }
 
-/// The times at which the clock changes, and the bytes after the block.
+/// Parses a TZif data block. Returns its transition times and the remaining input.
 fn block(bytes: &[u8], time_bytes: usize) -> Option<(&[u8], &[u8])> {
     let (header, body) =
         bytes.split_at_checked(HEADER_BYTES).filter(|_| bytes.starts_with(b"TZif"))?;
-    // The header ends with six counts: two kinds of flags, leap seconds, changes, types, letters.
+    // The header ends with six counts: two kinds of indicators, leap seconds, transitions, time types and abbreviation
+    // bytes.
     let counts = header[20..].as_chunks().0.iter().map(|count| u32::from_be_bytes(*count) as usize);
     let item_bytes = [1, 1, time_bytes + 4, time_bytes + 1, 6, 1];
     let mut sizes = counts.clone().zip(item_bytes).map(|(count, bytes)| count.checked_mul(bytes));
@@ -119,7 +120,7 @@ fn block(bytes: &[u8], time_bytes: usize) -> Option<(&[u8], &[u8])> {
     Some((body.get(..counts.clone().nth(3)? * time_bytes)?, rest))
 }
 
-/// `/etc/localtime` is usually a link into the tables.
+/// Derives the zone name from a path, following symlinks such as `/etc/localtime`.
 fn name_of(file: &Path) -> Option<String> {
     let target = fs::read_link(file).unwrap_or_else(|_| file.into());
     Some(target.to_str()?.rsplit_once("zoneinfo/")?.1.to_owned())
@@ -153,13 +154,13 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn only_a_complete_file_decodes_to_a_rule(
+        fn truncated_tzif_file_is_rejected(
             changes: Vec<i64>, rule in "[!-~]{1,40}", at: prop::sample::Index, byte: u8,
         ) {
             let mut bytes = file(&changes, &rule);
             prop_assert_eq!(Zone::decode(&bytes).map(|zone| zone.rule), Some(rule));
             prop_assert_eq!(Zone::decode(&bytes[..at.index(bytes.len())]), None);
-            // Damage to a count must not panic.
+            // A corrupt header count must not cause a panic.
             bytes[at.index(HEADER_BYTES)] = byte;
             Zone::decode(&bytes);
         }

@@ -1,4 +1,4 @@
-//! The JSON records that features store in keys of `sys`.
+//! Versioned JSON records that features store in the `sys` keyspace.
 //!
 //! A record is an object with a field `version`. A record without that field has version 1. A record that is malformed
 //! or too new is never mistaken for a missing one: it is [`Unreadable`], and its feature reports it as a problem.
@@ -17,18 +17,18 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{fmt, marker::PhantomData, ops::ControlFlow};
 
-/// The longest name of a record.
+/// Maximum length of a record name.
 pub const NAME_BYTES_MAX: usize = 64;
 
 /// A kind of record. It must serialize as an object that has no field `version` of its own, and ignore unknown fields.
 pub trait Record: Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// What errors call such a record, like `automation`.
+    /// The record type's name in error messages, such as `automation`.
     const NOUN: &str;
     /// The version that this type writes. It must also decode all earlier versions.
     const VERSION: u32;
 
-    /// Whether the two differ only in state that the node maintains. If the realm has no room for such a change,
-    /// [`Records`] keeps it in memory.
+    /// Whether the records differ only in node-maintained state. If the disk is full, [`Records`] keeps such changes in
+    /// memory.
     fn has_same_settings(&self, _other: &Self) -> bool {
         false
     }
@@ -42,12 +42,12 @@ pub trait Record: Serialize + DeserializeOwned + Send + Sync + 'static {
 /// Why a stored value cannot be decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreadable {
-    /// A newer release has stored it.
+    /// The record was written by a newer release.
     TooNew {
         /// The version in the record.
         version: u32,
     },
-    /// It does not have the expected fields. The text is the decoder's.
+    /// The record failed to parse. Contains the decoder's error message.
     Malformed(String),
 }
 
@@ -60,7 +60,7 @@ impl fmt::Display for Unreadable {
     }
 }
 
-/// The contents of one key.
+/// A stored record and its revision.
 #[derive(Debug)]
 pub struct Entry<T> {
     /// The index of the log entry that wrote the key.
@@ -75,7 +75,7 @@ impl<T: Record> Entry<T> {
     }
 }
 
-/// The value to store for `record`, with its version.
+/// Serialises `record` with its version field.
 pub fn encode<T: Record>(record: &T) -> Result<Vec<u8>> {
     #[derive(Serialize)]
     struct Versioned<'a, R> {
@@ -131,7 +131,7 @@ pub struct Folder<T> {
 }
 
 impl<T: Record> Folder<T> {
-    /// `prefix` ends with a slash.
+    /// Creates a handle for the records under `prefix`, which must end with a slash.
     pub const fn new(prefix: &'static str) -> Self {
         Self { prefix, kind: PhantomData }
     }
@@ -141,7 +141,7 @@ impl<T: Record> Folder<T> {
         format!("{}{name}", self.prefix)
     }
 
-    /// The record `name`. Blocks.
+    /// Reads the record `name`. Blocks.
     pub fn get(&self, view: &View, name: &str) -> Result<Option<Entry<T>>> {
         get(view, &self.key(name))
     }

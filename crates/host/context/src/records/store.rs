@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
-/// How often a change is tried while other nodes keep writing the same record.
+/// Maximum attempts at an update that conflicts with other nodes' writes.
 const ATTEMPTS_MAX: usize = 8;
 /// Limits how often [`Changes`] scans the records of a busy realm.
 const SCAN_INTERVAL: Duration = Duration::from_millis(500);
@@ -19,13 +19,13 @@ pub struct Records<T> {
     prefix: &'static str,
     cache: Mutex<Arc<Snapshot<T>>>,
     changing: tokio::sync::Mutex<()>,
-    /// Changes for which the realm had no room. A full disk is a problem to report, so its notice cannot wait for a write.
+    /// Updates kept in memory because the disk is full. Reporting a full disk must not depend on a successful write.
     unwritten: Mutex<BTreeMap<String, Unwritten<T>>>,
 }
 
 /// All records at one index of the log.
 struct Snapshot<T> {
-    /// None before the first read.
+    /// The log index, or `None` before the first read.
     index: Option<u64>,
     entries: BTreeMap<String, Arc<Entry<T>>>,
 }
@@ -42,7 +42,7 @@ impl<T: Record + Clone> Records<T> {
         Self { node, prefix, cache, changing: Default::default(), unwritten: Mutex::default() }
     }
 
-    /// The readable records by name. [`Self::unreadable`] names the others.
+    /// Returns all readable records by name. See [`Self::unreadable`] for the rest.
     pub async fn all(&self, read: Freshness) -> Result<BTreeMap<String, T>> {
         let mut all = BTreeMap::new();
         for (name, entry) in &self.snapshot(read).await?.entries {
@@ -53,10 +53,10 @@ impl<T: Record + Clone> Records<T> {
         Ok(all)
     }
 
-    /// The record `name`.
+    /// Returns the record `name`, if it exists.
     ///
     /// # Errors
-    /// `conflict` if the record cannot be read, so that nobody is told that it does not exist.
+    /// `conflict` if the record exists but cannot be decoded.
     pub async fn get(&self, name: &str, read: Freshness) -> Result<Option<T>> {
         let snapshot = self.snapshot(read).await?;
         let Some(entry) = snapshot.entries.get(name) else { return Ok(None) };
@@ -66,7 +66,7 @@ impl<T: Record + Clone> Records<T> {
         }
     }
 
-    /// The names of the records that cannot be read. They stay until a person replaces or removes them.
+    /// Returns the names of undecodable records. They persist until a user replaces or removes them.
     pub async fn unreadable(&self, read: Freshness) -> Result<Vec<String>> {
         let snapshot = self.snapshot(read).await?;
         let unreadable = snapshot.entries.iter().filter(|(_, entry)| entry.record.is_err());
@@ -79,7 +79,7 @@ impl<T: Record + Clone> Records<T> {
         Ok(snapshot.entries.get(name).is_some_and(|entry| entry.record.is_err()))
     }
 
-    /// Lets a loop sleep until a record changes.
+    /// Subscribes to record changes.
     pub fn subscribe(&self) -> Changes<'_, T> {
         Changes { records: self, applied: self.node.realm.applied(), revisions: BTreeMap::new() }
     }
@@ -118,7 +118,7 @@ impl<T: Record + Clone> Records<T> {
             if error.kind == Kind::Conflict {
                 continue;
             }
-            // A change that a person made must fail, or it would seem to be stored.
+            // Only node-maintained state may fall back to memory. A user's change must fail rather than appear saved.
             if error.kind == Kind::Exhausted
                 && let (Some(entry), Some(old), Some(new)) = (entry, old, new)
                 && old.has_same_settings(&new)
@@ -156,7 +156,7 @@ impl<T: Record + Clone> Records<T> {
         format!("{}{name}", self.prefix)
     }
 
-    /// The stored record, or the unwritten change that replaces it.
+    /// Returns the pending in-memory update if there is one, otherwise the stored record.
     fn current(&self, name: &str, entry: &Entry<T>) -> Result<T, Unreadable> {
         match self.unwritten.lock().get(name) {
             Some(unwritten) if unwritten.revision == entry.revision => Ok(unwritten.record.clone()),
@@ -189,7 +189,7 @@ impl<T: Record + Clone> Records<T> {
         Ok(snapshot)
     }
 
-    /// Stores `new` if the key still holds `stored`. With this condition, two leaders cannot both act on the same state.
+    /// Compare-and-swaps `stored` with `new`, so that two leaders cannot both act on the same state.
     async fn write(&self, name: &str, stored: Option<&Entry<T>>, new: Option<&T>) -> Result<()> {
         let stored_record = stored.and_then(|entry| entry.record.as_ref().ok());
         let value = new.map(encode).transpose()?;
@@ -222,7 +222,7 @@ impl<T: Record + Clone> Records<T> {
     }
 }
 
-/// Follows the changes to the records of one store.
+/// A subscription to a store's record changes.
 pub struct Changes<'a, T> {
     records: &'a Records<T>,
     applied: watch::Receiver<u64>,

@@ -1,4 +1,4 @@
-//! The list of features, their tasks, and the work that only one node of a cluster does.
+//! Tests feature lifecycle, background tasks, and work that runs on one node at a time.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod records;
@@ -10,7 +10,7 @@ use althing_context::{Feature, NodeContext};
 use althing_operations::Operation;
 use std::sync::Arc;
 
-/// A feature that has only the tasks which a test spawns.
+/// A minimal feature for tests to spawn tasks on.
 struct Bare(NodeContext);
 
 impl Bare {

@@ -1,4 +1,4 @@
-//! The store of records: versions, unreadable records, and changes.
+//! Tests record versioning, undecodable records and change notifications.
 
 use crate::Bare;
 use althing_context::records::{Record, Records, Unreadable, decode, encode};
@@ -32,7 +32,7 @@ async fn lamps() -> (TestNode, Records<Lamp>) {
 }
 
 #[test]
-fn a_record_has_a_version_and_one_without_is_version_1() {
+fn record_version_is_stored_and_defaults_to_1() {
     assert_eq!(encode(&Lamp { watts: 9 }).unwrap(), br#"{"version":1,"watts":9}"#);
     assert_eq!(decode(br#"{"version":1,"watts":9}"#), Ok(Lamp { watts: 9 }));
     assert_eq!(decode(br#"{"watts":9}"#), Ok(Lamp { watts: 9 }));
@@ -53,7 +53,7 @@ async fn a_record_without_a_version_is_rewritten_only_when_it_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_newer_record_is_an_error_and_stays_until_it_is_removed() {
+async fn record_from_a_newer_release_is_unreadable_but_preserved() {
     let (node, lamps) = lamps().await;
     let newer = r#"{"version":2,"watts":9}"#;
     node.submit(sys::put("/lamps/desk", newer)).await;
@@ -73,7 +73,7 @@ async fn a_subscriber_wakes_for_a_new_and_for_a_deleted_record() {
     let (changed, ()) =
         tokio::join!(changes.changed(), node.submit(sys::put("/lamps/desk", r#"{"watts":9}"#)));
     changed.unwrap();
-    // With the records cached, a wrong wake-up would be ready at once.
+    // Warm the cache, so that a spurious wake-up would resolve immediately.
     lamps.all(Linearizable).await.unwrap();
     assert!(changes.changed().now_or_never().is_none());
     lamps.remove("desk").await.unwrap();

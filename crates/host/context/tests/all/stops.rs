@@ -33,9 +33,9 @@ impl Feature for Recorded {
     }
 }
 
-/// The runtime has one thread, so a task takes its last step only when the list waits for it.
+/// On a single-threaded runtime, a task's cleanup runs only if `stop` actually awaits it.
 #[tokio::test]
-async fn features_stop_in_reverse_and_go_on_after_an_error() {
+async fn features_stop_in_reverse_order_despite_errors() {
     let node = TestHost::new(Vec::new()).node().await;
     let mut features = Features::new(&node.realm, node.key.clone());
     let steps = Steps::default();

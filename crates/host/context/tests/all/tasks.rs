@@ -7,7 +7,7 @@ use althing_test_host::{TestHost, until, until_some};
 use std::future::pending;
 
 #[tokio::test]
-async fn a_task_that_panics_is_listed_as_crashed_and_a_task_that_ends_is_not_listed() {
+async fn panicked_task_is_listed_as_crashed_and_finished_task_is_removed() {
     let node = TestHost::new(Vec::new()).node().await;
     let mut features = Features::new(&node.realm, node.key.clone());
     let feature = features.add(Bare::new);
@@ -28,7 +28,7 @@ async fn a_task_that_panics_is_listed_as_crashed_and_a_task_that_ends_is_not_lis
 }
 
 #[tokio::test]
-async fn the_last_error_of_a_task_shows_in_its_own_status() {
+async fn task_status_reports_its_last_error() {
     let node = TestHost::new(Vec::new()).node().await;
     let mut features = Features::new(&node.realm, node.key.clone());
     let feature = features.add(Bare::new);

@@ -1,4 +1,4 @@
-//! Work that one node of a cluster does at a time: the holder of a lease, or the leader.
+//! Tests work that runs only on the lease holder or the leader.
 
 use crate::Bare;
 use althing_context::lease::{self, LeaseTerms};
@@ -16,7 +16,7 @@ use std::{
 };
 
 const LEASE: &str = "althing/test";
-/// Longer than a test waits, so only a release frees the lease.
+/// Longer than the test timeout, so the lease is freed only by an explicit release.
 const TTL: Duration = Duration::from_secs(600);
 
 /// The indices of the nodes that are currently working.
@@ -28,14 +28,14 @@ impl Workers {
         self.0.lock().clone()
     }
 
-    /// Never ends by itself.
+    /// Marks node `place` as working until cancelled.
     async fn work(self, place: usize) {
         self.0.lock().push(place);
         let _working = Working(self, place);
         pending::<()>().await;
     }
 
-    /// Waits until any node works. No second node may work.
+    /// Waits for a node to start working, asserts that it is the only one, and returns its index.
     async fn the_one(&self) -> usize {
         let now = until_some("a node works", async || Some(self.now()).filter(|it| !it.is_empty()));
         let now = now.await;
@@ -59,7 +59,7 @@ async fn holder(node: &TestNode) -> Option<Vec<u8>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
+async fn leased_work_runs_on_one_node_and_fails_over_when_it_stops() {
     let nodes = TestHost::new(lease::grants()).cluster(3).await;
     let workers = Workers::default();
     let tries = Arc::new(AtomicUsize::new(0));
@@ -89,7 +89,7 @@ async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
     assert_ne!(second, first);
     assert_eq!(holder(&nodes[0]).await.unwrap(), nodes[second].key.public().0);
 
-    // The node that waits stops before the holder, so no node takes the lease again.
+    // Stop the standby before the holder, so that the lease is not reacquired.
     for place in [3 - first - second, second] {
         nodes[place].stop(&features[place]).await;
     }
@@ -98,7 +98,7 @@ async fn one_node_works_under_a_lease_and_another_takes_over_after_its_stop() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_the_leader_works_and_its_work_is_dropped_when_the_leadership_moves() {
+async fn leader_only_work_is_cancelled_when_leadership_moves() {
     let nodes = TestHost::new(Vec::new()).cluster(3).await;
     let workers = Workers::default();
     for (place, node) in nodes.iter().enumerate() {
@@ -108,7 +108,7 @@ async fn only_the_leader_works_and_its_work_is_dropped_when_the_leadership_moves
         let work = move || workers.clone().work(place);
         feature.0.spawn("leading", async move { node.while_leader(work).await });
     }
-    // The first node leads twice, so its work must begin anew.
+    // Node 0 becomes leader twice, so its work must restart.
     for place in [0, 1, 0] {
         let realm = &nodes[place].realm;
         until("only the leader works", async || {

@@ -1,26 +1,27 @@
-//! Some parts of a file. The date of a long video is in a few kilobytes, often at its end.
+//! Sparse file excerpts. Finding a long video's date takes only a few kilobytes, often from the end.
 
-/// The size of the file, then the offset, the length and the bytes of each part. Numbers have 8 bytes, big-endian.
+/// Selected byte ranges of a file, encoded as the file size followed by each range's offset, length and data. Integers
+/// are big-endian `u64`.
 #[derive(Clone, Debug)]
 pub struct Excerpt(Vec<u8>);
 
 impl Excerpt {
-    /// An excerpt without parts.
+    /// Creates an empty excerpt.
     pub fn new(file_size: u64) -> Self {
         Self(file_size.to_be_bytes().into())
     }
 
-    /// The excerpt that [`Self::as_bytes`] has encoded.
+    /// Wraps bytes produced by [`Self::as_bytes`].
     pub fn from_bytes(bytes: Vec<u8>) -> Self {
         Self(bytes)
     }
 
-    /// The bytes to send.
+    /// Returns the wire encoding.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// Adds the part that begins at `offset` of the file.
+    /// Adds a range that starts at file position `offset`.
     pub fn add(&mut self, offset: u64, part: &[u8]) {
         self.0.extend(offset.to_be_bytes());
         self.0.extend((part.len() as u64).to_be_bytes());
@@ -32,7 +33,7 @@ impl Excerpt {
         take_number(&mut &self.0[..]).unwrap_or_default()
     }
 
-    /// The bytes from `offset` of the file to the end of their part. None if no part has that offset.
+    /// Returns the data from `offset` to the end of the range containing it, or `None` if no range does.
     pub fn at(&self, offset: u64) -> Option<&[u8]> {
         let mut rest = self.0.get(size_of::<u64>()..)?;
         loop {

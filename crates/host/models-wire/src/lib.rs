@@ -1,4 +1,4 @@
-//! The messages between a node and its workers, which are processes of the program `althing-models`.
+//! The protocol between a node and its `althing-models` worker processes.
 //!
 //! A worker writes [`GREETING`] first. Then both sides write frames: a length of four bytes, big-endian, and that many
 //! bytes. A request is a frame of JSON, then a frame for each of its files. A reply is a frame with a [`Failure`] or
@@ -18,49 +18,49 @@ pub use page::{OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Shee
 use althing_protocol::Kind;
 use serde::{Deserialize, Serialize};
 
-/// The name of the program's file.
+/// The worker executable's file name.
 pub const PROGRAM: &str = "althing-models";
 
-/// The first output of a worker, and the output of `--version`. Raise the number with each change of a message or of
-/// an argument: a node refuses a program with another number.
+/// Handshake line, also printed by `--version`. Bump the number whenever a message or argument changes; nodes reject a
+/// mismatch.
 pub const GREETING: &str = "althing-models, interface 2\n";
 
 /// The environment variable for an OCR worker's nice value. Default: the lowest priority.
 pub const OCR_NICENESS: &str = "ALTHING_OCR_NICENESS";
 
-/// The work of a worker.
+/// A request from a node to a worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {
-    /// Takes the two files of the worker's model. The result is empty.
+    /// Loads the model from two attached files. The result is empty.
     Load,
-    /// Takes a file in place of the open one. The result is an [`Outline`].
+    /// Opens the attached file, replacing any open one. Returns an [`Outline`].
     Open,
     /// Reads a page of the open file. The result is a [`Sheet`]. `conflict` means that the page needs the model.
     Page {
-        /// The number of the page, from 1.
+        /// The 1-based page number.
         number: u32,
-        /// Whether the realm has the model.
+        /// Whether the OCR model is installed in the realm.
         with_model: bool,
     },
-    /// Takes a text. The result is a [`Meaning`].
+    /// Embeds the attached text. Returns a [`Meaning`].
     Embed,
-    /// Takes one file, and keeps nothing of it.
+    /// Processes one attached file without retaining any state.
     Media(MediaRequest),
 }
 
-/// Work on a picture or a video. It needs no model.
+/// An image or video request, which needs no model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MediaRequest {
-    /// Takes a picture or a PDF. The result is a [`Thumbnail`].
+    /// Renders a [`Thumbnail`] of an image or PDF.
     Thumbnail {
-        /// The size to shrink it to.
+        /// The target size.
         size: ThumbnailSize,
-        /// The number of the page, from 1.
+        /// The 1-based page number.
         page: u32,
     },
-    /// Takes an [`Excerpt`] of a picture or a video. The result is a [`DateSearch`].
+    /// Looks for the capture date in an [`Excerpt`] of an image or video. Returns a [`DateSearch`].
     CameraDate,
-    /// Takes a JSON file of Google Takeout. The result is a [`Moment`], or `null`.
+    /// Reads the date from a Google Takeout JSON file. Returns a [`Moment`] or `null`.
     TakeoutDate,
 }
 
@@ -70,7 +70,7 @@ pub type Failure = (Kind, String);
 /// The embedding of one text.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Meaning {
-    /// A vector of length 1.
+    /// The embedding, normalised to unit length.
     pub numbers: Vec<f32>,
     /// Whether the text was truncated before the model read it.
     pub is_cut: bool,

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-/// Pixels of a picture. A4 at 1,000 dpi fits, and so does a photo of 108 megapixels.
+/// Maximum pixels per image. Enough for A4 at 1,000 dpi or a 108-megapixel photo.
 pub const PICTURE_PIXELS_MAX: u64 = 128_000_000;
-/// Lines of one page.
+/// Maximum text lines per page.
 pub const PAGE_LINES_MAX: usize = 10_000;
-/// XML files in one PDF.
+/// Maximum XML attachments per PDF.
 pub const ATTACHMENTS_MAX: usize = 16;
-/// Bytes of these files together.
+/// Maximum total size of a PDF's XML attachments.
 pub const ATTACHMENTS_BYTES_MAX: usize = 8 << 20;
-/// Memory of the worker.
+/// Memory limit for a worker process.
 pub const WORKER_BYTES_MAX: u64 = 2 << 30;
-/// Processor time to open a file, or to interpret and draw one page of a PDF.
+/// CPU time limit for opening a file or rendering one PDF page.
 pub const DECODE_CPU_MAX: Duration = Duration::from_secs(30);
-/// Processor time of the model for one page. A full page on a small board takes minutes.
+/// CPU time limit for OCR of one page. A full page takes minutes on a single-board computer.
 pub const MODEL_CPU_MAX: Duration = Duration::from_secs(600);
-/// Tokens that the embedding model reads of a text. Its makers trained it for no more.
+/// Maximum input tokens for the embedding model, which was not trained on longer input.
 pub const TOKENS_MAX: usize = 256;

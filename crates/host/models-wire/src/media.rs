@@ -1,10 +1,10 @@
-//! The results of work on pictures and videos.
+//! Result types for image and video requests.
 
 use crate::Moment;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The size of a thumbnail. A smaller picture keeps its size.
+/// Thumbnail size. Smaller images are not upscaled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ThumbnailSize {
@@ -15,7 +15,7 @@ pub enum ThumbnailSize {
     Screen,
 }
 
-/// A small copy of a picture, or of one page.
+/// A thumbnail of an image or document page.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Thumbnail {
     /// An upright JPEG, in base64.
@@ -34,7 +34,7 @@ pub enum DateSearch {
     Absent,
     /// The search needs bytes that the excerpt lacks.
     Needs {
-        /// The first of these bytes.
+        /// File offset of the missing data.
         offset: u64,
     },
 }

@@ -4,17 +4,17 @@ use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, TimeDelta, Utc};
 use serde::{Deserialize, Serialize};
 use std::{fmt, ops::RangeInclusive, str::FromStr};
 
-/// No photograph is older. The bound also keeps `01-02-03` from passing as a date in the year 1.
+/// Plausible years for a photograph. Also stops `01-02-03` from parsing as the year 1.
 const YEARS: RangeInclusive<i32> = 1800..=9999;
 const FORMAT: &str = "%Y-%m-%dT%H:%M:%S";
 
-/// Written as `2019-07-01T12:30:00`, with a final `Z` for UTC.
+/// A capture time, formatted as `2019-07-01T12:30:00` with a trailing `Z` for UTC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Moment {
-    /// What a clock at the scene showed. A holiday's evening stays an evening in every time zone.
+    /// Wall-clock time where the picture was taken. Never converted, so an evening photo shows as evening in any zone.
     Local(NaiveDateTime),
-    /// A time whose zone is unknown.
+    /// A UTC instant whose local time zone is unknown.
     Utc(DateTime<Utc>),
 }
 
@@ -24,15 +24,15 @@ impl Moment {
         Self::Utc(DateTime::from_timestamp(seconds, 0)?).plausible()
     }
 
-    /// None for an impossible year, and for the zero that devices write if they do not know the time.
+    /// Filters out impossible years and the zero timestamps written by devices with no clock set.
     pub fn plausible(self) -> Option<Self> {
-        /// MP4 counts from 1904.
+        /// The MP4 epoch, 1904-01-01, as a Unix timestamp.
         const MP4_EPOCH: i64 = -2_082_844_800;
         let is_unset = matches!(self, Self::Utc(time) if matches!(time.timestamp(), 0 | MP4_EPOCH));
         (!is_unset && YEARS.contains(&self.on_clock(TimeDelta::zero()).year())).then_some(self)
     }
 
-    /// The time to show to a person whose zone is `offset` ahead of UTC.
+    /// Returns the display time for a viewer at UTC offset `offset`.
     pub fn on_clock(self, offset: TimeDelta) -> NaiveDateTime {
         match self {
             Self::Local(time) => time,

@@ -1,18 +1,18 @@
-//! The text of a page, and the facts about its file.
+//! OCR results: page text and document metadata.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Words that belong together, like a label or an amount.
+/// A contiguous run of text, such as a label or an amount.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OcrLine {
     /// The words, without control characters.
     pub text: String,
-    /// The number of the page, from 1.
+    /// The 1-based page number.
     pub page: u32,
-    /// The index of the row in the whole text, from 0.
+    /// The 0-based row index in the full text.
     pub row: u32,
-    /// The place on the upright page.
+    /// The bounding box, after rotating the page upright.
     #[serde(rename = "box")]
     pub bounds: OcrBox,
     /// From 0 to 1: the mean probability of the characters.
@@ -32,41 +32,41 @@ pub struct OcrBox {
     pub height: f64,
 }
 
-/// A page that was read. A picture is one page.
+/// A page processed by OCR. An image counts as one page.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OcrPage {
-    /// The number in the file, from 1.
+    /// The 1-based page number.
     pub number: u32,
-    /// The width of the rectangle around the upright page, in the unit of the boxes.
+    /// The width of the upright page's bounding box, in the same unit as the text boxes.
     pub width: f64,
-    /// The height of that rectangle.
+    /// The height of the upright page's bounding box.
     pub height: f64,
-    /// Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it.
+    /// The clockwise rotation that OCR applied, in degrees, relative to how a viewer displays the page.
     pub rotation: f64,
     /// The origin of the text.
     pub source: OcrSource,
 }
 
-/// The origin of the text of a page.
+/// How a page's text was extracted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OcrSource {
     /// The text layer of a PDF.
     Text,
-    /// The model read the pixels.
+    /// Recognised from the image by the OCR model.
     Pixels,
 }
 
 /// An XML file inside a PDF.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OcrAttachment {
-    /// The name that the PDF gives the file.
+    /// The attachment's file name.
     pub name: String,
     /// The content.
     pub text: String,
 }
 
-/// The facts about a file that belong to no page.
+/// Document-level metadata.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Outline {
     /// The number of pages.
@@ -75,11 +75,11 @@ pub struct Outline {
     pub attachments: Vec<OcrAttachment>,
 }
 
-/// One page. Its rows count from 0.
+/// The OCR result for one page, with rows numbered from 0.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Sheet {
-    /// Number, size and origin.
+    /// The page's number, size and text source.
     pub page: OcrPage,
-    /// The pieces of the rows, in the order of reading.
+    /// Text runs in reading order.
     pub lines: Vec<OcrLine>,
 }

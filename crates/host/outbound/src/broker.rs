@@ -1,4 +1,4 @@
-//! The address of an MQTT broker, as a receiver of a credential.
+//! Parses MQTT broker addresses for use in a credential's allowlist.
 
 use crate::credentials::{HOST_BYTES_MAX, Receiver};
 use althing_protocol::{Error, Result};
@@ -42,7 +42,7 @@ mod tests {
     use rand::{RngExt, SeedableRng, rngs::StdRng};
 
     #[test]
-    fn spellings_of_one_address_are_equal() {
+    fn equivalent_addresses_compare_equal() {
         for (text, plain) in [
             ("MQTT://Nas.local/", "mqtt://nas.local:1883"),
             ("mqtts://nas", "mqtts://nas:8883"),
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn each_address_that_parses_reads_back_the_same() {
+    fn parsed_addresses_round_trip() {
         let mut chance = StdRng::seed_from_u64(1);
         let mut parsed = 0;
         let parts = ["a", "Z", "1", "65536", ":", "::", "[", "]", "/", ".", "@", "é", " "];

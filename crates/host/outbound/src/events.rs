@@ -1,4 +1,4 @@
-//! Published events, as the log holds them. Each event is a write of one key, so the state keeps only the last event.
+//! Log format for published events. Every event overwrites the same key, so the state retains only the latest.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

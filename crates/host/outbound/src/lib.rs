@@ -1,16 +1,16 @@
 //! Access to external systems: credentials and outgoing HTTP.
 //!
-//! Any member may have to talk to another system, so all credentials are keys of `sys`:
+//! Credentials are replicated in the `sys` keyspace, since any member may need them:
 //!
 //! ```text
-//!   /.althing/credentials/NAME          a secret and the place that may receive it, sealed with the realm keys
+//!   /.althing/credentials/NAME          a secret and its allowed receivers, sealed with the realm keys
 //!   /.althing/nodes/credentials/...     refreshed tokens, and the credentials of extensions; sealed too
 //!   /.althing/nodes/event               the last published event
 //! ```
 //!
 //! Start at [`Outbound`].
 //!
-//! Does not know: any feature, tokens.
+//! Out of scope: specific features and client tokens.
 
 pub mod broker;
 pub mod credentials;

@@ -1,4 +1,4 @@
-//! The handle of credentials and HTTP on one node.
+//! A node's entry point for credentials and outbound HTTP.
 
 use crate::{credentials, http};
 use althing_capsules::Capsules;
@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use serde_json::Value;
 use std::sync::{Arc, Weak};
 
-/// Keeps the credentials fresh, and talks to webhooks. No method checks a grant.
+/// Refreshes credentials and posts to webhooks. Its methods do not check grants.
 pub struct Outbound {
     pub(crate) node: NodeContext,
     /// Provides the realm keys, which seal the credentials.
@@ -19,17 +19,17 @@ pub struct Outbound {
 }
 
 impl Outbound {
-    /// Starts nothing yet.
+    /// Creates the service without starting its background tasks.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
         let refreshes = credentials::Refreshes::default();
         Arc::new(Self { node, capsules: Arc::clone(capsules), refreshes })
     }
 
-    /// Posts `body` to the address in the credential of this name. `id` becomes the header `Idempotency-Key`.
-    /// A credential with a format gets only the `text` of `body`.
+    /// Posts `body` to the webhook stored as `credential`, with `id` as the `Idempotency-Key`. Service-specific formats
+    /// use only `body`'s `text` field.
     ///
     /// # Errors
-    /// `unavailable` when another try may succeed. Any other error needs a person. No error has the address.
+    /// `unavailable` for transient failures; other errors need manual intervention. Errors never include the URL.
     pub async fn post(&self, credential: &str, id: &str, body: &Value) -> Result<()> {
         let (address, format) = credentials::webhook(&self.capsules, credential).await?;
         http::post(address, format, id, body)
@@ -37,7 +37,7 @@ impl Outbound {
             .map_err(|e| e.at(format!("webhook {credential}")))
     }
 
-    /// Checks that [`post`](Self::post) can use the credential of this name. Sends nothing.
+    /// Checks that `credential` is a webhook usable by [`post`](Self::post), without sending anything.
     ///
     /// # Errors
     /// `not-found` or `invalid`, with the command that stores a webhook.

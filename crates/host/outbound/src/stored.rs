@@ -1,4 +1,4 @@
-//! Keys of `sys` whose values are not [records](althing_context::records), such as sealed credentials.
+//! Helpers for `sys` values that are not [records](althing_context::records), such as sealed credentials.
 
 use althing_capsules::write_need;
 use althing_protocol::{Error, RequiredGrant, Result, SYS};
@@ -6,12 +6,12 @@ use althing_realm::{View, kv};
 use serde::Serialize;
 use std::ops::ControlFlow;
 
-/// The grant for the deletion of `key`. If the client signs, the realm checks the signer's grant later.
+/// Returns the grant required to delete `key`. If the client signs, the realm checks the signer's grant later.
 pub fn delete_need(key: &str, client_signs: bool) -> RequiredGrant {
     if client_signs { write_need(key, true) } else { RequiredGrant::new(SYS, "delete").at(key) }
 }
 
-/// The value of a key.
+/// Serialises `value` as JSON for storage.
 pub fn encode(value: &impl Serialize) -> Result<Vec<u8>> {
     serde_json::to_vec(value).map_err(|error| Error::internal(format!("writing JSON: {error}")))
 }

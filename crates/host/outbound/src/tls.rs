@@ -1,4 +1,4 @@
-//! TLS to other systems: the certificates that a node trusts.
+//! Certificate trust for outbound TLS.
 
 use althing_protocol::{Error, Result};
 use parking_lot::Mutex;
@@ -19,14 +19,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A change to the machine's certificates takes effect within this time.
+/// How long the system trust store is cached.
 const RELOAD_AFTER: Duration = Duration::from_secs(60);
 
 static MACHINE: MachineTrust = MachineTrust(Mutex::new(None));
 
 type Certificates = Vec<CertificateDer<'static>>;
 
-/// Checks the certificates that a person gives with `--ca`.
+/// Validates the certificates passed with `--ca`.
 ///
 /// # Errors
 /// `invalid` if `pem` is too long, has no certificate, or has a private key.
@@ -49,10 +49,10 @@ fn certificates(pem: &str) -> Certificates {
     CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok).collect()
 }
 
-/// Trusts the certificates in `ca`, or else those of the machine. Blocks.
+/// Builds a TLS config that trusts `ca`, or the system trust store if `None`. Blocks.
 ///
 /// # Errors
-/// `unavailable` if there are none.
+/// `unavailable` if no certificates are found.
 pub fn config(ca: Option<&str>) -> Result<ClientConfig> {
     match ca {
         Some(ca) => trusting(at_least_one(certificates(ca))?),
@@ -88,7 +88,7 @@ fn at_least_one(trusted: Certificates) -> Result<Certificates> {
     Ok(trusted)
 }
 
-/// The machine's certificates, and when they were read. They are hundreds of files, too many to read for each request.
+/// The cached system trust store and its load time. Reading its hundreds of files per request would be too slow.
 struct MachineTrust(Mutex<Option<(Arc<Verifier>, Instant)>>);
 
 impl MachineTrust {
@@ -140,7 +140,7 @@ impl ServerCertVerifier for Verifier {
         let parsed = ParsedCertificate::try_from(shown)?;
         let all = self.algorithms.all;
         match verify_server_cert_signed_by_trust_anchor(&parsed, &self.issuers, chain, now, all) {
-            // rustls checks the dates first, so they still count.
+            // rustls checks the validity period first, so expiry is still enforced.
             Err(InvalidCertificate(Other(_) | UnknownIssuer)) if is_trusted => {}
             signed => signed?,
         }
@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_machines_certificates_are_read_again_only_if_they_are_old_or_missing() -> Result<()> {
+    fn system_certificates_are_reloaded_only_when_stale_or_missing() -> Result<()> {
         let machine = MachineTrust(Mutex::new(None));
         let start = Instant::now();
         let old = || vec![CertificateDer::from(vec![1])];

@@ -22,7 +22,7 @@ const ANSWER_BYTES_MAX: u64 = 64 << 10;
 const WORDS_CHARS_MAX: usize = 200;
 /// These errors mean that the refresh token is permanently invalid. GitHub uses the second.
 const FINAL: [&str; 2] = ["invalid_grant", "bad_refresh_token"];
-/// Messages quote only these refresh errors, because any other provider text may contain a token.
+/// Allowlist of refresh error codes that are safe to quote. Other provider text may contain a token.
 const KNOWN: [&str; 7] = [
     "invalid_request",
     "invalid_client",
@@ -33,13 +33,13 @@ const KNOWN: [&str; 7] = [
     "temporarily_unavailable",
 ];
 
-/// Why the endpoint gave no tokens.
+/// A failed token request.
 pub(super) struct Refusal {
-    /// It has no secret in it.
+    /// Error description, free of secrets.
     pub(super) reason: String,
-    /// Whether the failure may be temporary. False only if the grant has ended.
+    /// Whether the failure may be temporary. False only if the OAuth grant is permanently invalid.
     pub(super) may_pass: bool,
-    /// The provider's `error_description`, which may repeat a secret.
+    /// The provider's `error_description`, which may echo a secret.
     description: Option<String>,
 }
 
@@ -49,7 +49,7 @@ impl Refusal {
     }
 }
 
-/// The first tokens of a grant. The error is a reason for the person who connects the account.
+/// Exchanges an authorisation code for the initial tokens. The error is a user-facing message.
 pub(super) async fn exchange(
     client: &OauthClient,
     client_secret: Option<&str>,
@@ -65,7 +65,7 @@ pub(super) async fn exchange(
     ];
     let asked = ask(client, client_secret, &fields, None).await;
     asked.map_err(|Refusal { reason, description, .. }| {
-        // The person may not know the stored secret of the client.
+        // Do not leak the stored client secret to the user through the provider's error text.
         let secrets = client_secret.map(|it| [it.to_owned(), encoded(it), login(client, it)]);
         let is_clean = |words: &String| {
             !secrets.iter().flatten().any(|it| words.contains(it.trim_start_matches("Basic ")))
@@ -170,7 +170,7 @@ fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens
     }
 }
 
-/// Only an explicit rejection by the provider ends a grant. A failing server may return anything.
+/// Classifies an error response. Only an explicit rejection is permanent, since a failing server may return anything.
 fn refusal(answer: &Response, json: &Value) -> Refusal {
     let status = answer.status;
     let error = json["error"].as_str().unwrap_or_default();
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_clear_refusal_ends_a_grant() {
+    fn only_an_explicit_rejection_is_a_permanent_failure() {
         let long = "a".repeat(SECRET_BYTES_MAX + 1);
         for (status, body, may_pass) in [
             (400, json!({"error": "invalid_grant", "error_description": "r0"}), false),

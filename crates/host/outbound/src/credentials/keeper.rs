@@ -1,4 +1,4 @@
-//! The leader refreshes tokens before anybody needs them, and deletes the tokens of grants that are gone.
+//! Leader task that refreshes OAuth tokens ahead of expiry and deletes orphaned ones.
 
 use super::{
     refresh::{self, Account},
@@ -20,14 +20,14 @@ const FAULT_PAUSE: Duration = Duration::from_secs(10);
 /// Maximum concurrent refreshes. A stalled provider occupies only one slot.
 const REFRESHES_MAX: usize = 16;
 
-/// The work that one view asks for.
+/// The refreshes and deletions that are due in one view.
 #[derive(Default)]
 struct Plan {
-    /// Each account with the revision of its tokens.
+    /// Accounts due for refresh, each with its token revision.
     due: Vec<(Account, u64)>,
-    /// The time of the first refresh that is not due yet.
+    /// When the next refresh becomes due.
     next_us: Option<u64>,
-    /// Keys of tokens whose grant is gone.
+    /// Keys of tokens whose OAuth grant no longer exists.
     orphans: BTreeSet<String>,
 }
 
@@ -40,7 +40,7 @@ async fn keep(outbound: &Arc<Outbound>) {
     loop {
         sleep(SCAN_INTERVAL).await;
         applied.mark_unchanged();
-        // Each refresh applies an entry.
+        // Each refresh commits a log entry, which triggers another round.
         match round(outbound).await {
             Ok(next_us) => {
                 let wait_us = next_us.map_or(u64::MAX, |next_us| next_us.saturating_sub(now_us()));
@@ -55,7 +55,7 @@ async fn keep(outbound: &Arc<Outbound>) {
     }
 }
 
-/// Returns the time of the next refresh.
+/// Runs due refreshes and deletions, and returns when the next refresh is due.
 async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
     let Plan { due, next_us, orphans } = outbound.capsules.inspect(Freshness::Local, plan).await?;
     let renewals = stream::iter(due).map(|(account, revision)| {
@@ -69,7 +69,8 @@ async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
     renewed.into_iter().collect::<Result<()>>().map(|()| next_us)
 }
 
-/// Tokens are written after their grant. So if a view has tokens and not their grant, the grant is gone. Blocks.
+/// Finds due refreshes and orphaned tokens. Tokens are written after their grant, so a missing grant must have been
+/// deleted. Blocks.
 fn plan(capsules: &Capsules, view: &View) -> Result<Plan> {
     let kept = stored::below(view, TOKENS, CREDENTIALS_MAX)?.into_iter();
     let orphans = kept.map(|(rest, _)| format!("{TOKENS}{rest}")).collect();
@@ -87,7 +88,7 @@ fn plan(capsules: &Capsules, view: &View) -> Result<Plan> {
                 }
             }
             Some(_) => {}
-            // A newer node may be able to read the credential.
+            // Keep the tokens of an unreadable credential, since a newer release may understand it.
             None => plan.orphans.retain(|key| !key.starts_with(&format!("{TOKENS}{name}/"))),
         }
     }

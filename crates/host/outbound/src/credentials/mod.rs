@@ -1,13 +1,13 @@
-//! Secrets in the realm, each with its allowed receivers.
+//! Stored secrets, each with an allowlist of receivers that it may be sent to.
 //!
 //! A secret and its receivers are sealed together, and the seal is bound to the key. So a caller who may change other
 //! settings, or copy keys, cannot send a secret elsewhere. Only `query:credentials.get.v1` returns a secret to a
 //! client.
 //!
 //! ```text
-//!   sealed, receiver, secret   the stored credential, its receivers, and the form in which other parts get it
+//!   sealed, receiver, secret   the stored credential, its allowlist, and its decrypted form
 //!   oauth, endpoint            the settings of an OAuth client, and requests to its token endpoint
-//!   tokens, refresh, keeper    the newest tokens, one refresh under a lease, and the leader's schedule
+//!   tokens, refresh, keeper    current tokens, refreshing under a lease, and scheduled refreshes
 //!   operations, shown          the operations, and a credential without its secret
 //! ```
 
@@ -42,12 +42,12 @@ use reqwest::Url;
 use sealed::{Sealed, open};
 use std::sync::Arc;
 
-/// The longest secret.
+/// Maximum length of a secret.
 pub const SECRET_BYTES_MAX: usize = 8 << 10;
 /// The program name in grants for node-local actions.
 const NODE: &str = "node";
 
-/// The grant with which a caller lets the node send the credential to one of its receivers.
+/// Returns the grant required to have the node send credential `name` to an allowed receiver.
 ///
 /// # Errors
 /// `invalid` if `name` is not a valid credential name.
@@ -55,7 +55,7 @@ pub fn use_need(name: &str) -> Result<RequiredGrant> {
     need("credential_use", name)
 }
 
-/// The grant with which a caller sees the secret.
+/// Returns the grant required to read the secret of credential `name`.
 ///
 /// # Errors
 /// `invalid` if `name` is not a valid credential name.
@@ -63,8 +63,8 @@ pub fn get_need(name: &str) -> Result<RequiredGrant> {
     need("credential_get", name)
 }
 
-/// The prefix of grants for the credentials that `extension` stores. Without the mark in front, a grant for a person's
-/// credential would also cover those of an extension of the same name.
+/// Returns the grant prefix for `extension`'s credentials. `ext:` stops a grant for a user's credential from also
+/// matching an extension with the same name.
 pub fn own_prefix(extension: &str) -> String {
     format!("ext:{extension}/")
 }
@@ -75,7 +75,7 @@ fn need(method: &str, name: &str) -> Result<RequiredGrant> {
     Ok(RequiredGrant::new(NODE, method).at(own.as_deref().unwrap_or(name)))
 }
 
-/// Whether `name` is `EXTENSION/NAME`. An extension has chosen the receivers of such a credential.
+/// Whether `name` has the form `EXTENSION/NAME`, meaning that an extension chose its receivers.
 pub fn is_own(name: &str) -> bool {
     name.contains('/')
 }
@@ -84,7 +84,8 @@ pub fn is_own(name: &str) -> bool {
 /// expire is refreshed first. Checks no grants.
 ///
 /// # Errors
-/// `denied` for another receiver, `conflict` in the state `reconnect`, `unavailable` if a later try may succeed.
+/// `denied` if `receiver` is not allowed; `conflict` if the account must be reconnected; `unavailable` for transient
+/// failures.
 pub async fn secret_for(
     outbound: &Arc<Outbound>,
     name: &str,
@@ -94,7 +95,7 @@ pub async fn secret_for(
     secret::of(outbound, name, &sealed).await
 }
 
-/// Checks that the credential exists and names `receiver`. Refreshes nothing.
+/// Checks that the credential exists and allows `receiver`, without refreshing tokens.
 ///
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the credential.
@@ -116,7 +117,7 @@ pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> 
     capsules.commit_as_node(change.await?).await
 }
 
-/// `to` is in its normal form.
+/// Decrypts a credential and checks that it allows the normalised receiver `to`.
 async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Sealed> {
     let user = if to.starts_with("imap") { " --user USER" } else { "" };
     let store = format!("althing credentials store {name} --for {to}{user}");
@@ -154,7 +155,7 @@ pub(crate) async fn webhook(
     })
 }
 
-/// The password of a broker, if it was stored for `to`.
+/// Returns an MQTT broker password, if it may be sent to `to`.
 ///
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the password.

@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use zeroize::ZeroizeOnDrop;
 
-/// All settings of a client together.
+/// Maximum total size of an OAuth client's settings.
 const SETTINGS_BYTES_MAX: usize = 4 << 10;
 
 /// The OAuth application that a person has registered with a provider.
@@ -32,10 +32,11 @@ pub struct OauthClient {
     pub port: Option<u16>,
 }
 
-/// An account that a person has connected.
+/// A connected OAuth account.
 #[derive(Clone, Serialize, Deserialize, ZeroizeOnDrop)]
 pub(super) struct Grant {
-    /// Random. A late refresh of a replaced grant thus writes to another key than the refreshes of the new grant.
+    /// Random id used in the token key, so that a late refresh of a replaced grant cannot overwrite the new grant's
+    /// tokens.
     pub(super) id: String,
     #[zeroize(skip)]
     pub(super) client: OauthClient,
@@ -52,17 +53,17 @@ pub(super) struct Grant {
 pub struct Login {
     /// The address that the browser opens.
     pub address: String,
-    /// The provider's answer must repeat this text.
+    /// CSRF token that the provider's redirect must echo.
     pub state: String,
-    /// The token endpoint takes the code only together with this text.
+    /// PKCE verifier required to exchange the code.
     pub verifier: String,
 }
 
 impl OauthClient {
-    /// Checks the settings. Sends nothing.
+    /// Validates the settings without making any requests.
     ///
     /// # Errors
-    /// `invalid`, with the option that is wrong.
+    /// `invalid`, naming the offending option.
     pub fn check(&self) -> Result<()> {
         let texts =
             [&self.auth_url, &self.token_url, &self.client_id].into_iter().chain(&self.scopes);
@@ -110,7 +111,7 @@ impl OauthClient {
     }
 }
 
-/// Passwords and tokens pass through these endpoints, so only loopback may do without TLS.
+/// Parses an endpoint URL. TLS is required except on loopback, since these endpoints carry passwords and tokens.
 fn endpoint(option: &str, text: &str) -> Result<Url> {
     let is_protected = |url: &Url| match (url.scheme(), url.host()) {
         ("https", _) | ("http", Some(Host::Domain("localhost"))) => true,
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_browser_gets_the_challenge_and_not_the_verifier() {
+    fn login_url_contains_the_pkce_challenge_but_not_the_verifier() {
         let login = client().login("http://127.0.0.1:1/").unwrap();
         for part in [
             "access_type=offline&",
@@ -173,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn the_settings_are_bounded() {
+    fn oversized_settings_are_rejected() {
         client().check().unwrap();
         for scope in ["a".repeat(SETTINGS_BYTES_MAX), "a\n".into(), String::new()] {
             assert!(OauthClient { scopes: vec![scope], ..client() }.check().is_err());

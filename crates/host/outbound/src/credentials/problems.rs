@@ -1,9 +1,9 @@
-//! Accounts whose tokens the nodes cannot refresh.
+//! Reports OAuth accounts whose tokens cannot be refreshed.
 
 use super::{Credential, CredentialList, CredentialState};
 use althing_context::{Problem, Problems, words};
 
-/// The outage of a provider usually ends within this time, and the nodes try again by themselves.
+/// Grace period before refresh failures are reported. Most provider outages are shorter, and retries are automatic.
 const OUTAGE_US_MAX: u64 = 30 * 60_000_000;
 
 pub(crate) fn problems(list: &CredentialList, now_us: u64) -> Problems {

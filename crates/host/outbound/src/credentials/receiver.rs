@@ -1,22 +1,22 @@
-//! The places that may receive a secret. Each has one normal form: `SCHEME://HOST:PORT`.
+//! Receivers: the addresses that a secret may be sent to, normalised to `SCHEME://HOST:PORT`.
 //!
-//! An address may have a password in it, so no error repeats the address.
+//! Errors never include the address, since it may contain a password.
 
 use crate::broker::parse_broker;
 use althing_protocol::{Error, Result};
 use reqwest::Url;
 use std::{fmt, str::FromStr};
 
-/// Receivers of one credential.
+/// Maximum receivers per credential.
 const RECEIVERS_MAX: usize = 16;
-/// The limit of DNS.
+/// Maximum length of a DNS name.
 pub(crate) const HOST_BYTES_MAX: usize = 253;
 const USUAL_PORTS: [(&str, u16); 4] = [("https", 443), ("http", 80), ("imaps", 993), ("imap", 143)];
 
-/// The normal forms of the receivers that a person or an extension names.
+/// Validates and normalises a list of receivers.
 ///
 /// # Errors
-/// `invalid` for none, for too many, and for an address that has more than scheme, host and port.
+/// `invalid` if the list is empty or too long, or an address has more than a scheme, host and port.
 pub fn check_receivers(texts: &[String]) -> Result<Vec<String>> {
     if !(1..=RECEIVERS_MAX).contains(&texts.len()) {
         return Err(Error::invalid(format!(
@@ -36,19 +36,19 @@ fn named(text: &str) -> Result<String> {
     text.parse::<Receiver>().map(|receiver| receiver.to_string())
 }
 
-/// The receiver that gets a request to the address `text`.
+/// Returns the normalised origin of the URL `text`.
 pub(super) fn of_address(text: &str) -> Result<String> {
     Receiver::of(text).map(|receiver| receiver.to_string()).ok_or_else(malformed)
 }
 
-/// A server of HTTP, IMAP or MQTT. Two spellings of one server are equal.
+/// A normalised HTTP, IMAP or MQTT server address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receiver {
     /// `https`, `http`, `imaps`, `imap`, `mqtts` or `mqtt`.
     pub scheme: &'static str,
     /// Lower-case ASCII. IPv6 addresses have no brackets here.
     pub host: String,
-    /// The given port, or the usual port of the scheme.
+    /// The explicit port, or the scheme's default.
     pub port: u16,
 }
 
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_of_one_receiver_are_equal() {
+    fn equivalent_receivers_compare_equal() {
         for (text, plain) in [
             ("HTTPS://API.Example.com/", "https://api.example.com:443"),
             ("https://api.example.com:443", "https://api.example.com:443"),
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_goes_to_the_host_that_the_client_would_ask() {
+    fn receiver_is_the_host_the_http_client_would_connect_to() {
         assert_eq!(
             of_address("https://good.example@b.example/c?d").unwrap(),
             "https://b.example:443"

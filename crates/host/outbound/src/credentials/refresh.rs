@@ -1,8 +1,8 @@
-//! The refresh of an access token, by one task of one node at a time.
+//! Refreshes access tokens, with cluster-wide mutual exclusion.
 //!
-//! Many providers take a refresh token only once, and end the grant if they see the token again. So a node asks only
-//! under a lease, and only if the tokens are still those that it found due. Callers get tokens from the realm alone,
-//! never from the provider's answer. A token is therefore durable before anything uses it.
+//! Many providers issue single-use refresh tokens and revoke the grant on reuse. A node therefore refreshes only under
+//! a lease, and only if the tokens have not changed since it found them due. Callers always read tokens from the realm,
+//! never from the provider's response, so tokens are durable before use.
 
 use super::{
     endpoint, key,
@@ -32,11 +32,11 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-/// The topic of the event that reports a credential in the state `reconnect`.
+/// Event topic for a credential entering the `reconnect` state.
 const RECONNECT_TOPIC: &str = "credentials/reconnect";
-/// The lease outlasts the slowest answer of a provider, even if no renewal succeeds.
+/// Long enough to outlast the provider request timeout, even if every renewal fails.
 const LEASE_TTL: Duration = endpoint::ANSWER_WAIT.saturating_mul(3);
-/// How long a caller waits for a refresh, and a stopping node for its running refreshes.
+/// How long callers, and node shutdown, wait for a refresh in progress.
 const REFRESH_WAIT: Duration = endpoint::ANSWER_WAIT.saturating_add(Duration::from_secs(5));
 /// Interval for polling another node's refresh, and for retrying a write.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -59,7 +59,7 @@ impl Refreshes {
         turn
     }
 
-    /// Lets the running refreshes write their tokens, and begins no others.
+    /// Stops new refreshes and waits for running ones to store their tokens.
     pub(crate) async fn finish(&self) {
         self.tasks.close();
         let _ = timeout(REFRESH_WAIT, self.tasks.wait()).await;
@@ -67,7 +67,7 @@ impl Refreshes {
     }
 }
 
-/// The grant that a credential has, for as long as nobody replaces the credential.
+/// A credential's name and OAuth grant, valid until the credential is replaced.
 #[derive(Clone)]
 pub(super) struct Account {
     pub(super) name: String,
@@ -87,7 +87,7 @@ pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result
         Ok(()) => {}
     }
     let Newest { tokens, .. } = read(outbound, account).await?;
-    // The provider has just given this token. Another refresh would bring no better one.
+    // Use a freshly issued token as is, since refreshing again would not help.
     if tokens.failure.is_none() { Ok(tokens) } else { usable(name, tokens) }
 }
 
@@ -146,7 +146,7 @@ fn stopping() -> Error {
     Error::unavailable("this node is shutting down; try another node")
 }
 
-/// A node that could not keep new tokens must not ask for them.
+/// Checks that this node would be able to store new tokens before it requests them.
 pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<()> {
     let view = outbound.node.realm.view(Freshness::Local).await?;
     outbound.node.realm.check_switched("accounts with OAuth", &view).await?;
@@ -183,7 +183,7 @@ async fn read(outbound: &Outbound, account: &Account) -> Result<Newest> {
     newest.await
 }
 
-/// The error `conflict` says that another node has the lease.
+/// Takes the lease and refreshes the tokens. Returns `conflict` if another node holds it.
 async fn under_lease(outbound: &Arc<Outbound>, account: &Account, revision: u64) -> Result<()> {
     if outbound.refreshes.tasks.is_closed() {
         return Err(stopping());
@@ -201,7 +201,7 @@ async fn under_lease(outbound: &Arc<Outbound>, account: &Account, revision: u64)
             )));
         }
         if old.revision == revision {
-            // From here on, the provider's answer is worth more than the lease.
+            // From here on, continue even if the lease is lost, so that the new tokens are not discarded.
             ask_and_keep(outbound, account, &old).await;
         }
         Ok(())
@@ -209,7 +209,7 @@ async fn under_lease(outbound: &Arc<Outbound>, account: &Account, revision: u64)
     lease.outlast(refresh).await
 }
 
-/// A new refresh token exists only in memory, so the node retries until the realm has stored it.
+/// Requests new tokens and retries storing them until that succeeds, since they exist only in memory.
 async fn ask_and_keep(outbound: &Outbound, account: &Account, old: &Newest) {
     let next = endpoint::refresh(&account.grant, &old.tokens).await.unwrap_or_else(|refusal| {
         tracing::warn!("credential {}: {}", account.name, refusal.reason);
@@ -221,7 +221,7 @@ async fn ask_and_keep(outbound: &Outbound, account: &Account, old: &Newest) {
     }
 }
 
-/// The write does not depend on the lease. A node that was cut off for long may have the only token that works.
+/// Stores the refresh result even without the lease, since a long-partitioned node may hold the only valid token.
 async fn keep(outbound: &Outbound, account: &Account, old: &Newest, next: &Tokens) -> Result<()> {
     let Account { name, grant } = account;
     let now = read(outbound, account).await?;
@@ -232,7 +232,7 @@ async fn keep(outbound: &Outbound, account: &Account, old: &Newest, next: &Token
     if !is_news {
         return Ok(());
     }
-    // If another node was faster, this change fails.
+    // The revision check fails if another node wrote first.
     let key = tokens::key(name, grant);
     let mut change = seal(&outbound.capsules, &key, next).await?.expect(&key, Some(now.revision));
     if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
@@ -250,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_old_token_serves_while_refreshes_fail_but_not_after_a_refusal() {
+    fn old_token_is_used_after_transient_failures_but_not_after_rejection() {
         let after = |life_s, may_pass| {
             let tokens = Tokens::new("a".into(), Some("r".into()), now_us(), Some(life_s));
             usable("work", tokens.failed(String::new(), may_pass, now_us()))

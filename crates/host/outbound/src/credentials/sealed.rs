@@ -1,4 +1,4 @@
-//! The keys of credentials, and their sealed values.
+//! Storage keys and encryption for credentials.
 
 use super::oauth::Grant;
 use crate::http::WebhookFormat;
@@ -11,14 +11,14 @@ use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
 
-/// People write here.
+/// Key prefix for user credentials.
 pub(super) const CREDENTIALS: &str = "/.althing/credentials/";
-/// No extension writes in the reserved path, so the nodes write here for the extensions.
+/// Key prefix for extension credentials. Nodes write these, since extensions cannot write reserved paths.
 pub(super) const OWN: &str = "/.althing/nodes/credentials/own/";
-/// The credentials that people store in one realm, and those that all extensions store together.
+/// Maximum user credentials per realm. The same limit applies separately to all extensions combined.
 pub(super) const CREDENTIALS_MAX: usize = 256;
 
-/// The plain text of a credential. It has no `Debug`, so no log can show it.
+/// A decrypted credential. Deliberately not `Debug`, to keep it out of logs.
 #[derive(Serialize, Deserialize, ZeroizeOnDrop)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub(super) enum Sealed {
@@ -43,7 +43,7 @@ pub(super) enum Sealed {
 }
 
 impl Sealed {
-    /// In their normal form. A webhook has none, because its secret is its receiver.
+    /// Returns the normalised receivers. Empty for a webhook, whose secret is itself the address.
     pub(super) fn receivers(&self) -> &[String] {
         match self {
             Self::Webhook { .. } => &[],
@@ -53,7 +53,7 @@ impl Sealed {
     }
 }
 
-/// An older node has sealed a password with one `receiver`.
+/// Deserialises a list of receivers, or the single `receiver` that older releases stored.
 fn one_or_many<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
@@ -67,7 +67,7 @@ fn one_or_many<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>
     })
 }
 
-/// The prefix of the keys that people write, or of the keys of one extension.
+/// Returns the key prefix for `extension`'s credentials, or for user credentials if `None`.
 pub(super) fn folder(extension: Option<&str>) -> Result<String> {
     match extension {
         Some(extension) => {
@@ -91,7 +91,7 @@ pub(super) async fn seal(capsules: &Capsules, key: &str, plain: &impl Serialize)
     capsules.seal_value(key, &Zeroizing::new(stored::encode(plain)?)).await
 }
 
-/// None if no node sealed `value` for `key`, or a newer node did. Blocks.
+/// Decrypts and parses `value`. Returns `None` if the seal is invalid for `key` or the format is too new. Blocks.
 pub(super) fn unseal<T: DeserializeOwned>(
     capsules: &Capsules,
     view: &View,
@@ -102,11 +102,11 @@ pub(super) fn unseal<T: DeserializeOwned>(
     Ok(plain.and_then(|plain| serde_json::from_slice(&plain).ok()))
 }
 
-/// `command` stores the credential that the caller needs.
+/// Loads and decrypts a credential. `command` is the CLI command that errors suggest for storing it.
 pub(super) async fn open(capsules: &Arc<Capsules>, name: &str, command: String) -> Result<Sealed> {
     let key = key(name)?;
     let name = name.to_owned();
-    // A deleted credential must not be used once more by a node that lags.
+    // Read linearizably, so that a lagging node cannot use a deleted credential.
     let opened = capsules.inspect(Freshness::Linearizable, move |capsules, view| {
         let stored = kv::get(view, &key)?.ok_or_else(|| {
             Error::not_found(format!("credential {name}: does not exist; run `{command}`"))
@@ -125,13 +125,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_of_an_older_node_keeps_its_receiver() {
+    fn legacy_single_receiver_format_is_accepted() {
         let old = r#"{"kind": "password", "password": "sesame", "receiver": "mqtts://nas:8883"}"#;
         assert_eq!(serde_json::from_str::<Sealed>(old).unwrap().receivers(), ["mqtts://nas:8883"]);
     }
 
     #[test]
-    fn a_name_has_one_key() {
+    fn credential_names_map_to_unique_keys() {
         assert_eq!(key("a").unwrap(), "/.althing/credentials/a");
         assert_eq!(key("a/b").unwrap(), "/.althing/nodes/credentials/own/a/b");
         for name in ["", "/a", "a/", "a/b/c", "../a", "a/..", "A"] {

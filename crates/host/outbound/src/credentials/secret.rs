@@ -1,4 +1,4 @@
-//! A secret on its way to a receiver.
+//! Decrypted secrets and their HTTP authentication headers.
 
 use super::{CredentialKind, refresh, sealed::Sealed};
 use crate::{
@@ -14,7 +14,7 @@ use zeroize::ZeroizeOnDrop;
 
 const AUTHORIZATION: &str = "authorization";
 
-/// The secret of a credential. It has no `Debug`, so no log can show it.
+/// A credential's secret. Deliberately not `Debug`, to keep it out of logs.
 #[derive(Serialize, Deserialize, JsonSchema, ZeroizeOnDrop)]
 pub struct CredentialSecret {
     /// The name of the credential.
@@ -24,10 +24,10 @@ pub struct CredentialSecret {
     pub kind: CredentialKind,
     /// The password, the key or the access token. No operation returns a refresh token.
     pub secret: String,
-    /// The user that goes with the password or the token.
+    /// The user name for the password or token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// The header that takes the API key, unless the key is a bearer token.
+    /// The header to send the API key in. Absent for a bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
     /// When the access token expires, in microseconds since the Unix epoch.
@@ -36,7 +36,8 @@ pub struct CredentialSecret {
 }
 
 impl CredentialSecret {
-    /// The header that carries the secret in HTTP, marked as sensitive. None if no header can hold the secret.
+    /// Builds the HTTP authentication header, marked sensitive. Returns `None` if the secret cannot be sent as a
+    /// header.
     pub fn header(&self) -> Option<(HeaderName, HeaderValue)> {
         let Self { kind, secret, user, header, .. } = self;
         let (name, value) = match (kind, header) {
@@ -57,7 +58,7 @@ pub(super) fn basic(user: &str, password: &str) -> String {
     format!("Basic {}", BASE64.encode(format!("{user}:{password}").as_bytes()))
 }
 
-/// An access token that is about to expire is refreshed first.
+/// Extracts a credential's secret, first refreshing an access token that is about to expire.
 pub(super) async fn of(
     outbound: &Arc<Outbound>,
     name: &str,

@@ -15,14 +15,14 @@ use serde::{Deserialize, Serialize};
 /// The credentials of the realm.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct CredentialList {
-    /// In the order of their names.
+    /// The credentials, sorted by name.
     pub credentials: Vec<Credential>,
 }
 
 /// A credential without its secret.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Credential {
-    /// Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`.
+    /// The credential's unique name, in the form `EXTENSION/NAME` if an extension stored it.
     pub name: String,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
     pub kind: CredentialKind,
@@ -32,13 +32,13 @@ pub struct Credential {
     /// The only addresses that may receive the secret.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub receivers: Vec<String>,
-    /// The user that goes with the password or the token.
+    /// The user name for the password or token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
     /// For `oauth`: the settings with which the account was connected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client: Option<OauthClient>,
-    /// For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
+    /// For `oauth`: `connected`, `failing` while refreshes are retried, or `reconnect` if the user must log in again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<CredentialState>,
     /// The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch.
@@ -50,7 +50,7 @@ pub struct Credential {
     /// Why the last refresh failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// In the state `reconnect`: the command that connects the account again.
+    /// The CLI command to reconnect the account, if the state is `reconnect`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
 }
@@ -68,7 +68,7 @@ pub enum CredentialKind {
     Unreadable,
 }
 
-/// The state of an account with OAuth.
+/// An OAuth account's connection state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
@@ -81,7 +81,7 @@ pub enum CredentialState {
 /// All credentials of the realm. No grant is checked.
 ///
 /// # Errors
-/// `unavailable` when the state cannot be as fresh as `read`.
+/// `unavailable` if the requested freshness cannot be met.
 pub async fn list(outbound: &Outbound, read: Freshness) -> Result<CredentialList> {
     let all = outbound.capsules.inspect(read, |capsules, view| {
         let mut all = below(capsules, view, CREDENTIALS, "")?;
@@ -92,7 +92,7 @@ pub async fn list(outbound: &Outbound, read: Freshness) -> Result<CredentialList
     Ok(CredentialList { credentials: all.await? })
 }
 
-/// The credentials in `folder`, whose names begin with `start`. Blocks.
+/// Lists the credentials in `folder` whose names begin with `start`. Blocks.
 pub(super) fn below(
     capsules: &Capsules,
     view: &View,

@@ -1,4 +1,4 @@
-//! The newest tokens of an account, and the times of its refreshes. All times count from the Unix epoch.
+//! An OAuth account's current tokens and refresh schedule. All times are relative to the Unix epoch.
 
 use super::{oauth::Grant, sealed::unseal};
 use althing_capsules::Capsules;
@@ -7,38 +7,38 @@ use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
 use zeroize::ZeroizeOnDrop;
 
-/// Followed by `NAME/ID`, with the id of the grant.
+/// Key prefix for tokens, followed by `NAME/GRANT_ID`.
 pub(super) const TOKENS: &str = "/.althing/nodes/credentials/tokens/";
 const SECOND_US: u64 = 1_000_000;
 /// A token is refreshed this long before it expires, but not in the first half of its lifetime.
 const AHEAD_US: u64 = 300 * SECOND_US;
 /// The assumed lifetime of a refreshable token, if the provider specifies none.
 const USUAL_LIFE_US: u64 = 3_600 * SECOND_US;
-/// A provider whose tokens live for seconds must not fill the log while nobody uses them.
+/// Minimum interval between scheduled refreshes, so that unused short-lived tokens do not flood the log.
 const UNUSED_PAUSE_US_MIN: u64 = 60 * SECOND_US;
-/// The pause after a failure is as long as the failures have lasted, within these bounds.
+/// Bounds on the retry delay, which otherwise equals the time since the first failure.
 const RETRY_US_MIN: u64 = SECOND_US;
 const RETRY_US_MAX: u64 = 120 * SECOND_US;
 
-/// An answer of the token endpoint, and the failures since then.
+/// The last tokens issued, and any refresh failures since.
 #[derive(Clone, Serialize, Deserialize, ZeroizeOnDrop)]
 pub(super) struct Tokens {
     pub(super) access_token: String,
     pub(super) refresh_token: Option<String>,
-    /// The node asked at this time, so the access token cannot be older.
+    /// When the tokens were requested, a lower bound on their issue time.
     pub(super) asked_us: u64,
     pub(super) expires_us: Option<u64>,
     #[zeroize(skip)]
     pub(super) failure: Option<Failure>,
 }
 
-/// Refreshes that have failed in a row.
+/// A run of consecutive refresh failures.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Failure {
-    /// The reason of the last failure. It has no secret in it.
+    /// The most recent error, free of secrets.
     pub(super) reason: String,
     pub(super) since_us: u64,
-    /// None is the state `reconnect`.
+    /// When to retry, or `None` if the account must be reconnected.
     pub(super) retry_us: Option<u64>,
 }
 
@@ -55,7 +55,7 @@ impl Tokens {
         Self { access_token, refresh_token, asked_us, expires_us, failure: None }
     }
 
-    /// The same tokens after a failed refresh.
+    /// Returns a copy that records a failed refresh.
     pub(super) fn failed(&self, reason: String, may_pass: bool, now_us: u64) -> Self {
         let earlier = self.failure.as_ref().filter(|_| may_pass);
         let since_us = earlier.map_or(now_us, |failure| failure.since_us);
@@ -70,7 +70,7 @@ impl Tokens {
         self.expires_us.is_some_and(|expires_us| expires_us <= now_us)
     }
 
-    /// From this time on, a use of the credential refreshes first.
+    /// Returns the time after which using the credential triggers a refresh.
     pub(super) fn due_us(&self) -> Option<u64> {
         if let Some(failure) = &self.failure {
             return failure.retry_us;
@@ -80,7 +80,7 @@ impl Tokens {
         Some(if self.refresh_token.is_some() { expires_us - ahead_us } else { expires_us })
     }
 
-    /// At this time the leader refreshes, whether or not anybody uses the credential.
+    /// Returns when the leader should refresh the tokens even if they are unused.
     pub(super) fn scheduled_us(&self) -> Option<u64> {
         let earliest_us =
             if self.failure.is_some() { 0 } else { self.asked_us + UNUSED_PAUSE_US_MIN };
@@ -88,7 +88,7 @@ impl Tokens {
     }
 }
 
-/// The tokens of a grant in one view.
+/// An OAuth grant's current tokens and their revision.
 pub(super) struct Newest {
     pub(super) tokens: Tokens,
     /// The entry that wrote the tokens, or 0 before the first refresh.
@@ -100,7 +100,7 @@ pub(super) fn key(name: &str, grant: &Grant) -> String {
 }
 
 impl Newest {
-    /// Blocks.
+    /// Reads a grant's current tokens from `view`. Blocks.
     pub(super) fn read(
         capsules: &Capsules,
         view: &View,
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn the_pause_after_a_failure_doubles_up_to_its_limit() {
+    fn retry_delay_doubles_up_to_the_limit() {
         let mut tokens = tokens(true, Some(0));
         let mut times_s = Vec::new();
         for _ in 0..10 {

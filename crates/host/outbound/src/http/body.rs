@@ -8,7 +8,7 @@ use flate2::write::MultiGzDecoder;
 use futures::{StreamExt, stream};
 use std::{io::Write, mem};
 
-/// A piece has at least this size, unless it is the last one.
+/// Minimum size of each yielded buffer except the last.
 const PIECE_BYTES_MIN: usize = 64 << 10;
 /// gzip expands by a factor of at most 1,032, so one step produces about 1 MiB.
 const STEP_BYTES_MAX: usize = 1 << 10;
@@ -56,7 +56,7 @@ impl Reader {
         })
     }
 
-    /// The body. It fails at the first piece that repeats the credential.
+    /// Streams the body, failing as soon as it echoes the credential.
     pub(super) fn watched(self, echo: Echo) -> Body {
         let pieces = stream::try_unfold((self, echo), |(mut reader, mut echo)| async move {
             let Some(piece) = reader.next().await? else { return Ok(None) };
@@ -92,7 +92,7 @@ impl Reader {
             self.pending = chunk.unwrap_or_default();
             self.arrived += self.pending.len() as u64;
         }
-        // The answer to HEAD names an encoding, and has no body.
+        // A HEAD response can declare an encoding but has no body to decode.
         let Some(gzip) = self.gzip.as_mut().filter(|_| self.arrived > 0) else {
             return Ok(mem::take(&mut self.pending).into());
         };
@@ -100,7 +100,7 @@ impl Reader {
             true => gzip.try_finish(),
             false => gzip.write_all(&self.pending.split_to(STEP_BYTES_MAX.min(self.pending.len()))),
         };
-        // Empty blocks would keep the processor busy, and never reach the limit.
+        // Limit compressed input too, since endless empty blocks would burn CPU without reaching the output limit.
         let is_padded = self.arrived > self.bytes_max.saturating_mul(2).saturating_add(1 << 20);
         if written.is_err() || is_padded {
             return Err(Error::invalid("the response is damaged gzip; check the server"));

@@ -8,17 +8,17 @@ use data_encoding::{BASE64_NOPAD, BASE64URL_NOPAD, HEXLOWER};
 use percent_encoding::percent_decode_str;
 use zeroize::Zeroizing;
 
-/// A shorter part of base64 would turn up by chance.
+/// Minimum length of a base64 pattern. Shorter ones would cause false positives.
 const ENCODED_BYTES_MIN: usize = 8;
 /// The longest escape of one byte, like `&#x002F;`.
 const ESCAPE_BYTES_MAX: usize = 8;
 
-/// Watches the answers to one request. Without secrets, it passes everything.
+/// Scans one request's responses for echoed secrets. A no-op if none are registered.
 #[derive(Default)]
 pub(super) struct Echo {
     /// Lower-case, because header names and hosts do not preserve case.
     needles: Zeroizing<Vec<String>>,
-    /// The end of the last piece: a secret may span two pieces.
+    /// The end of the previous buffer, to catch secrets that span a boundary.
     tail: Vec<u8>,
 }
 
@@ -37,7 +37,7 @@ impl Echo {
         self.check(&Vec::<&[u8]>::from_iter(texts).join(&b'\n'))
     }
 
-    /// Checks the next piece of a body. No piece may reach the caller before the last piece has passed.
+    /// Scans the next body buffer. Nothing may be released to the caller until the entire body has been scanned.
     pub(super) fn check_piece(&mut self, piece: &[u8]) -> Result<()> {
         let Some(longest) = self.needles.iter().map(String::len).max() else { return Ok(()) };
         self.tail.extend_from_slice(piece);
@@ -78,7 +78,7 @@ fn in_base64(secret: &str, shift: usize) -> [String; 2] {
         .map(|base| base.encode(&bytes).get(own.clone()).unwrap_or_default().to_owned())
 }
 
-/// `read` takes the text after each `mark`, and returns the character and the length of the escape.
+/// Decodes escapes that start with `mark`. `read` parses one and returns the character and the length consumed.
 fn unescape(mut text: &str, mark: char, read: fn(&str) -> Option<(char, usize)>) -> String {
     let mut plain = String::with_capacity(text.len());
     while let Some((before, behind)) = text.split_once(mark) {

@@ -53,11 +53,11 @@ pub struct Bounds {
     pub time_max: Duration,
 }
 
-/// Sends a request of the node itself. Checks no grant, and follows no redirect.
+/// Sends a request on the node's own behalf, without checking grants or following redirects.
 ///
 /// # Errors
-/// `unavailable` when another try may succeed; `invalid` for an answer that is too large or cannot be decoded.
-/// The caller adds the name of the server to the message.
+/// `unavailable` for transient failures; `invalid` for an oversized or undecodable response. Messages omit the server
+/// name, which the caller should add.
 pub async fn send(request: Request, bounds: Bounds) -> Result<Response> {
     let deadline = Deadline::after(bounds.time_max);
     let answer = begin(&request, None, deadline, "the address").await?;
@@ -84,7 +84,7 @@ impl Deadline {
             let seconds = self.after.as_secs_f64();
             Err(Error::unavailable(format!("no response within {seconds} s; check the server")))
         };
-        // Work that never waits would never notice the timer.
+        // Check explicitly, since a future that never yields would never time out.
         if Instant::now() >= self.at {
             return late();
         }
@@ -97,8 +97,8 @@ impl Deadline {
     }
 }
 
-/// Sends `request`, and waits for the response headers. `pinned` skips the DNS lookup. `address` is what error hints
-/// call the URL.
+/// Sends `request` and waits for the response headers. `pinned` bypasses DNS. `address` is the label for the URL in
+/// error hints.
 pub(super) async fn begin(
     request: &Request,
     pinned: Option<Vec<SocketAddr>>,
@@ -118,7 +118,7 @@ pub(super) async fn begin(
     deadline.keep(async { sent.await.map_err(|error| failure(&error, address)) }).await
 }
 
-/// Each request has a client of its own, so no connection outlives the check of its address.
+/// Builds a per-request client, so that pooled connections cannot bypass the address check.
 fn client(url: &Url, pinned: Option<&[SocketAddr]>) -> Result<Client> {
     // Plain HTTP must work on a machine without certificates.
     let tls = if url.scheme() == "https" { tls::config(None) } else { tls::trusting(Vec::new()) };

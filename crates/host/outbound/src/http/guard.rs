@@ -18,10 +18,10 @@ use std::{
 pub type Resolver =
     Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
 
-/// Checks grants and addresses. The default asks the machine's resolver.
+/// Checks outbound requests against grants and address restrictions. Uses the system resolver by default.
 #[derive(Clone)]
 pub struct Guard {
-    /// The source of addresses.
+    /// The DNS resolver.
     pub resolver: Resolver,
 }
 
@@ -36,11 +36,11 @@ async fn look_up(host: String) -> io::Result<Vec<IpAddr>> {
 }
 
 impl Guard {
-    /// The addresses to which the caller may send this request. The grant is checked first, because a DNS lookup leaks
-    /// the name.
+    /// Authorises a request and returns the addresses to connect to. The grant is checked first, because a DNS lookup
+    /// leaks the host name.
     ///
     /// # Errors
-    /// `denied`, with the command that gives the grant; `invalid` for the address; `unavailable` for an unknown name.
+    /// `denied`, with the command that adds the grant; `invalid` for a bad URL; `unavailable` if DNS resolution fails.
     pub async fn request(
         &self,
         context: &Context,
@@ -52,20 +52,20 @@ impl Guard {
         self.addresses(context, &place::origin(url), url.host_str().unwrap_or_default(), port).await
     }
 
-    /// Whether the caller has a grant for this request. Looks up no name.
+    /// Checks the caller's grant for this request, without a DNS lookup.
     ///
     /// # Errors
-    /// `denied`, with the command that gives the grant; `invalid` for the address.
+    /// `denied`, with the command that adds the grant; `invalid` for a bad URL.
     pub async fn allow(context: &Context, method: &Method, url: &Url) -> Result<()> {
         place::check(url)?;
         allow_any(context, &place::need(method, url), None).await
     }
 
-    /// The addresses of `host`, in any protocol. Connect to these, and never to the name. If one of them is not
-    /// public, the caller needs `node/http_private` at `origin`, like `imaps://nas:993`, or at that address.
+    /// Resolves and authorises `host` for any protocol. Connect only to the returned addresses, never by name. A
+    /// non-public address requires `node/http_private` for that address or for `origin`, such as `imaps://nas:993`.
     ///
     /// # Errors
-    /// `denied`, with the command that gives the grant; `unavailable` for an unknown name.
+    /// `denied`, with the command that adds the grant; `unavailable` if DNS resolution fails.
     pub async fn addresses(
         &self,
         context: &Context,
@@ -116,7 +116,7 @@ fn restricted(address: IpAddr) -> Result<Option<&'static str>> {
     }
 }
 
-/// Passes with a grant for `need`, for a wildcard above its host, or for `other`. A denial names `need`.
+/// Succeeds if the caller has `need`, a wildcard grant covering its host, or `other`. The error reports `need`.
 async fn allow_any(
     context: &Context,
     need: &RequiredGrant,
@@ -127,6 +127,6 @@ async fn allow_any(
     if others.iter().any(is_held) {
         return Ok(());
     }
-    // The node may have caught up with the log in this call.
+    // Recheck the alternatives, since `allow` may have caught up with newer grants.
     context.allow(need).await.or_else(|error| others.iter().any(is_held).then_some(()).ok_or(error))
 }

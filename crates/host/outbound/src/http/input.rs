@@ -1,4 +1,4 @@
-//! The input of both operations, and its checks.
+//! Input validation for the HTTP query and action.
 
 use super::{
     Method, Request, address,
@@ -12,8 +12,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The node sets the first few itself. The others could make a server use a different host, method or path than the
-/// grant allows.
+/// Headers that callers may not set. The node sets the first few itself; the rest could override the host, method or
+/// path that the grant allows.
 const REFUSED: &str = "host content-length transfer-encoding accept-encoding connection keep-alive upgrade te \
     trailer expect proxy-authorization proxy-connection forwarded x-forwarded-host x-http-method \
     x-http-method-override x-method-override x-original-url x-rewrite-url";
@@ -39,7 +39,7 @@ pub(super) struct Input {
     pub(super) capsule: Option<String>,
     /// With `false`, a redirect is returned instead of followed. Default: `true`.
     pub(super) follow_redirects: Option<bool>,
-    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    /// Total timeout, including redirects and the body. Default: 30,000. Maximum: 300,000.
     timeout_ms: Option<u64>,
 }
 
@@ -55,7 +55,7 @@ impl Input {
         }
     }
 
-    /// Takes the body out of the input.
+    /// Builds the request, moving the body out of `self`.
     pub(super) fn request(&mut self) -> Result<Request> {
         let url = address(&self.url).ok_or_else(|| {
             Error::invalid(

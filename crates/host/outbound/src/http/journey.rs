@@ -1,4 +1,4 @@
-//! The request of a client or a guest, with its redirects. Each hop passes the guard.
+//! Sends a client's or guest's HTTP request and follows redirects, authorising every hop.
 
 use super::{
     Guard, Method, Request, StatusCode, Url,
@@ -18,7 +18,7 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// The only headers that follow a redirect to another origin. Any other header may hold a secret of the caller.
+/// Headers preserved on cross-origin redirects. Any other could contain the caller's secrets.
 const HARMLESS: [HeaderName; 5] = [
     header::ACCEPT,
     header::ACCEPT_LANGUAGE,
@@ -37,15 +37,15 @@ pub(super) struct Gateway {
 }
 
 pub(super) struct Journey {
-    /// The next hop. After [`travel`](Self::travel), the last one.
+    /// The next request to send, or the final one once [`travel`](Self::travel) returns.
     pub(super) request: Request,
-    /// The handle of a credential that is not in the headers yet.
+    /// Name of a credential still to be added to the headers.
     pub(super) credential: Option<String>,
     pub(super) follows_redirects: bool,
     pub(super) deadline: Deadline,
     pub(super) echo: Echo,
     pub(super) redirects: usize,
-    /// Whether a server may have got a request.
+    /// Whether a request may have reached a server.
     pub(super) has_begun: bool,
 }
 
@@ -58,7 +58,7 @@ impl Journey {
     ) -> Result<reqwest::Response> {
         loop {
             let answer = self.hop(gateway, context).await?;
-            // This also keeps a secret in `Location` out of the next request, and out of each message.
+            // This check also keeps a secret echoed in `Location` out of the next request and error messages.
             self.echo.check_headers(answer.headers())?;
             let is_redirect = matches!(answer.status().as_u16(), 301..=303 | 307 | 308);
             let location = answer.headers().get(header::LOCATION);

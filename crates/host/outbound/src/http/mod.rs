@@ -7,10 +7,10 @@
 //!
 //!   send, webhook ─────────────────> exchange                 the node's own requests
 //!
-//!   place    addresses as the paths of grants      scope    the pure check of an IP address
+//!   place    maps URLs to grant paths              scope    classifies IP addresses
 //! ```
 //!
-//! No request takes a proxy from the environment. Only `journey` follows a redirect.
+//! Proxy environment variables are ignored. Only `journey` follows redirects.
 
 mod body;
 mod echo;
@@ -30,31 +30,31 @@ pub use reqwest::{Method, StatusCode, Url, header};
 pub use webhook::WebhookFormat;
 pub(crate) use webhook::post;
 
-/// Limits of the requests of clients and guests. Units come last.
+/// Limits on HTTP requests made by clients and guests.
 pub mod limits {
     use std::num::NonZeroU32;
 
-    /// An answer in the output, after decompression. In base64 it fits into the default reply of an extension.
+    /// Maximum decompressed size of an inline response. Fits an extension's default reply limit when base64-encoded.
     pub const INLINE_BYTES_MAX: u64 = 2 << 20;
-    /// An answer that becomes a capsule, after decompression.
+    /// Maximum decompressed size of a response saved as a capsule.
     pub const CAPSULE_BYTES_MAX: u64 = 1 << 30;
-    /// The time for a request, unless its input sets another.
+    /// Default request timeout.
     pub const TIMEOUT_MS: u64 = 30_000;
-    /// The most time that an input may set.
+    /// Maximum request timeout.
     pub const TIMEOUT_MS_MAX: u64 = 300_000;
-    /// Redirects of one request.
+    /// Maximum redirects per request.
     pub const REDIRECTS_MAX: usize = 10;
-    /// Headers of a request.
+    /// Maximum headers per request.
     pub const HEADERS_MAX: usize = 64;
-    /// Their names and values together.
+    /// Maximum total size of header names and values.
     pub const HEADER_BYTES_MAX: usize = 32 << 10;
-    /// Requests of one caller at one node. Each hop counts. They may all come at once.
+    /// Rate limit and burst size per caller and node. Each redirect counts as a request.
     pub const REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(600).unwrap();
-    /// Requests of one caller that are under way at one node. The next one waits for a turn.
+    /// Maximum concurrent requests per caller and node. Further requests queue.
     pub const OPEN_PER_CALLER_MAX: usize = 8;
 }
 
-/// The address in `text`, if this module can send a request there.
+/// Parses an HTTP or HTTPS URL.
 pub fn address(text: &str) -> Option<Url> {
     // The parser would treat any words after the URL as part of its path.
     let url = Url::parse(text).ok().filter(|_| !text.trim().contains(char::is_whitespace))?;

@@ -28,12 +28,12 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// Both operations. `guard` has the resolver.
+/// Returns the HTTP query and action. `guard` supplies the DNS resolver.
 pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
     let outbound = Arc::clone(outbound);
     let rate = RateLimit::per_minute(REQUESTS_PER_MINUTE);
     let gateway = Arc::new(Gateway { outbound, guard, rate, turns: Mutex::default() });
-    // A grant for a wildcard counts too, so the guard asks for the grant.
+    // The guard checks permissions itself, since wildcard grants also apply.
     vec![
         Operation::query(
             "query:http.request.v1",
@@ -63,7 +63,7 @@ pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
 pub struct Answer {
     /// The status, like 200.
     pub status: u16,
-    /// The address that answered, after all redirects.
+    /// The final URL after redirects.
     pub url: String,
     /// The headers, with names in lower case. Several values of one name are separated by `, `; those of
     /// `set-cookie` by a line break.
@@ -71,7 +71,7 @@ pub struct Answer {
     /// The body, if it is UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
-    /// Any other body, in base64.
+    /// The body in base64, if it is not UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
     /// The path of the file, if the body was stored in one.
@@ -104,12 +104,12 @@ async fn request(gateway: Arc<Gateway>, context: Context, mut input: Input) -> R
     allow(&context, &journey, capsule.as_deref()).await?;
     let first = place::origin(&journey.request.url);
     gateway.answer(&context, &mut journey, capsule).await.map_err(|error| {
-        // Path and query may hold a secret of the caller.
+        // Omit the path and query from errors, since they may contain secrets.
         let place = match journey.redirects {
             0 => first,
             _ => format!("{first} redirects to {}", place::origin(&journey.request.url)),
         };
-        // Given a retry delay, clients assume that the action never started, and repeat it.
+        // Drop the retry hint once a request was sent, or clients would assume that it is safe to repeat.
         let retry_after_ms = error.retry_after_ms.filter(|_| !journey.has_begun);
         Error { retry_after_ms, ..error.at(place) }
     })
@@ -182,7 +182,7 @@ impl Gateway {
     ) -> Result<()> {
         let content_type = headers.get(header::CONTENT_TYPE.as_str()).cloned();
         let typed = Attributes { content_type, ..Attributes::default() };
-        // If the server's content type is malformed, the file extension decides.
+        // Fall back to the file extension if the server's content type is malformed.
         let attributes = if typed.check().is_ok() { typed } else { Attributes::default() };
         let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
         let capsules = &self.outbound.capsules;
@@ -193,7 +193,7 @@ impl Gateway {
 }
 
 fn shown(headers: &HeaderMap) -> BTreeMap<String, String> {
-    // The caller gets the decoded body, which has another length.
+    // The body is returned decompressed, so the encoding and length headers no longer apply.
     let is_encoded = headers.contains_key(header::CONTENT_ENCODING);
     let is_stale = |name: &&header::HeaderName| {
         is_encoded && [header::CONTENT_ENCODING, header::CONTENT_LENGTH].contains(name)

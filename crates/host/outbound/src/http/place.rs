@@ -1,4 +1,4 @@
-//! Addresses as the paths of grants: `node/http_get` at `https://HOST[:PORT]/PATH`.
+//! Maps URLs to grant paths, e.g. `node/http_get` at `https://HOST[:PORT]/PATH`.
 //!
 //! The grant table compares whole segments. So a grant at `https://a.example` covers neither `https://a.example.org`
 //! nor `https://a.example:8443`.
@@ -10,11 +10,11 @@ use althing_protocol::{Error, RequiredGrant, Result};
 use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 
-/// The program of these grants.
+/// The program name used in HTTP grants.
 pub const PROGRAM: &str = "node";
 /// The prefix of each grant's method. The HTTP method follows, in lower case.
 pub const METHODS: &str = "http_";
-/// The grant for loopback, private and link-local addresses: at an origin, or at one IP address.
+/// Grant method that allows loopback, private and link-local addresses, for one origin or IP address.
 pub const PRIVATE: &str = "http_private";
 /// Maximum length of a URL.
 pub const URL_BYTES_MAX: usize = 8 << 10;
@@ -23,12 +23,12 @@ const METHOD_BYTES_MAX: usize = 32;
 /// Parses an HTTP method, ignoring case.
 ///
 /// # Errors
-/// `invalid` for a method that the node does not send.
+/// `invalid` for an unsupported method.
 pub fn method(name: &str) -> Result<Method> {
     let upper = name.to_ascii_uppercase();
     let is_word = upper.len() <= METHOD_BYTES_MAX
         && upper.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'-');
-    // CONNECT opens a tunnel, TRACE echoes the credential, and PRIVATE would share the name of a grant.
+    // CONNECT opens a tunnel, TRACE echoes the credential, and PRIVATE would collide with `http_private`.
     let is_sent = is_word && !matches!(upper.as_str(), "CONNECT" | "TRACE" | "TRACK" | "PRIVATE");
     Method::from_bytes(upper.as_bytes()).ok().filter(|_| is_sent).ok_or_else(|| {
         let name = on_one_line(name, METHOD_BYTES_MAX);
@@ -42,7 +42,7 @@ pub fn granted_as(method: &Method) -> String {
     format!("{METHODS}{}", name.to_ascii_lowercase())
 }
 
-/// Refuses an address that a grant cannot name. The message does not repeat the address.
+/// Rejects URLs that cannot be expressed as a grant path. The error omits the URL.
 pub(super) fn check(url: &Url) -> Result<()> {
     let is_label = |label: &str| {
         !label.is_empty()
@@ -63,7 +63,7 @@ pub(super) fn check(url: &Url) -> Result<()> {
     Err(Error::invalid(format!("the address {fault}")))
 }
 
-/// `SCHEME://HOST[:PORT]`. The parser has dropped the default port of HTTP.
+/// Formats `url` as `SCHEME://HOST[:PORT]`, omitting the default port.
 pub(super) fn origin(url: &Url) -> String {
     let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
     format!("{}://{}{port}", url.scheme(), url.host_str().unwrap_or_default())
@@ -74,14 +74,15 @@ pub(super) fn literal(host: &str) -> Option<IpAddr> {
     host.trim_start_matches('[').trim_end_matches(']').parse().ok()
 }
 
-/// The grant for a request. The query plays no part.
+/// Returns the grant required for a request. The query string is ignored.
 pub(super) fn need(method: &Method, url: &Url) -> RequiredGrant {
-    // A server may resolve such a path to a different one, so it requires a grant for the whole host.
+    // A path that may contain traversal requires a grant for the entire host.
     let path = if may_climb(url.path()) { "/" } else { url.path() };
     RequiredGrant::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
 }
 
-/// The parser has resolved `..` and `%2e%2e`. Some servers also resolve `..%2f`, `..;` and `%252e%252e`.
+/// Detects path traversal that some servers resolve, such as `..%2f`, `..;` and `%252e%252e`. The URL parser already
+/// handles `..` and `%2e%2e`.
 fn may_climb(path: &str) -> bool {
     let once = percent_decode_str(path).decode_utf8_lossy();
     let twice = percent_decode_str(&once).decode_utf8_lossy();
@@ -106,16 +107,16 @@ pub fn wider(need: &RequiredGrant) -> Vec<RequiredGrant> {
 /// An item of `allowed_domains`: `[METHOD ...] [SCHEME://][*.]HOST[:PORT][/PATH]`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Allowed {
-    /// The methods that it names.
+    /// The HTTP methods listed.
     pub methods: Vec<Method>,
-    /// The path of the grant for private addresses.
+    /// Grant path for access to private addresses.
     pub origin: String,
-    /// The path of the grants for requests.
+    /// Grant path for requests.
     pub prefix: String,
 }
 
 impl Allowed {
-    /// Reads an item. The scheme is `https` unless the item names one.
+    /// Parses an `allowed_domains` item. The scheme defaults to `https`.
     ///
     /// # Errors
     /// `invalid`, naming the item.
@@ -155,7 +156,7 @@ mod tests {
     use althing_protocol::is_prefix;
 
     #[test]
-    fn an_item_allows_only_matching_urls() {
+    fn allowed_domain_permits_only_matching_urls() {
         let table = [
             ("a.example", "https://a.example", true),
             ("A.Example:443/", "HTTPS://a.EXAMPLE:443/x?y#z", true),
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_items_are_refused() {
+    fn malformed_allowed_domains_are_rejected() {
         let long = format!("a.example/{}", "a".repeat(URL_BYTES_MAX));
         let items = "|*|*.|a.*.example|*a.example|a.example/v1/*|a.example?x|/a.example|a.example.|\
             a..example|ftp://a.example|me:pw@a.example|a.example:99999|*.127.0.0.1|TRACE a.example|\

@@ -9,11 +9,11 @@ pub(super) enum Scope {
     Public,
     /// This machine.
     Loopback,
-    /// A network of the house, of a company or of a provider.
+    /// A home, corporate or carrier network.
     Private,
     /// The local link. Cloud providers serve instance secrets here.
     LinkLocal,
-    /// No single server has such an address, so no grant allows it.
+    /// Not a valid unicast destination. No grant can allow it.
     Unusable,
 }
 
@@ -32,12 +32,12 @@ fn of_v4(address: Ipv4Addr) -> Scope {
         [127, ..] => Scope::Loopback,
         [169, 254, ..] => Scope::LinkLocal,
         [10, ..] | [172, 16..=31, ..] | [192, 168, ..] => Scope::Private,
-        // Providers and VPNs share this range.
+        // Carrier-grade NAT range, also used by VPNs.
         [100, 64..=127, ..] => Scope::Private,
         // The protocol, benchmarking and documentation ranges are not routed on the internet, but may be locally.
         [192, 0, 0 | 2, _] | [192, 88, 99, _] | [198, 18 | 19, ..] => Scope::Private,
         [198, 51, 100, _] | [203, 0, 113, _] => Scope::Private,
-        // Azure serves its machines at this one address.
+        // Azure's platform services endpoint for VMs.
         [168, 63, 129, 16] => Scope::LinkLocal,
         _ => Scope::Public,
     }
@@ -65,7 +65,7 @@ fn of_v6(address: Ipv6Addr) -> Scope {
 mod tests {
     use super::{Scope::*, *};
 
-    /// Each range has its first and last address here, and its neighbours.
+    /// The first and last address of each range, plus the addresses just outside it.
     const TABLE: [(Scope, &str); 5] = [
         (
             Public,
@@ -99,7 +99,7 @@ mod tests {
     ];
 
     #[test]
-    fn each_address_has_its_scope() {
+    fn addresses_are_classified_correctly_at_range_boundaries() {
         for (expected, addresses) in TABLE {
             for address in addresses.split_whitespace() {
                 assert_eq!(scope(address.parse().unwrap()), expected, "{address}");

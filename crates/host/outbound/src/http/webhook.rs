@@ -13,11 +13,11 @@ use std::time::Duration;
 
 /// Timeout from the DNS lookup to the response headers.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
-/// Discord refuses a longer message. Slack takes 3,000 characters.
+/// Discord's message length limit. Slack's is 3,000 characters.
 const TEXT_CHARS_MAX: usize = 2_000;
 /// ntfy turns a longer message into an attachment.
 const NTFY_BYTES_MAX: usize = 4_000;
-/// Gotify's app makes a sound from priority 4 on.
+/// Gotify's app plays a sound for priority 4 and above.
 const GOTIFY_PRIORITY: u8 = 5;
 
 /// A service that expects notices in its own format.
@@ -31,7 +31,7 @@ pub enum WebhookFormat {
     Slack,
 }
 
-/// The media type and the body. A device may have chosen parts of the text, so no service gets it as markup.
+/// Returns the content type and body. Markup is always disabled, since devices may control parts of the text.
 fn render(format: Option<WebhookFormat>, notice: &Value) -> (&'static str, String) {
     let text = notice["text"].as_str().map_or_else(|| notice.to_string(), str::to_owned);
     let line = |text: &str| on_one_line(text, TEXT_CHARS_MAX);
@@ -49,7 +49,7 @@ fn render(format: Option<WebhookFormat>, notice: &Value) -> (&'static str, Strin
         }
         Some(WebhookFormat::Slack) => {
             let text = line(&text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"));
-            // Slack links a bare address in `text`. With a block, only the notification shows `text`.
+            // Slack auto-links URLs in `text`. Adding a block limits `text` to the notification.
             let block = json!({"type": "section", "text": {"type": "plain_text", "text": text}});
             json!({"text": text, "mrkdwn": false, "blocks": [block]})
         }
@@ -57,7 +57,7 @@ fn render(format: Option<WebhookFormat>, notice: &Value) -> (&'static str, Strin
     ("application/json", body.to_string())
 }
 
-/// Only the status counts, so the body of the answer is never read.
+/// Posts to a webhook and checks the status, without reading the response body.
 pub(crate) async fn post(
     address: Url,
     format: Option<WebhookFormat>,

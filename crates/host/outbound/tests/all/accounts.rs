@@ -1,4 +1,4 @@
-//! Accounts with OAuth: no refresh token is used twice or lost, whatever the provider and the nodes do.
+//! Tests that OAuth refresh tokens are never reused or lost, despite provider and node failures.
 
 use crate::{
     credentials::{GET, LIST, lies_in},
@@ -28,7 +28,7 @@ async fn has_tokens(node: &Node) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_that_refresh_at_once_ask_the_provider_once() {
+async fn concurrent_refreshes_send_one_provider_request() {
     let first = Node::new().await;
     let nodes = [first.invite(2).await, first];
     let provider = Provider::connect(&nodes[1]).await;
@@ -36,7 +36,7 @@ async fn nodes_that_refresh_at_once_ask_the_provider_once() {
     let askers = join_all(nodes.iter().cycle().take(8).map(token));
     let (tokens, ()) = tokio::join!(askers, async {
         provider.has_got(2).await;
-        // Each write gives the other node time to ask too, if it does not respect the lease.
+        // These writes give the other node time to send a duplicate refresh if it ignores the lease.
         for _ in 0..10 {
             nodes[0].submit(sys::put("/a", "")).await;
         }
@@ -61,7 +61,7 @@ async fn a_token_is_stored_before_use_and_survives_a_cancelled_caller() {
     let (id, grant) = grants.iter().find(|(_, grant)| grant.prefix == b"/.althing/nodes").unwrap();
     node.submit(sys::revoke(*id)).await;
     drop(gate);
-    // The writes give the node time to fail with its own write.
+    // These writes give the node's attempt to store the token time to fail.
     for _ in 0..10 {
         node.submit(sys::put("/a", "")).await;
         assert!(token(&node).await.unwrap_err().message.contains("althing grant role:"));
@@ -76,7 +76,7 @@ async fn a_token_is_stored_before_use_and_survives_a_cancelled_caller() {
 }
 
 #[tokio::test]
-async fn a_stopping_node_first_stores_the_token_in_flight() {
+async fn shutdown_waits_for_an_in_flight_refresh_to_be_stored() {
     let node = Node::new().await;
     let provider = Provider::connect(&node).await;
     let gate = provider.gate.write().await;
@@ -84,7 +84,7 @@ async fn a_stopping_node_first_stores_the_token_in_flight() {
         _ = token(&node) => panic!("the provider has not answered"),
         () = provider.has_got(2) => {}
     }
-    // The stop begins first, and waits for the provider.
+    // Start the shutdown before letting the provider respond.
     tokio::join!(biased; node.stop(&node.outbound), async { drop(gate) });
     assert!(has_tokens(&node).await);
 }
@@ -155,7 +155,7 @@ async fn a_revoked_grant_requests_a_reconnect_once() {
 }
 
 #[tokio::test]
-async fn the_clients_secret_goes_only_to_its_endpoint() {
+async fn client_secret_is_sent_only_to_its_token_endpoint() {
     let node = Node::new().await;
     let provider = Provider::open().await;
     let other = Provider::open().await;
@@ -175,7 +175,7 @@ async fn the_clients_secret_goes_only_to_its_endpoint() {
 }
 
 #[tokio::test]
-async fn a_realm_that_cannot_refresh_suggests_the_fix_without_using_the_code() {
+async fn connect_fails_with_a_hint_before_spending_the_code_if_refresh_is_impossible() {
     let provider = Provider::open().await;
     for (semantics, words) in [(1, "althing semantics 2"), (SEMANTICS, "leases.hold")] {
         let node = Node::found(Vec::new(), semantics).await;

@@ -1,4 +1,4 @@
-//! Secrets stay secret, and go only where they belong.
+//! Tests that secrets never leak and are sent only to allowed receivers.
 
 use crate::node::Node;
 use althing_outbound::credentials::{SECRET_BYTES_MAX, remove_of, secret_for};
@@ -51,7 +51,7 @@ async fn a_copied_or_unsealed_value_is_not_a_credential() {
 }
 
 #[tokio::test]
-async fn a_refusal_does_not_repeat_the_secret() {
+async fn errors_do_not_echo_the_secret() {
     let node = Node::new().await;
     let long = format!("{HOOK}{}", "a".repeat(SECRET_BYTES_MAX));
     for (name, secret, words) in [
@@ -69,7 +69,7 @@ async fn a_refusal_does_not_repeat_the_secret() {
 }
 
 #[tokio::test]
-async fn each_kind_becomes_its_header_and_goes_only_to_its_receivers() {
+async fn each_credential_kind_builds_its_auth_header_only_for_allowed_receivers() {
     let node = Node::new().await;
     let outbound = &node.outbound;
     let input = |mut more: Value| {

@@ -1,4 +1,4 @@
-//! Credentials, accounts, HTTP and webhooks, with realms in this process and servers of the tests on loopback.
+//! Tests credentials, OAuth, HTTP and webhooks, using in-process realms and loopback servers.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod accounts;

@@ -19,7 +19,7 @@ impl Deref for Node {
 }
 
 impl Node {
-    /// The only node of a realm whose nodes may hold leases.
+    /// Starts a single-node realm with permission to hold leases.
     pub(crate) async fn new() -> Self {
         Self::found(althing_context::lease::grants(), SEMANTICS).await
     }
@@ -28,7 +28,7 @@ impl Node {
         Self::of(TestHost { semantics, ..TestHost::new(grants) }.with_capsules().node().await)
     }
 
-    /// Another voter.
+    /// Adds another voter to the realm.
     pub(crate) async fn invite(&self, number: u8) -> Self {
         Self::of(self.node.invite(number).await)
     }

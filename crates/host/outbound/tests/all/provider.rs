@@ -1,4 +1,4 @@
-//! A token endpoint on loopback. It takes each refresh token once, and ends the grant if a token comes again.
+//! A mock OAuth token endpoint. Refresh tokens are single-use, and reuse revokes the grant.
 
 use crate::{node::Node, until};
 use serde_json::{Value, json};
@@ -10,17 +10,17 @@ use tokio::{
 };
 
 pub(crate) const CONNECT: &str = "action:credentials.connect.v1";
-/// No test sends anything there.
+/// Placeholder address that is never contacted.
 pub(crate) const RECEIVER: &str = "imaps://127.0.0.1:9";
 
 #[derive(Default)]
 pub(crate) struct Books {
-    /// The newest tokens are `access-N` and `refresh-N`.
+    /// Sequence number of the latest tokens, `access-N` and `refresh-N`.
     pub(crate) newest: u32,
-    /// The life of the next access token.
+    /// Lifetime of the next access token.
     pub(crate) life_s: u64,
     pub(crate) is_revoked: bool,
-    /// The provider answers with these bytes, and does nothing else.
+    /// If set, this raw response is returned without processing the request.
     pub(crate) fault: Option<String>,
     pub(crate) requests: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! Notices at mocks of ntfy, Gotify, Discord and Slack, which refuse what the services refuse.
+//! Tests notices against mocks of ntfy, Gotify, Discord and Slack that enforce each service's limits.
 
 use crate::{credentials::STORE, node::Node};
 use althing_protocol::Result;
@@ -76,7 +76,7 @@ async fn post(node: &Node, service: &str, format: Option<&str>, text: &str) -> R
 }
 
 #[tokio::test]
-async fn each_service_shows_the_sentence_as_text() {
+async fn each_service_renders_the_notice_as_plain_text() {
     let node = Node::new().await;
     for service in SERVICES {
         for text in [
@@ -89,7 +89,7 @@ async fn each_service_shows_the_sentence_as_text() {
 }
 
 #[tokio::test]
-async fn a_long_text_is_cut_to_one_line_that_each_service_takes() {
+async fn long_notice_is_truncated_to_one_line_within_each_service_limit() {
     let node = Node::new().await;
     for service in SERVICES {
         for filler in ["*", "&", "🧊"] {
@@ -101,7 +101,7 @@ async fn a_long_text_is_cut_to_one_line_that_each_service_takes() {
 }
 
 #[tokio::test]
-async fn a_refused_message_is_blamed_on_the_format() {
+async fn rejected_message_error_suggests_checking_the_format() {
     let node = Node::new().await;
     for (service, format) in [("gotify", None), ("discord", None), ("discord", Some("ntfy"))] {
         let error = post(&node, service, format, "Alarm").await.unwrap_err().message;

@@ -7,7 +7,7 @@ use rustls::{
     ClientConnection, Connection, ServerConfig, ServerConnection, pki_types::PrivateKeyDer,
 };
 
-/// Marked as a CA, as `openssl req -x509` does.
+/// Creates a self-signed certificate with the CA flag set, as `openssl req -x509` does.
 fn self_signed(names: &[&str], last_year: i32) -> (Certificate, KeyPair) {
     let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
     let mut params = CertificateParams::new(names).unwrap();
@@ -30,7 +30,7 @@ fn pass(from: &mut Connection, to: &mut Connection) -> Result<(), String> {
     Ok(())
 }
 
-/// Connects to the host `nas`, which shows `shown`.
+/// Performs a handshake with a server named `nas` that presents the certificate `shown`.
 fn connect(ca: &Certificate, (shown, key): &(Certificate, KeyPair)) -> Result<(), String> {
     let config = tls::config(Some(&ca.pem())).unwrap();
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
@@ -47,7 +47,7 @@ fn connect(ca: &Certificate, (shown, key): &(Certificate, KeyPair)) -> Result<()
 }
 
 #[test]
-fn a_self_signed_certificate_is_trusted_and_no_other() {
+fn only_the_configured_self_signed_certificate_is_trusted() {
     for names in [&["nas"][..], &[]] {
         let given = self_signed(names, 4000);
         connect(&given.0, &given).unwrap();
@@ -57,7 +57,7 @@ fn a_self_signed_certificate_is_trusted_and_no_other() {
 }
 
 #[test]
-fn the_dates_and_names_of_a_trusted_certificate_are_checked() {
+fn trusted_certificate_is_still_checked_for_expiry_and_host_name() {
     for (name, last_year, words) in
         [("nas", 2000, "has expired"), ("other", 4000, "subjectAltName=")]
     {

@@ -1,4 +1,4 @@
-//! Outgoing HTTP, against servers on loopback that answer as told.
+//! Tests webhook delivery against scripted loopback servers.
 
 use crate::{credentials::STORE, node::Node};
 use althing_protocol::{Error, Kind};
@@ -8,7 +8,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
 };
 
-/// A server, stored as the webhook `hook`.
+/// Binds a listener and stores its URL as the webhook `hook`.
 async fn server(node: &Node) -> TcpListener {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://me:sesame@{}/sesame", listener.local_addr().unwrap());
@@ -38,7 +38,7 @@ fn check(error: &Error, kind: Kind, words: &str) {
 }
 
 #[tokio::test]
-async fn a_webhook_gets_json_and_the_id_and_its_endless_answer_is_not_read() {
+async fn webhook_sends_json_with_idempotency_key_and_ignores_the_response_body() {
     let node = Node::new().await;
     let server = server(&node).await;
     let endless = "HTTP/1.1 200 OK\r\ncontent-length: 999999999999\r\n\r\n";
@@ -58,7 +58,7 @@ async fn a_webhook_gets_json_and_the_id_and_its_endless_answer_is_not_read() {
 }
 
 #[tokio::test]
-async fn a_failure_says_whether_to_try_again_and_hides_the_address() {
+async fn errors_indicate_retryability_and_omit_the_url() {
     let node = Node::new().await;
     let server = server(&node).await;
     for (head, kind, words) in [

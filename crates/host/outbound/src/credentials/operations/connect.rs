@@ -1,4 +1,4 @@
-//! The node's part of the authorization code flow: it exchanges the code, so the tokens pass through no client.
+//! Exchanges the OAuth authorisation code on the node, so that clients never see the tokens.
 
 use super::store::{check_line, check_room, check_user};
 use crate::{
@@ -19,19 +19,19 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The answer that a provider gave to a browser, and the settings of the account.
+/// The authorisation code from the provider's redirect, and the account settings.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConnectInput {
-    /// 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced.
+    /// The credential name: 1 to 64 characters from `a-z 0-9 - _`. Replaces any credential with this name.
     pub name: String,
     /// The only addresses that may receive the access token, such as `imaps://imap.example.com`.
     pub receivers: Vec<String>,
-    /// The user that goes with the token. IMAP requires it.
+    /// The account's user name. Required for IMAP.
     pub user: Option<String>,
     /// The registered OAuth application.
     pub client: OauthClient,
-    /// Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint.
+    /// The client secret, if any. Defaults to this credential's stored one if the client id and token endpoint match.
     pub client_secret: Option<String>,
     /// The authorization code.
     pub code: String,
@@ -55,7 +55,7 @@ pub(super) async fn connect(
     let ConnectInput {
         name, user, client, client_secret, code, verifier, redirect_uri, sign, ..
     } = input;
-    // The provider takes the code only once, so all checks come first.
+    // Validate everything first, because the code is single-use.
     context.allow(&write_need(&key, sign)).await?;
     refresh::check_realm(&outbound, &name).await?;
     check_room(&outbound, &name).await?;
@@ -65,7 +65,7 @@ pub(super) async fn connect(
     };
     let exchanged =
         endpoint::exchange(&client, client_secret.as_deref(), &code, &verifier, &redirect_uri);
-    // With `unavailable`, a client would send the spent code again.
+    // Avoid `unavailable`, which would make clients retry with the spent code.
     let first = exchanged.await.map_err(|reason| {
         Error::invalid(format!(
             "credential {name}: {reason}; check the settings and the provider, then connect again"
@@ -97,7 +97,7 @@ fn check(input: &ConnectInput) -> Result<()> {
     all.try_for_each(|(what, text)| check_line(name, what, text, SECRET_BYTES_MAX))
 }
 
-/// The client's secret goes only to the endpoint for which a person gave it.
+/// Returns the stored client secret, but only for the endpoint that it was stored for.
 async fn stored_secret(
     outbound: &Outbound,
     name: &str,

@@ -23,7 +23,7 @@ use serde_json::json;
 use std::sync::Arc;
 use store::store;
 
-/// The method of `node` that stores, lists and deletes the credentials named `EXTENSION/NAME`.
+/// The `node` grant method for storing, listing and deleting `EXTENSION/NAME` credentials.
 const STORE: &str = "credential_store";
 
 pub(crate) fn all(outbound: &Arc<Outbound>) -> Vec<Operation> {
@@ -85,7 +85,7 @@ fn change_need(
     if is_own(name) { need(STORE, name) } else { Ok(of_key(&key(name)?, sign)) }
 }
 
-/// The node writes the credentials of extensions, so no client signs such a change.
+/// Commits a credential change or returns it for signing. Extension credentials are always signed by the node.
 async fn conclude(
     outbound: &Outbound,
     context: &Context,
@@ -101,11 +101,11 @@ async fn conclude(
     Ok(Concluded { index: Some(index), unsigned: None })
 }
 
-/// A credential.
+/// The credential to delete.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteInput {
-    /// Its name.
+    /// The credential's name.
     pub name: String,
     /// Return the transaction for the client to sign.
     #[serde(default)]
@@ -129,7 +129,7 @@ async fn delete(
     conclude(&outbound, &context, &input.name, change.await?, input.sign).await
 }
 
-/// The credentials of people, or those of one extension.
+/// Selects either user credentials or one extension's credentials.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -159,7 +159,7 @@ async fn list(
     Ok(CredentialList { credentials: credentials.await? })
 }
 
-/// A password, an API key or an account with OAuth.
+/// The password, API key or OAuth credential to read.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GetInput {

@@ -18,7 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Credentials that one extension stores.
+/// Maximum credentials per extension.
 const OWN_MAX: usize = 16;
 /// Maximum length of a user name or header name.
 const WORD_BYTES_MAX: usize = 256;
@@ -26,27 +26,28 @@ const WORD_BYTES_MAX: usize = 256;
 const CONTROL_HEADERS: [&str; 6] =
     ["host", "connection", "content-length", "transfer-encoding", "upgrade", "accept-encoding"];
 
-/// A secret, and the places that may receive it.
+/// A secret and the addresses that it may be sent to.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StoreInput {
-    /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
+    /// The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
+    /// Replaces any credential with this name.
     pub name: String,
-    /// With receivers, a password or an API key. Without receivers, the address of a webhook.
+    /// A password or API key if receivers are given, otherwise a webhook URL.
     pub secret: String,
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
     #[serde(default)]
     pub receivers: Vec<String>,
     /// An additional entry for `receivers`.
     pub receiver: Option<String>,
-    /// The user that goes with the password.
+    /// The user name for the password.
     pub user: Option<String>,
-    /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+    /// Treat the secret as an API key, sent as `Authorization: Bearer KEY`.
     #[serde(default)]
     pub api_key: bool,
-    /// The secret is an API key, which a request carries bare in this header.
+    /// Treat the secret as an API key, sent verbatim in this header.
     pub header: Option<String>,
-    /// The service behind a webhook. Without one, the webhook gets the whole notice as JSON.
+    /// The webhook's payload format. By default, the full notice is sent as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub format: Option<http::WebhookFormat>,
     /// Return the transaction for the client to sign.
@@ -127,7 +128,7 @@ pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -
     Err(Error::invalid(format!("credential {name}: {fault}")))
 }
 
-/// Extensions have a separate limit, so that they cannot use up the quota for people.
+/// Enforces the credential quota. Extensions have a separate one, so that they cannot exhaust the users'.
 pub(super) async fn check_room(outbound: &Outbound, name: &str) -> Result<()> {
     let name = name.to_owned();
     let checked = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {

@@ -1,4 +1,4 @@
-//! Answers, inline and as capsules, from servers that behave and from servers that do not.
+//! Tests inline and saved responses, including from misbehaving servers.
 
 use super::{ACTION, QUERY, World, refused};
 use crate::until;
@@ -8,7 +8,7 @@ use futures::future::join_all;
 use serde_json::json;
 
 #[tokio::test]
-async fn size_and_time_have_bounds_whatever_the_server_does() {
+async fn size_limit_and_timeout_are_enforced_against_misbehaving_servers() {
     let world = World::granted().await;
     let bytes = world.get("/bytes").await.unwrap();
     assert!(
@@ -58,7 +58,7 @@ async fn size_and_time_have_bounds_whatever_the_server_does() {
 }
 
 #[tokio::test]
-async fn only_a_whole_and_successful_answer_becomes_a_capsule() {
+async fn only_complete_successful_responses_are_saved_as_capsules() {
     let world = World::granted().await;
     let fetch = async |path: &str| world.call(ACTION, path, json!({"capsule": "files/a"})).await;
     refused(fetch("/a").await, Denied, "sys/put");

@@ -1,6 +1,6 @@
-//! `http.request`, with a resolver and two servers of its own.
+//! Tests `http.request` against a mock resolver and two local servers.
 //!
-//! The only name is `localhost`, and both servers have the same port. So even a broken guard reaches only them.
+//! The tests use only the host name `localhost` and one port, so even a broken guard can reach only these servers.
 
 mod answers;
 mod places;
@@ -21,12 +21,12 @@ use std::{
 const QUERY: &str = "query:http.request.v1";
 const ACTION: &str = "action:http.request.v1";
 const CALLER: u8 = 2;
-/// The caller may get a grant for this address.
+/// The address that tests grant access to.
 const OPEN: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(127, 0, 0, 2));
-/// The machine's resolver has this address for `localhost`.
+/// The address that must never be reached. The system resolver returns it for `localhost`.
 const FORBIDDEN: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
 
-/// The resolver's next answers. The last one repeats.
+/// Queued responses for the mock resolver. The last one repeats.
 #[derive(Default)]
 struct Names {
     answers: Vec<Vec<IpAddr>>,
@@ -65,7 +65,7 @@ impl World {
         world
     }
 
-    /// The caller may send GET and POST to the open server, by its name.
+    /// Creates a fixture in which the caller may GET and POST to the allowed server by host name.
     async fn granted() -> Self {
         let world = Self::new().await;
         world.grant("http_get|http_post", &world.origin).await;
@@ -95,7 +95,7 @@ impl World {
         self.node.submit(sys::grant(&grant)).await;
     }
 
-    /// A `url` that begins with a slash is a path at the origin.
+    /// Calls operation `name`. A `url` starting with a slash is relative to the test origin.
     async fn call(&self, name: &str, url: &str, mut input: Value) -> Result<Value> {
         let origin = if url.starts_with('/') { self.origin.as_str() } else { "" };
         input["url"] = format!("{origin}{url}").into();

@@ -7,7 +7,7 @@ use althing_protocol::Kind::{Denied, Exhausted, Invalid, Unavailable};
 use serde_json::{Map, Value, json};
 
 #[tokio::test]
-async fn each_hop_and_each_address_needs_its_grant() {
+async fn every_redirect_and_resolved_address_requires_a_grant() {
     let world = World::new().await;
     let origin = &world.origin;
     refused(world.get("/v1/a?sesame").await, Denied, &format!("node/http_get at {origin}/v1/a;"));
@@ -19,7 +19,7 @@ async fn each_hop_and_each_address_needs_its_grant() {
     refused(world.get("/v1/../admin").await, Denied, "/admin");
     assert_eq!(world.open.count(), 0);
 
-    // The second answer of the resolver is forbidden. The connection must not ask for it.
+    // DNS rebinding: a second lookup would return a forbidden address, so connecting must not resolve again.
     world.resolve(&[&[OPEN], &[FORBIDDEN]]);
     assert_eq!(world.get("/v1/a").await.unwrap()["body"], "hello");
     assert_eq!((world.look_ups(), world.open.count()), (1, 1));
@@ -43,7 +43,7 @@ async fn each_hop_and_each_address_needs_its_grant() {
         format!("{other}/a")
     );
 
-    // The guard alone connects to nothing.
+    // Call the guard directly, so that no connection is made.
     world.grant("http_get", "https://*.house.localhost").await;
     let context = althing_test_host::context(&world.node.realm, CALLER);
     let ask =
@@ -93,7 +93,7 @@ async fn a_credential_reaches_only_its_receiver_and_never_the_caller() {
 }
 
 #[tokio::test]
-async fn methods_follow_redirects_as_in_a_browser_and_bad_input_sends_nothing() {
+async fn redirects_rewrite_methods_like_browsers_and_invalid_requests_are_not_sent() {
     let world = World::granted().await;
     let post = || json!({"method": "POST", "body": "a note"});
     for (path, begin, has_body) in

@@ -1,4 +1,4 @@
-//! A web server that behaves as the path of each request says.
+//! A mock HTTP server whose behaviour is selected by the request path.
 
 use data_encoding::BASE64;
 use flate2::{Compression, write::GzEncoder};
@@ -18,7 +18,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    /// Two servers with one port.
+    /// Starts two servers on the same port at different addresses.
     pub(super) async fn pair([one, other]: [IpAddr; 2]) -> [Self; 2] {
         loop {
             let first = TcpListener::bind((one, 0)).await.unwrap();
@@ -83,7 +83,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-/// Without a length, the body ends with the connection.
+/// Builds the raw response. Bodies without `Content-Length` end when the connection closes.
 fn answer(path: &str, query: &str, request: &str) -> Vec<u8> {
     let with =
         |head: &str, body: &[u8]| [format!("HTTP/1.1 {head}\r\n\r\n").as_bytes(), body].concat();

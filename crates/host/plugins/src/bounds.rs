@@ -4,23 +4,23 @@ use crate::limits;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant};
 
-/// If the calls that begin within one `WINDOW` use more CPU than this, the guest counts as eager, and its thread's
-/// priority is lowered. The OS does not allow raising it again.
+/// CPU time per `WINDOW` above which a guest is considered CPU-bound and its thread priority is lowered. The OS does
+/// not allow raising it again.
 const EAGER_MAX: Duration = Duration::from_millis(500);
 const WINDOW: Duration = Duration::from_secs(1);
 /// The nice value of the lowest priority.
 const NICENESS_MAX: u8 = 19;
 
-/// The bounds of one guest.
+/// Resource limits for one guest.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// Linear memory.
+    /// Maximum linear memory.
     pub memory_bytes_max: usize,
-    /// Bytes that the guest can pass to the host at once, or return to it.
+    /// Maximum bytes that the guest can pass or return to the host at once.
     pub transfer_bytes_max: usize,
     /// CPU time for one call, checked whenever the engine's epoch advances.
     pub cpu_max: Option<Duration>,
-    /// The nice value of a guest with `cpu_max`, once it computes most of the time.
+    /// Nice value applied once a guest with `cpu_max` becomes CPU-bound.
     pub eager_niceness: u8,
 }
 
@@ -39,9 +39,9 @@ impl Default for Bounds {
 pub(crate) struct Cpu {
     max: Option<Duration>,
     eager_niceness: u8,
-    /// The thread's time at the start of the call.
+    /// Thread CPU time at the start of the current call.
     begun: Duration,
-    /// The start of the window, and the thread's time then.
+    /// Start of the accounting window, as an instant and as thread CPU time.
     window: (Instant, Duration),
     pub(crate) yields: bool,
 }
@@ -75,10 +75,10 @@ impl Cpu {
         Ok(())
     }
 
-    /// Returns the thread's CPU time, and lowers the priority of an eager guest.
+    /// Returns the thread's CPU time, and lowers its priority if the guest is CPU-bound.
     fn poll_cpu_time(&mut self) -> Duration {
         let now = of_thread();
-        // On other systems, the priority would be the priority of the whole process.
+        // Only Linux has per-thread nice values. Elsewhere, this would affect the entire process.
         if now.saturating_sub(self.window.1) > EAGER_MAX
             && !self.yields
             && cfg!(target_os = "linux")
@@ -100,10 +100,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn many_short_calls_lose_the_priority_too() {
+    fn many_short_calls_also_lower_thread_priority() {
         let guest = std::thread::spawn(|| {
             let mut cpu = Cpu::new(&Bounds { cpu_max: Some(EAGER_MAX), ..Bounds::default() });
-            // On a busy machine, a real window would end first.
+            // Extend the window so that it cannot expire on a busy machine.
             cpu.window.0 += 3_600 * WINDOW;
             while cpu.begun <= EAGER_MAX {
                 assert!(!cpu.yields);

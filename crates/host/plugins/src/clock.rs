@@ -7,7 +7,7 @@ use std::{sync::Arc, thread, time::Duration};
 /// The longest that a guest keeps running after it is told to stop.
 const TICK: Duration = Duration::from_millis(20);
 
-/// The clock of all guests of an engine.
+/// Epoch ticker shared by all of an engine's guests.
 pub struct Clock {
     engine: wasmtime::Engine,
     state: Mutex<State>,
@@ -19,7 +19,7 @@ struct State {
     has_thread: bool,
 }
 
-/// Keeps the clock going.
+/// Guard that keeps the epoch ticker running.
 pub struct Ticking(Arc<Clock>);
 
 impl Clock {

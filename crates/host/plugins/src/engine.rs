@@ -6,14 +6,14 @@ use althing_sandbox::{Compiler, LoadError};
 use std::{path::Path, sync::Arc};
 use wasmtime::component::{Component, InstancePre, Linker};
 
-/// Compiles components of guests that are not replicated. One for a machine is enough.
+/// Compiles components for non-replicated guests. One engine per machine is enough.
 pub struct Engine {
     compiler: Compiler,
     clock: Arc<Clock>,
 }
 
 impl Engine {
-    /// An engine that keeps compiled components in `cache_dir`, which nothing else uses.
+    /// Creates an engine that caches compiled components in `cache_dir`, which must not be shared.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         Compiler::new(cache_dir)
             .map(Self::with)
@@ -31,7 +31,7 @@ impl Engine {
         Self { clock: Clock::new(compiler.wasmtime()), compiler }
     }
 
-    /// The clock, for a feature that makes its instances without [`Guest`](crate::Guest).
+    /// Returns the epoch ticker, for features that create instances without [`Guest`](crate::Guest).
     pub fn clock(&self) -> Arc<Clock> {
         Arc::clone(&self.clock)
     }
@@ -90,7 +90,7 @@ pub struct Program<T: 'static> {
 }
 
 impl<T> Program<T> {
-    /// The linked component, in which bindings find the exports.
+    /// Returns the pre-linked instance, which bindings use to look up exports.
     pub fn linked(&self) -> &InstancePre<State<T>> {
         &self.pre
     }

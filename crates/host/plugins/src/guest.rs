@@ -1,4 +1,4 @@
-//! A guest on its thread.
+//! Runs a guest instance on a dedicated thread.
 
 use crate::{Bounds, Clock, Lines, Program, State, Stop, Ticking, limits};
 use althing_protocol::Error;
@@ -16,11 +16,11 @@ use wasmtime::{Store, UpdateDeadline, component::Instance};
 /// The guest's stack, plus room for host functions. The OS allocates pages on demand.
 const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
 
-/// A call receives the instance, or the reason why there is none. It returns whether the guest can continue.
+/// A queued call. Receives the instance or its instantiation error, and returns whether the guest is still usable.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
 type Made<'a, T> = Result<(&'a mut Store<State<T>>, &'a Instance), String>;
 
-/// The host's side of one call of a guest. It runs on the guest's thread.
+/// A closure that calls into the guest, run on the guest's thread.
 pub trait Run<T: 'static, R>:
     FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static
 {
@@ -31,22 +31,22 @@ impl<T: 'static, R, F> Run<T, R> for F where
 {
 }
 
-/// Why a guest does not run any more.
+/// Why a guest terminated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ended {
-    /// It trapped, or could not start. The text says why.
+    /// The guest trapped or failed to start, with this error message.
     #[error("{0}")]
     Failed(String),
-    /// It ran into its deadline.
+    /// The call timed out.
     #[error("did not finish within {} ms", .0.as_millis())]
     Late(Duration),
-    /// It ended at an earlier call.
+    /// The guest had already terminated.
     #[error("is not running")]
     Gone,
 }
 
-/// An instance on its own thread, which keeps its memory between calls. It ends when it is dropped, or when a call
-/// fails or times out.
+/// A guest instance on its own thread, with memory preserved between calls. It terminates on drop, or when a call fails
+/// or times out.
 pub struct Guest<T: 'static> {
     calls: Sender<Call<T>>,
     stop: Arc<Stop>,
@@ -100,19 +100,19 @@ impl<T: Send + 'static> Guest<T> {
             done(result.map_err(Ended::Failed));
             is_well
         });
-        // A thread that has ended takes no call: then `done` is dropped, and the answer is `Gone`.
+        // If the thread has exited, `done` is dropped and the caller sees `Gone`.
         let _ = self.calls.send(call);
     }
 
-    /// Lets the instance and its thread end after the calls that have begun. A later call is [`Ended::Gone`].
+    /// Shuts down the guest after pending calls finish. Later calls fail with [`Ended::Gone`].
     pub fn close(&mut self) {
         self.calls = mpsc::channel().0;
     }
 
-    /// Calls the guest and waits for the answer. The call must end `within` this time.
+    /// Calls the guest and blocks for the result, with timeout `within`.
     ///
     /// # Errors
-    /// [`Ended`]. The guest has ended then.
+    /// [`Ended`], after which the guest is unusable.
     pub fn call<R: Send + 'static>(
         &self,
         within: Duration,
@@ -135,7 +135,7 @@ impl<T: Send + 'static> Guest<T> {
 impl<T: 'static> Guest<T> {
     fn end(&self) {
         self.stop.tell();
-        // Otherwise the guest could act until the next tick.
+        // Tick now, or the guest would keep running until the next tick.
         self.clock.tick();
     }
 }
@@ -182,13 +182,14 @@ fn serve<T: 'static>(
     }
 }
 
-/// The shared configuration meters fuel, but here the deadline is the only limit.
+/// Resets CPU accounting and sets unlimited fuel. The shared engine config meters fuel, but these guests use deadlines
+/// instead.
 fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
     store.data_mut().cpu.begin();
     store.set_fuel(u64::MAX)
 }
 
-/// Only the root cause. The engine's added context describes its internals.
+/// Formats the error's root cause, omitting context about engine internals.
 fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
     let cause = error.root_cause();
     let memory = &store.data().memory;
@@ -209,7 +210,7 @@ mod tests {
         (func (export "spin") (canon lift (core func $i "spin"))))"#;
 
     #[test]
-    fn a_dropped_guest_ends_in_its_start_function() {
+    fn dropping_a_guest_interrupts_its_start_function() {
         let cache = tempfile::tempdir().unwrap();
         let engine = Engine::new(cache.path()).unwrap();
         let text = SPINS.replace("(loop (br 0)))", "(loop (br 0))) (start 0)");

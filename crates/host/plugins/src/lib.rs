@@ -1,9 +1,9 @@
 //! The engine for guests that run on one machine and are not replicated.
 //!
 //! ```text
-//!   Engine    compiles components, with the configuration and the cache of the sandbox
-//!   Program   a component, linked with WASI and with what a feature offers it
-//!   Guest     an instance on a thread of its own; it lives on between two calls
+//!   Engine    compiles components, using the sandbox's configuration and cache
+//!   Program   a component linked with WASI and a feature's host functions
+//!   Guest     an instance on its own thread, reused across calls
 //!   Clock     makes each running guest check its limits
 //!   Lines     a guest's most recent log lines
 //! ```
@@ -31,20 +31,20 @@ pub use link::interface_name;
 pub use state::{Memory, State};
 pub use stop::Stop;
 
-/// Limits of every guest, unless its [`Bounds`] say otherwise.
+/// Default guest limits, unless overridden by [`Bounds`].
 pub mod limits {
     pub use althing_sandbox::limits::STACK_BYTES_MAX;
 
-    /// Linear memory. An interpreter of Python starts with 15 MiB.
+    /// Maximum linear memory. A Python interpreter needs 15 MiB to start.
     pub const MEMORY_BYTES_MAX: usize = 64 << 20;
-    /// Elements of a table.
+    /// Maximum elements per table.
     pub const TABLE_ELEMENTS_MAX: usize = 100_000;
     /// Bytes that a guest can pass or return to the host at once.
     pub const TRANSFER_BYTES_MAX: usize = 2 << 20;
     /// Handles that a guest may hold.
     pub const HANDLES_MAX: usize = 1_024;
-    /// Lines of a guest's log that are kept.
+    /// Number of log lines retained per guest.
     pub const LINES_MAX: usize = 200;
-    /// Bytes of one line. The rest is cut off.
+    /// Maximum log line length. Longer lines are truncated.
     pub const LINE_BYTES_MAX: usize = 4 << 10;
 }

@@ -15,11 +15,11 @@ pub struct Line {
     pub time_us: u64,
     /// The severity.
     pub level: Level,
-    /// Its text, without control characters.
+    /// The message, without control characters.
     pub text: String,
 }
 
-/// The last lines of a guest. They outlive its instances.
+/// Ring buffer of a guest's recent log lines, preserved across instance restarts.
 #[derive(Debug, Default)]
 pub struct Lines(Mutex<VecDeque<Line>>);
 
@@ -49,7 +49,7 @@ impl Lines {
     }
 }
 
-/// The clock of the lines, in microseconds since the Unix epoch.
+/// Returns the current time in microseconds since the Unix epoch.
 pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_micros()).unwrap_or(u64::MAX)

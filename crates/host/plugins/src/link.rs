@@ -1,10 +1,10 @@
-//! Linking, and the error for a guest whose imports do not fit.
+//! Component linking and diagnostics for unresolved imports.
 
 use crate::{Engine, Program, State, wasi};
 use althing_protocol::{Error, Result};
 use wasmtime::component::Linker;
 
-/// Names of functions and interfaces that other hosts have, and the import that does their work here.
+/// Maps import names from other hosts to a hint about the Althing equivalent.
 const COUNTERPARTS: &[(&[&str], &str)] = &[
     (&["gpio-provider", "read-dht22", "gpio"], "a plugin imports althing:driver/gpio"),
     (&["led-controller", "set-led", "sync-leds", "leds"], "a plugin imports althing:driver/leds"),
@@ -16,7 +16,7 @@ const COUNTERPARTS: &[(&[&str], &str)] = &[
 ];
 
 impl Engine {
-    /// As [`load`](Self::load). First, `define` gets each import's name, and may add it to the linker.
+    /// Like [`load`](Self::load), but first calls `define` with each import name so that it can extend the linker.
     pub fn load_with<T: Send + 'static>(
         &self,
         bytes: &[u8],
@@ -36,7 +36,7 @@ impl Engine {
 }
 
 fn misfit(error: &wasmtime::Error) -> Error {
-    // The linker has no typed error. Its first cause quotes the import, and its second the item in it.
+    // The linker's error is untyped, so parse it: the first cause quotes the import, the second the item within it.
     let causes: Vec<_> = error.chain().map(ToString::to_string).collect();
     let quoted = |at: usize, head: &str| causes.get(at)?.strip_prefix(head)?.split('`').nth(1);
     let import = quoted(0, "component ").unwrap_or("WASI");
@@ -55,7 +55,7 @@ fn misfit(error: &wasmtime::Error) -> Error {
     ))
 }
 
-/// The name of an import without its package and its version: `i2c` of `home:sensors/i2c@1.0.0`.
+/// Strips the package and version from an import name: `home:sensors/i2c@1.0.0` becomes `i2c`.
 pub fn interface_name(import: &str) -> &str {
     let path = import.split_once('@').map_or(import, |(path, _)| path);
     path.rsplit_once('/').map_or(path, |(_, name)| name)

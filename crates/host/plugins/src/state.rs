@@ -42,13 +42,13 @@ impl<T> State<T> {
         self.memory.bytes
     }
 
-    /// Whether the guest's thread has a low priority by now. Such a thread must not hold locks that others wait
-    /// for, and must not start threads, which would inherit the priority.
+    /// Whether the guest's thread priority has been lowered. If so, it must not hold contended locks, or spawn threads,
+    /// which would inherit the priority.
     pub fn yields(&self) -> bool {
         self.cpu.yields
     }
 
-    /// Takes what a guest writes to a stream, and logs the lines that are complete.
+    /// Buffers guest output and logs each complete line.
     pub(crate) fn write(&mut self, level: Level, bytes: &[u8]) {
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             let line = self.open_line(level);
@@ -60,7 +60,7 @@ impl<T> State<T> {
         }
     }
 
-    /// Logs what a guest has written without ending the line.
+    /// Logs any buffered partial lines.
     pub(crate) fn flush(&mut self) {
         for level in [Level::Info, Level::Warn] {
             if !self.open_line(level).is_empty() {
@@ -79,7 +79,7 @@ impl<T> State<T> {
     }
 }
 
-/// Counts a guest's memory, and bounds it.
+/// Tracks and limits a guest's memory usage.
 #[derive(Debug)]
 pub struct Memory {
     bytes: usize,
@@ -93,7 +93,7 @@ impl Memory {
         Self { bytes: 0, bytes_max, was_refused: false }
     }
 
-    /// Whether the guest's last request went beyond the bound.
+    /// Whether the last attempt to grow memory exceeded the limit.
     pub fn was_refused(&self) -> bool {
         self.was_refused
     }

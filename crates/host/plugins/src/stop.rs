@@ -11,7 +11,7 @@ pub struct Stop {
 }
 
 impl Stop {
-    /// Whether the guest has to end.
+    /// Whether a stop has been requested.
     pub fn is_told(&self) -> bool {
         *self.is_told.lock()
     }

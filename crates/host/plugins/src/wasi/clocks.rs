@@ -1,4 +1,4 @@
-//! The system's clocks, and sleep. A guest that sleeps holds up its own thread only.
+//! WASI clocks and sleep. A sleeping guest blocks only its own thread.
 
 use super::{handles, interface};
 use crate::State;
@@ -30,7 +30,7 @@ impl<T> State<T> {
         Ok(())
     }
 
-    /// The indices of the pollables that are ready, after sleeping until the first of them is.
+    /// Sleeps until a pollable is ready, then returns the indices of all ready ones.
     fn poll(&mut self, pollables: &[Resource<Pollable>]) -> Result<Vec<u32>> {
         let ready: Vec<u64> =
             pollables.iter().map(|pollable| self.ready_ns(pollable)).collect::<Result<_>>()?;

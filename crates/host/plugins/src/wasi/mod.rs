@@ -30,7 +30,7 @@ pub(crate) fn define<T: Send + 'static>(
     random(linker)
 }
 
-/// A result that can be empty is empty, and one that can fail fails. Any other result stops the guest.
+/// Stubs an unsupported import. Returns an empty value or an error if the result type allows it, and otherwise traps.
 fn stub<T: 'static>(
     mut store: StoreContextMut<'_, T>,
     name: &str,

@@ -64,7 +64,7 @@ fn output<T: 'static>(streams: &mut LinkerInstance<'_, State<T>>) -> Result<()> 
     Ok(())
 }
 
-/// A pollable of a stream: it never waits for anything.
+/// Returns a stream pollable that is always ready.
 fn subscribe<T, S: 'static>(
     mut store: StoreContextMut<'_, State<T>>,
     (_,): (Resource<S>,),

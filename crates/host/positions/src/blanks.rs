@@ -1,19 +1,19 @@
-//! Changes to a file that keep its length.
+//! Length-preserving edits to a file.
 
 use crate::{Obstacle, Result};
 use std::ops::Range;
 
-/// Ranges that are overwritten in one file.
+/// Maximum number of overwritten ranges per file.
 pub(crate) const BLANKS_MAX: usize = 4_096;
 
-/// A range in which each byte gets the same value.
+/// A range to fill with one byte value.
 #[derive(Clone, Debug)]
 pub(crate) struct Blank {
     pub(crate) range: Range<u64>,
     pub(crate) byte: u8,
 }
 
-/// The ranges to overwrite in a file. Where two overlap, the later one counts.
+/// The ranges to overwrite in a file. Later ranges win where they overlap.
 #[derive(Clone, Debug, Default)]
 pub struct Blanks(pub(crate) Vec<Blank>);
 
@@ -23,7 +23,7 @@ impl Blanks {
         self.0.len()
     }
 
-    /// Whether the file stays as it is.
+    /// Whether there is nothing to overwrite.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -33,7 +33,7 @@ impl Blanks {
         self.0.iter().any(|blank| !overlap(&blank.range, range).is_empty())
     }
 
-    /// Changes `piece`, which holds the file's bytes from `offset` on.
+    /// Applies the edits to `piece`, which starts at file position `offset`.
     pub fn apply(&self, offset: u64, piece: &mut [u8]) {
         let range = offset..offset.saturating_add(piece.len() as u64);
         for blank in &self.0 {
@@ -55,7 +55,7 @@ impl Blanks {
         Ok(())
     }
 
-    /// Overwrites a name or a checksum.
+    /// Overwrites a four-byte type code or checksum.
     pub(crate) fn write(&mut self, offset: u64, word: [u8; 4]) -> Result {
         (offset..).zip(word).try_for_each(|(at, byte)| self.fill(at..at + 1, byte))
     }

@@ -1,4 +1,4 @@
-//! The boxes of MP4, QuickTime, HEIF, AVIF, CR3 and JPEG XL. The brand of a file plays no part.
+//! Parses ISO BMFF boxes in MP4, QuickTime, HEIF, AVIF, CR3 and JPEG XL. The `ftyp` brand is ignored.
 
 use crate::{
     Obstacle, Result, embedded, heif,
@@ -13,22 +13,22 @@ pub(crate) const FIRST_KINDS: [&[u8; 4]; 9] =
     [b"ftyp", b"moov", b"mdat", b"wide", b"free", b"skip", b"pnot", b"JXL ", b"jP  "];
 const DEPTH_MAX: usize = 12;
 const CHILDREN_MAX: usize = 65_536;
-/// To follow all fragments of a long video would mean to read all of it. Its metadata comes before them.
+/// Maximum fragments to walk. Metadata precedes them, and walking them all would read the entire video.
 const FRAGMENTS_MAX: usize = 16;
 const XMP_UUID: &[u8; 16] = b"\xbe\x7a\xcf\xcb\x97\xa9\x42\xe8\x9c\x71\x99\x94\x91\xe3\xaf\xac";
 const CANON_UUID: &[u8; 16] = b"\x85\xc0\xb6\x87\x82\x0f\x11\xe0\x81\x11\xf4\xce\x46\x2b\x6a\x48";
 const EXIF_UUID: &[u8; 16] = b"JpgTiffExif->JP2";
 
-/// A box, by its QuickTime name.
+/// An ISO BMFF box, called an atom in QuickTime.
 pub(crate) struct Atom {
     pub(crate) kind: [u8; 4],
     start: u64,
     pub(crate) body: Range<u64>,
-    /// Whether it claims more bytes than its parent has.
+    /// Whether the declared size extends past the parent box.
     is_cut: bool,
 }
 
-/// The boxes in `rest`, up to the first bytes that are not a box.
+/// Parses the boxes in `rest`, stopping at the first invalid one.
 pub(crate) fn children(scan: &mut Scan, mut rest: Range<u64>) -> Result<Vec<Atom>> {
     let mut atoms = Vec::new();
     let mut fragments = 0;
@@ -74,7 +74,7 @@ pub(crate) fn blank_file(scan: &mut Scan) -> Result {
     check_unparsed(scan, whole)
 }
 
-/// For the video of a motion photo. `range` begins with the word `ftyp`, which may be there by chance.
+/// Blanks a motion photo's embedded video. `range` starts at an `ftyp` match, which may be a false positive.
 pub(crate) fn blank_embedded(scan: &mut Scan, range: Range<u64>) -> Result {
     let Some(origin) = range.start.checked_sub(4) else { return Ok(()) };
     if matches!(scan.array(origin)?, [0, 0, 0, 12..=255]) {
@@ -83,12 +83,12 @@ pub(crate) fn blank_embedded(scan: &mut Scan, range: Range<u64>) -> Result {
     Ok(())
 }
 
-/// Refuses if bytes without a known structure still show a position after the usual metadata is blanked.
+/// Blanks known metadata in unparsed data, and fails if signs of a location remain.
 fn check_unparsed(scan: &mut Scan, range: Range<u64>) -> Result {
     if keeps_position(scan, range)? { Err(Obstacle::UnknownFormat) } else { Ok(()) }
 }
 
-/// Blanks the pictures at both ends of `range`, and returns whether any sign of a position remains there.
+/// Blanks embedded image metadata at both ends of `range`, and returns whether signs of a location remain.
 fn keeps_position(scan: &mut Scan, range: Range<u64>) -> Result<bool> {
     for end in ends(range, 2 * BLOCK_BYTES).into_iter().filter(|end| !end.is_empty()) {
         embedded::blank_pictures(scan, end.clone())?;
@@ -105,7 +105,7 @@ fn keeps_position(scan: &mut Scan, range: Range<u64>) -> Result<bool> {
 
 #[derive(Clone, Copy, Default)]
 struct Walk {
-    /// The start of the video or picture, from which its offsets count.
+    /// Base offset of the video or image within the file.
     origin: u64,
     depth: usize,
 }
@@ -142,7 +142,7 @@ impl Walk {
             b"stbl" => tracks::check(scan, body, self.origin),
             b"gps " | b"gps0" | b"GPS " => Err(Obstacle::VideoTrack),
             b"\xa9xyz" | b"@xyz" | b"loci" => erase(scan, atom),
-            // The notes of Nikon, Pentax, Fujifilm and GoPro, and compressed metadata. No player needs them.
+            // Nikon, Pentax, Fujifilm and GoPro maker notes, and compressed metadata. Not needed for playback.
             b"NCDT" | b"PENT" | b"MVTG" | b"GPMF" | b"brob" => erase(scan, atom),
             b"XMP_" => xmp::blank(scan, body),
             b"Exif" => tiff::blank_after_offset(scan, body),
@@ -176,7 +176,7 @@ fn erase(scan: &mut Scan, atom: &Atom) -> Result {
     scan.blanks.fill(atom.body.clone(), 0)
 }
 
-/// Apple's metadata has a list of names, and items that refer to them by number. So both keep their places.
+/// Blanks location items in Apple metadata. Items refer to keys by index, so neither can be removed.
 fn blank_keyed_items(scan: &mut Scan, atoms: &[Atom]) -> Result {
     let Some(keys) = body_of(atoms, b"keys") else { return Ok(()) };
     let items = children(scan, body_of(atoms, b"ilst").unwrap_or_default())?;
@@ -187,7 +187,7 @@ fn blank_keyed_items(scan: &mut Scan, atoms: &[Atom]) -> Result {
         let blanks_before = scan.blanks.len();
         for item in items.iter().filter(|item| item.kind == number.to_be_bytes()) {
             for data in children(scan, item.body.clone())? {
-                // The type and the language stay.
+                // Preserve the type and language fields.
                 scan.blanks.fill(skip(&data.body, 8), 0)?;
             }
         }

@@ -1,7 +1,7 @@
 //! Finds metadata by its signature, anywhere in the file.
 //!
-//! Cameras append further pictures and videos to a photo, each maker with an index of its own. Editors leave old
-//! metadata behind, and damage cuts it off. A search by signature covers all of these.
+//! This covers images and videos that cameras append in vendor-specific formats, stale metadata left by editors, and
+//! metadata orphaned by corruption.
 
 use crate::{
     Result,
@@ -13,12 +13,12 @@ use crate::{
 use memchr::memmem;
 use std::ops::Range;
 
-/// The search covers this much at each end of a range.
+/// Number of bytes searched at each end of a range.
 const END_BYTES_MAX: u64 = 128 << 20;
 
 struct Signature {
     pattern: &'static [u8],
-    /// Takes the range from the pattern on.
+    /// Parser, called with the range that starts at the match.
     parse: fn(&mut Scan, Range<u64>) -> Result,
 }
 
@@ -28,20 +28,20 @@ const EXIF: Signature = Signature { pattern: tiff::EXIF_PREFIX, parse: tiff::bla
 const PNG_EXIF: Signature = Signature { pattern: b"eXIf", parse: png::blank_stray_exif };
 const XMP: Signature = Signature { pattern: b"<rdf:RDF", parse: xmp::blank_to_closing_tag };
 const PHOTOSHOP: Signature = Signature { pattern: b"8BIM\x04", parse: iptc::blank_resource };
-/// The field with the version, which comes first.
+/// Matches the IPTC record version, which is always the first field.
 const IPTC: Signature = Signature { pattern: b"\x1c\x02\0\0\x02\0", parse: iptc::blank };
 
-/// Containers come first, because they know the bounds of their metadata.
+/// Searches `range` for all signatures. Containers are tried first, since they give exact metadata bounds.
 pub(crate) fn blank_all(scan: &mut Scan, range: Range<u64>) -> Result {
     search(scan, range, &[VIDEO, JPEG, EXIF, PNG_EXIF, XMP, PHOTOSHOP, IPTC])
 }
 
-/// For the inside of a video. It looks for no further video, which bounds the recursion.
+/// Searches inside a video. Nested videos are skipped to bound recursion.
 pub(crate) fn blank_pictures(scan: &mut Scan, range: Range<u64>) -> Result {
     search(scan, range, &[JPEG, EXIF, XMP, PHOTOSHOP, IPTC])
 }
 
-/// For the inside of a JPEG. It looks for no container at all.
+/// Searches inside a JPEG for bare metadata only, ignoring nested containers.
 pub(crate) fn blank_metadata(scan: &mut Scan, range: Range<u64>) -> Result {
     search(scan, range, &[EXIF, XMP, PHOTOSHOP])
 }
@@ -49,7 +49,7 @@ pub(crate) fn blank_metadata(scan: &mut Scan, range: Range<u64>) -> Result {
 fn search(scan: &mut Scan, range: Range<u64>, signatures: &[Signature]) -> Result {
     let parts = ends(range.clone(), END_BYTES_MAX);
     for start in parts.into_iter().flat_map(|part| part.step_by(BLOCK_BYTES as usize)) {
-        // A pattern may reach into the next block.
+        // Read a little extra, since a pattern may span a block boundary.
         let bytes = scan.read(overlap(&span(start, BLOCK_BYTES + 16), &range))?;
         for Signature { pattern, parse } in signatures {
             for offset in memmem::find_iter(&bytes, pattern).map(|offset| offset as u64) {

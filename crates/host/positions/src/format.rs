@@ -8,7 +8,8 @@ use crate::{
 };
 use memchr::memmem;
 
-/// JPEG, Fujifilm's and Sigma's RAW, Photoshop, GIF and PDF. They embed metadata as it is, without a checksum.
+/// Magic bytes of formats that embed metadata verbatim without checksums: JPEG, Fujifilm and Sigma RAW, Photoshop, GIF
+/// and PDF.
 const PLAIN_CONTAINERS: [&[u8]; 6] =
     [b"\xff\xd8\xff", b"FUJIFILMCCD", b"FOVb", b"8BPS", b"GIF8", b"%PDF-"];
 /// Office documents, e-books and Apple's documents are ZIP files with one of these parts.
@@ -48,7 +49,7 @@ pub(crate) fn blank(scan: &mut Scan) -> Result {
     }
 }
 
-/// Judges a ZIP file by the names in its directory.
+/// Checks the file names in a ZIP's central directory for content likely to contain locations.
 fn check_zip(scan: &mut Scan) -> Result {
     let bytes = scan.read_ends(scan.whole())?;
     let name_at = |entry: usize| {
@@ -64,7 +65,7 @@ fn check_zip(scan: &mut Scan) -> Result {
     if has_media && !is_document { Err(Obstacle::Archive) } else { Ok(()) }
 }
 
-/// An unknown format may have checksums, so a blank could ruin the file.
+/// Rejects an unknown format that seems to contain a location, since blanking could break its checksums.
 fn check_unknown(scan: &mut Scan) -> Result {
     let bytes = scan.read_ends(scan.whole())?;
     if tracks::has_avchd_position(&bytes) {

@@ -9,7 +9,7 @@ use crate::{
 };
 use std::{collections::BTreeMap, ops::Range};
 
-/// The parts of one item.
+/// Maximum extents per item.
 const EXTENTS_MAX: u64 = 256;
 
 #[derive(Clone, Copy)]
@@ -19,7 +19,7 @@ enum Metadata {
     CompressedXmp,
 }
 
-/// `atoms` are the children of a `meta` box, in a picture that begins at `origin`.
+/// Blanks the Exif and XMP items among `atoms`, the children of a `meta` box. `origin` is the image's base offset.
 pub(crate) fn blank_items(scan: &mut Scan, atoms: &[Atom], origin: u64) -> Result {
     let Some(infos) = body_of(atoms, b"iinf") else { return Ok(()) };
     let mut wanted = metadata_items(scan, infos)?;
@@ -62,7 +62,7 @@ fn metadata_items(scan: &mut Scan, infos: Range<u64>) -> Result<BTreeMap<u64, Me
         } else if description.ends_with(b"rdf+xml\0") || contains(description, b"rdf+xml\0\0") {
             Metadata::Xmp
         } else if contains(description, b"rdf+xml") {
-            // The name of an encoding follows the type.
+            // A content encoding after the MIME type means that the XMP is compressed.
             Metadata::CompressedXmp
         } else {
             continue;
@@ -72,7 +72,7 @@ fn metadata_items(scan: &mut Scan, infos: Range<u64>) -> Result<BTreeMap<u64, Me
     Ok(items)
 }
 
-/// Numbers of varying width, read in order.
+/// Cursor for reading variable-width integers.
 #[derive(Clone, Copy)]
 struct Fields<'a>(&'a [u8]);
 
@@ -143,7 +143,7 @@ impl<'a> Locations<'a> {
 }
 
 impl Location<'_> {
-    /// The item's bytes, if its offsets count within `data`.
+    /// Returns the item's extents as file ranges, treating its offsets as relative to `data`.
     fn parts(mut self, data: &Range<u64>) -> Result<Vec<Range<u64>>> {
         if self.extent_count > EXTENTS_MAX {
             return Err(Obstacle::TooComplex);

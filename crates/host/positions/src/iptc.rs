@@ -14,7 +14,7 @@ const APPLICATION_RECORD: u8 = 2;
 /// Code and name of the location, city, sublocation, province, and code and name of the country.
 const PLACES: [u8; 7] = [26, 27, 90, 92, 95, 100, 101];
 
-/// `range` begins with a Photoshop resource.
+/// Blanks location data in the Photoshop resource at the start of `range`.
 pub(crate) fn blank_resource(scan: &mut Scan, range: Range<u64>) -> Result {
     let [id @ .., name_bytes] = scan.array::<3>(range.start + 4)?;
     let size_at = range.start + 6 + (u64::from(name_bytes) + 1).next_multiple_of(2);
@@ -32,7 +32,7 @@ pub(crate) fn blank(scan: &mut Scan, mut rest: Range<u64>) -> Result {
         let [0x1c, record, field, size @ ..] = scan.array::<5>(rest.start)? else { break };
         let mut size = big_endian(&size);
         rest = skip(&rest, 5);
-        // With the top bit, the number is the length of the real size.
+        // If the top bit is set, the remaining bits give the width of an extended length field.
         if let Some(size_bytes) = size.checked_sub(0x8000) {
             size = big_endian(&scan.read(span(rest.start, size_bytes.min(8)))?);
             rest = skip(&rest, size_bytes);

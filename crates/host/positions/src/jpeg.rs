@@ -1,4 +1,4 @@
-//! The segments in front of a JPEG's pixels.
+//! Blanks location data in JPEG metadata segments.
 
 use crate::{
     Result,
@@ -14,7 +14,7 @@ const APP15: u8 = 0xef;
 const COMMENT: u8 = 0xfe;
 const XMP: &[u8] = b"http://ns.adobe.com/xap/1.0/\0";
 const EXTENDED_XMP: &[u8] = b"http://ns.adobe.com/xmp/extension/\0";
-/// The name, a digest, the whole length, and the offset of this part.
+/// Extended XMP header size: signature, digest, total length and offset.
 const EXTENDED_HEADER_BYTES: u64 = EXTENDED_XMP.len() as u64 + 40;
 const PHOTOSHOP: &[u8] = b"Photoshop 3.0\0";
 
@@ -32,7 +32,7 @@ pub(crate) fn blank(scan: &mut Scan, file: Range<u64>) -> Result {
         } else if bytes.starts_with(PHOTOSHOP) {
             photoshop.push(skip(&body, PHOTOSHOP.len() as u64));
         } else if signs::has_position(&bytes) {
-            // Content credentials and telemetry repeat the position. No decoder needs them.
+            // Content credentials and telemetry duplicate the location and are not needed for decoding.
             scan.blanks.fill(body, 0)?;
         }
     }
@@ -48,7 +48,7 @@ fn metadata_segments(scan: &mut Scan, file: Range<u64>) -> Result<Vec<Range<u64>
             [0xff, 0xff, ..] => at += 1,
             [0xff, marker @ (0xc0..=0xcf | 0xdb..), length @ ..] => {
                 let segment = overlap(&span(at + 2, big_endian(&length)), &file);
-                // Three bytes of other data can look like the start of a JPEG, but then no marker follows.
+                // If no marker follows, the three-byte JPEG signature was a false positive.
                 if segment.end < file.end && scan.array(segment.end)? != [0xff] {
                     break;
                 }

@@ -1,18 +1,18 @@
-//! Finds the bytes of a file that reveal where it was made. Start at [`find`].
+//! Finds location metadata in files so that it can be blanked out. Start at [`find`].
 //!
-//! The result is a list of [`Blanks`] that keep the file's length, so any range of the file can be served without the
-//! rest. Libraries for metadata give values or rewrite whole files, but don't give these offsets. No picture is
-//! decoded, and nothing is unpacked.
+//! The result is a list of length-preserving [`Blanks`], so any byte range can be served independently. Metadata
+//! libraries return values or rewrite entire files, but do not expose these offsets. Nothing is decoded or
+//! decompressed.
 //!
 //! ```text
 //!   format                         detects the format from the content
 //!   jpeg, png, webp, boxes, heif   containers        tracks   GPS tracks in videos
 //!   tiff, xmp, iptc                metadata          text     sidecars and lists of coordinates
 //!   embedded                       metadata in previews, trailers and damaged files
-//!   scan                           bounded reads     signs    names and marks of positions
+//!   scan                           bounded reads     signs    field names and patterns that indicate a location
 //! ```
 //!
-//! Does not know: realms, grants, file names.
+//! Out of scope: realms, grants and file names.
 
 mod blanks;
 mod boxes;
@@ -56,18 +56,18 @@ impl Source for &[u8] {
     }
 }
 
-/// The reason why a file's position cannot be removed.
+/// Why a file's location data cannot be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
-    /// Positions are recorded between the frames of a video.
+    /// GPS samples are interleaved with video frames.
     VideoTrack,
-    /// Positions are the content of the file, as in GPX.
+    /// The file consists of coordinates, such as a GPX track.
     Coordinates,
-    /// An archive holds files that usually have a position.
+    /// An archive contains files that usually carry location data.
     Archive,
-    /// The metadata shows signs of a position, but cannot be parsed.
+    /// The metadata seems to contain a location but cannot be parsed.
     Damaged,
-    /// There is a position in a format that we cannot change safely.
+    /// The location is in a format that cannot be edited safely.
     UnknownFormat,
     /// The search reached one of its limits.
     TooComplex,
@@ -91,10 +91,10 @@ impl fmt::Display for Obstacle {
 
 type Result<T = ()> = std::result::Result<T, Obstacle>;
 
-/// The changes that remove all positions from a file. There are none if it shows no sign of a position.
+/// Returns the edits that remove all location data from a file. Empty if none is detected.
 ///
 /// # Errors
-/// If the file has a position, or probably has one, that cannot be removed.
+/// If the file contains, or probably contains, location data that cannot be removed.
 pub fn find(source: &mut dyn Source) -> Result<Blanks> {
     let mut scan = scan::Scan::new(source);
     format::blank(&mut scan)?;

@@ -1,4 +1,5 @@
-//! The chunks of a PNG. A changed chunk gets a new checksum: the old one would also help to guess the position.
+//! Blanks location data in PNG chunks. Checksums are recomputed, which also stops the old ones from leaking the
+//! location.
 
 use crate::{
     Result, embedded,
@@ -33,7 +34,7 @@ pub(crate) fn blank(scan: &mut Scan) -> Result {
     }
 }
 
-/// For an Exif chunk that damage has cut off from the chain of chunks. `range` begins with its kind.
+/// Blanks an Exif chunk orphaned by corruption. `range` starts at its type field.
 pub(crate) fn blank_stray_exif(scan: &mut Scan, range: Range<u64>) -> Result {
     tiff::blank(scan, skip(&range, 4))
 }

@@ -9,11 +9,11 @@ use std::{
 /// The source is read in blocks of this size.
 pub(crate) const BLOCK_BYTES: u64 = 1 << 20;
 const CACHED_BLOCKS_MAX: usize = 3;
-/// One piece of metadata.
+/// Maximum size of one metadata block.
 pub(crate) const METADATA_BYTES_MAX: u64 = 16 << 20;
-/// The bytes that are fetched from the source, plus those that parsers look at.
+/// Total work budget: bytes fetched from the source plus bytes read by parsers.
 const WORK_BYTES_MAX: u64 = 2 << 30;
-/// A shorter read counts as this much work, which bounds the number of reads.
+/// Minimum work charged per read, which bounds the number of reads.
 const READ_BYTES_MIN: u64 = 4 << 10;
 
 struct Block {
@@ -95,7 +95,7 @@ impl<'a> Scan<'a> {
         if self.work_bytes > WORK_BYTES_MAX { Err(Obstacle::TooComplex) } else { Ok(()) }
     }
 
-    /// Keeps the search by signatures from parsing `range` again, without knowing its bounds.
+    /// Marks `range` as parsed, so that the signature search does not reparse it with unknown bounds.
     pub(crate) fn mark_parsed(&mut self, range: Range<u64>) {
         self.parsed.insert(range.start, range.end);
     }

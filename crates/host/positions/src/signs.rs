@@ -1,11 +1,11 @@
-//! Names and byte patterns that give a position away.
+//! Field names and byte patterns that indicate location data.
 
 use memchr::memmem;
 
-/// Longer text is a value, such as base64, in which any word may occur by chance.
+/// Maximum field name length. Longer text is data, such as base64, and could match by chance.
 const NAME_BYTES_MAX: usize = 128;
 
-/// Each is long enough not to occur in compressed data by chance.
+/// Byte patterns that indicate location data, each long enough not to match compressed data by chance.
 const MARKS: &[&[u8]] = &[
     b"GPSLatitude",
     b"GpsLatitude",
@@ -16,7 +16,7 @@ const MARKS: &[&[u8]] = &[
     // Sony's XML, and DJI's subtitles.
     b"name=\"Latitude\"",
     b"[latitude",
-    // NMEA sentences, and the blocks of dashcams.
+    // NMEA sentences and dashcam GPS blocks.
     b"GPRMC,",
     b"GNRMC,",
     b"GPGGA,",
@@ -48,7 +48,7 @@ pub fn names_position(name: &[u8]) -> bool {
     })
 }
 
-/// Whether bytes that we cannot parse probably hold a position.
+/// Whether unparsed bytes are likely to contain location data.
 pub(crate) fn has_position(bytes: &[u8]) -> bool {
     contains_any(bytes, MARKS)
 }

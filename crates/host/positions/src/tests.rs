@@ -1,7 +1,7 @@
 use crate::{Obstacle, Source, blanks::BLANKS_MAX, find, scan::BLOCK_BYTES, signs::contains};
 use std::ops::Range;
 
-/// Each sample has this where its position is, and [`DATE`] in metadata that must stay.
+/// The coordinate that must be removed from every sample, while [`DATE`] must be preserved.
 const PLACE: &[u8] = b"48.8575";
 const DATE: &[u8] = b"2019:07:01";
 const XMP: &[u8] = br#"<x:xmpmeta><rdf:RDF><rdf:Description exif:GPSLatitude = '48.8575' xmp:CreateDate="2019:07:01">
@@ -59,7 +59,7 @@ fn apple_metadata() -> Vec<u8> {
     atom(b"meta", &[&atom(b"keys", &[&[0; 8], &key]), &atom(b"ilst", &[&item])])
 }
 
-/// Its Exif has no signature, and is stored in two parts in reverse order.
+/// Builds a HEIF whose Exif has no signature and is split into two extents in reverse order.
 fn heif() -> Vec<u8> {
     let exif = [&[0; 4], &tiff()[..]].concat();
     let (first, second) = exif.split_at(30);
@@ -138,7 +138,7 @@ fn the_position_is_removed_and_the_date_is_kept() {
 }
 
 #[test]
-fn pieces_are_blanked_like_the_whole() {
+fn blanking_in_pieces_matches_blanking_the_entire_file() {
     for (name, mut file) in samples() {
         let whole = blanked(&file).unwrap();
         let blanks = find(&mut file.as_slice()).unwrap();
@@ -167,7 +167,7 @@ fn checksums_and_syntax_stay_valid() {
 }
 
 #[test]
-fn a_position_that_cannot_be_removed_is_refused() {
+fn unremovable_location_data_is_an_error() {
     let wide = b"\xff\xfe<\0g\0p\0x\0>\0";
     let wide_xmp: Vec<_> = b"<rdf:RDF a:City='x'>".iter().flat_map(|byte| [*byte, 0]).collect();
     for (file, obstacle) in [
@@ -190,7 +190,7 @@ fn a_position_that_cannot_be_removed_is_refused() {
 }
 
 #[test]
-fn files_without_a_sign_of_a_position_stay_as_they_are() {
+fn files_without_location_data_are_unchanged() {
     for file in [
         &b""[..],
         b"The free tool shows GPSLatitude, the latitude and the longitude.",
@@ -206,8 +206,8 @@ fn files_without_a_sign_of_a_position_stay_as_they_are() {
 }
 
 #[test]
-fn a_file_that_is_cut_short_keeps_no_position() {
-    // The HEIF samples store the header of their Exif last. Without it, nothing marks the rest as a position.
+fn truncated_files_do_not_leak_the_location() {
+    // Skip HEIF: those samples store the Exif header last, so truncation leaves nothing that identifies the location.
     for (name, file) in samples().into_iter().filter(|(name, _)| !name.starts_with("HEIF")) {
         for end in 0..file.len() {
             let leaks = blanked(&file[..end]).is_ok_and(|copy| contains(&copy, PLACE));
@@ -217,7 +217,7 @@ fn a_file_that_is_cut_short_keeps_no_position() {
 }
 
 #[test]
-fn no_damaged_byte_causes_a_panic() {
+fn corrupting_any_byte_does_not_panic() {
     for (_, file) in samples() {
         for at in 0..file.len() {
             for damage in [&[0][..], &[1], b"+", &[0xff; 8]] {
@@ -238,7 +238,7 @@ fn a_signature_is_found_across_two_blocks() {
 }
 
 #[test]
-fn endless_metadata_reaches_a_limit() {
+fn excessive_metadata_is_rejected() {
     let deep = (0..20).fold(Vec::new(), |inner, _| atom(b"udta", &[&inner]));
     let many_blanks = video(&atom(b"loci", &[PLACE]).repeat(BLANKS_MAX));
     let many_reads = [&b"\xff\xd8"[..], &vec![0xff; 1 << 20]].concat();

@@ -1,4 +1,4 @@
-//! Text files: the sidecars of photos, and lists of coordinates. Prose stays as it is, whatever it mentions.
+//! Handles text files: photo sidecars and coordinate lists. Prose is never modified.
 
 use crate::{
     Obstacle, Result, embedded,
@@ -42,7 +42,7 @@ pub(crate) fn blank(scan: &mut Scan) -> Result {
     let bytes = if is_wide { narrow(&bytes) } else { bytes };
     let text = bytes.strip_prefix(UTF8_MARK).unwrap_or(&bytes).trim_ascii_start();
     let is_xmp = text.starts_with(b"<") && contains(text, b"<rdf:RDF");
-    // The JSON of an album may also have a map, with the names of its places.
+    // Album JSON may also contain a map with place names, which this does not blank.
     let is_takeout =
         text.starts_with(b"{") && contains(text, b"\"geoData") && !contains(text, b"latitudeE7");
     if is_takeout && !is_wide {
@@ -62,10 +62,10 @@ fn lists_coordinates(text: &[u8]) -> bool {
     match text {
         [b'<', ..] => contains_any(text, XML_MARKS),
         [b'{' | b'[', ..] => contains_any(text, JSON_KEYS),
-        // The logs of GPS receivers and of gliders.
+        // GPS receiver and glider flight logs.
         [b'$' | b'@', ..] => signs::has_position(text) || contains(text, b"$PMGNTRK,"),
         [b'A', ..] if contains(text, b"\nHFDTE") => true,
-        // The subtitles of a drone.
+        // Drone telemetry subtitles.
         [b'0' | b'1', b'\r' | b'\n', ..] => contains_any(text, &[b"[latitude", b"GPS(", b"GPS ("]),
         _ => has_coordinate_columns(text),
     }
@@ -82,7 +82,7 @@ fn has_coordinate_columns(text: &[u8]) -> bool {
         && has_column(&["lon", "lng", "long", "longitude", "gpslongitude"])
 }
 
-/// Google Takeout itself writes zeros for a photo without a position.
+/// Zeroes the coordinates, matching what Google Takeout writes for photos without a location.
 fn blank_takeout(scan: &mut Scan) -> Result {
     let json = scan.read(scan.whole())?;
     for key in TAKEOUT_KEYS {

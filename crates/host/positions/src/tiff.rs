@@ -9,7 +9,7 @@ use crate::{
 };
 use std::{collections::BTreeSet, ops::Range};
 
-/// One more byte of padding follows.
+/// The Exif signature, which is followed by one more padding byte.
 pub(crate) const EXIF_PREFIX: &[u8] = b"Exif\0";
 /// TIFF, BigTIFF, and the RAW formats of Olympus and Panasonic.
 const HEADERS: [&[u8]; 8] =
@@ -34,7 +34,7 @@ pub(crate) fn is_header(bytes: &[u8]) -> bool {
     HEADERS.iter().any(|header| bytes.starts_with(header))
 }
 
-/// `range` begins with a TIFF header, or with the prefix of Exif.
+/// Blanks location tags. `range` starts with a TIFF header or the Exif signature.
 pub(crate) fn blank(scan: &mut Scan, range: Range<u64>) -> Result {
     let Some(tiff) = Tiff::open(scan, range)? else { return Ok(()) };
     let mut waiting = vec![tiff.first];
@@ -67,7 +67,7 @@ pub(crate) fn blank(scan: &mut Scan, range: Range<u64>) -> Result {
     Ok(())
 }
 
-/// In HEIF and JPEG XL, Exif begins with the distance to its TIFF header. Some writers leave that out.
+/// Blanks HEIF or JPEG XL Exif, which starts with an offset to the TIFF header. Some writers omit the offset.
 pub(crate) fn blank_after_offset(scan: &mut Scan, range: Range<u64>) -> Result {
     let head = scan.array::<4>(range.start)?;
     let distance = if is_header(&head) || &head == b"Exif" { 0 } else { 4 + big_endian(&head) };
@@ -81,7 +81,7 @@ pub(crate) fn blank_first_directory(scan: &mut Scan, range: Range<u64>) -> Resul
 }
 
 struct Tiff {
-    /// Offsets count from its start.
+    /// The TIFF's extent in the file. Offsets are relative to its start.
     range: Range<u64>,
     number: fn(&[u8]) -> u64,
     /// The size of an offset: 4, or 8 in BigTIFF.
@@ -90,7 +90,7 @@ struct Tiff {
 }
 
 struct Directory {
-    /// The bytes that the directory claims. In a damaged file, they may lie past the end.
+    /// The directory's declared extent, which may run past EOF in a corrupt file.
     table: Range<u64>,
     entries: Vec<Entry>,
     next: u64,
@@ -105,7 +105,7 @@ struct Entry {
 impl Tiff {
     fn open(scan: &mut Scan, mut range: Range<u64>) -> Result<Option<Self>> {
         if scan.array::<5>(range.start)? == EXIF_PREFIX {
-            // Only the prefix, because the thumbnail inside may have Exif of its own.
+            // Mark only the signature as parsed, since the embedded thumbnail may have its own Exif.
             scan.mark_parsed(span(range.start, 6));
             range = skip(&range, 6);
         }
@@ -160,7 +160,7 @@ impl Tiff {
         Ok(bytes.chunks_exact(entry.item_bytes as usize).map(self.number).collect())
     }
 
-    /// Zeros make a valid directory without entries.
+    /// Zeroes the GPS directory, which leaves a valid empty one.
     fn blank_gps(&self, scan: &mut Scan, offset: u64) -> Result {
         if offset == 0 {
             return Ok(());
@@ -180,7 +180,7 @@ impl Tiff {
         scan.blanks.fill(table, 0)
     }
 
-    /// Some cameras note the nearest town or landmark. The rest of the note stays, because RAW converters need it.
+    /// Blanks town and landmark names in a maker note. The rest is preserved for RAW converters.
     fn blank_maker_note(&self, scan: &mut Scan, note: Range<u64>) -> Result {
         let head = scan.array::<12>(note.start)?;
         if head.starts_with(b"Panasonic\0") {

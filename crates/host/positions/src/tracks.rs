@@ -10,7 +10,7 @@ use memchr::memmem;
 use std::ops::Range;
 
 const SAMPLE_BYTES_MAX: u64 = 16 << 10;
-/// The subtitles of drones, and the tag and length of a latitude in Sony's metadata.
+/// Patterns for drone subtitles and for Sony's latitude tag and length.
 const SAMPLE_MARKS: &[&[u8]] = &[b"GPS (", b"GPS(", b"\x85\x02\x00\x18"];
 
 /// Checks the sample table of one track, in a video that begins at `origin`.
@@ -19,9 +19,9 @@ pub(crate) fn check(scan: &mut Scan, table: Range<u64>, origin: u64) -> Result {
     let descriptions = body_of(&atoms, b"stsd").unwrap_or_default();
     for description in children(scan, skip(&descriptions, 8))? {
         let has_positions = match &description.kind {
-            // The telemetry of GoPro, of panoramic cameras, and of DJI.
+            // Telemetry tracks from GoPro, panoramic and DJI cameras.
             b"gpmd" | b"camm" | b"djmd" => true,
-            // Phones use these for faces and motion too, so the declared content decides.
+            // Phones also use these track types for faces and motion, so check the sample description.
             b"mebx" | b"mett" | b"metx" => {
                 contains_any(&scan.read(description.body)?, &[b".location.", b"gps", b"parrot"])
             }
@@ -47,12 +47,12 @@ fn first_samples(scan: &mut Scan, table: &[Atom], origin: u64) -> Result<Vec<u8>
         return Ok(Vec::new());
     };
     let start = origin.saturating_add(offset);
-    // In a short video, the header with its own position may follow closely.
+    // Stop before the header, which may follow closely in a short video and has its own location tag.
     let header = table.first().map(|atom| atom.body.start).filter(|header| *header > start);
     scan.read(span(start, header.map_or(u64::MAX, |header| header - start).min(SAMPLE_BYTES_MAX)))
 }
 
-/// Camcorders write tagged values into the video stream. The tag 0xb1 holds the hemisphere.
+/// Detects GPS tags that AVCHD camcorders embed in the video stream. Tag 0xb1 is the hemisphere.
 pub(crate) fn has_avchd_position(bytes: &[u8]) -> bool {
     memmem::find_iter(bytes, b"\x9a\x66MDPM").any(|start| {
         let values = &bytes[start..bytes.len().min(start + 512)];

@@ -1,4 +1,4 @@
-//! The chunks of a WebP picture.
+//! Blanks location data in WebP chunks.
 
 use crate::{
     Result,

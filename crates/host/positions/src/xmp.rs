@@ -1,4 +1,4 @@
-//! XMP. Spaces replace each element or attribute with a position, so the XML stays well-formed.
+//! Overwrites XMP location elements and attributes with spaces, keeping the XML well-formed.
 
 use crate::{
     Obstacle, Result,
@@ -29,7 +29,7 @@ pub(crate) fn blank(scan: &mut Scan, range: Range<u64>) -> Result {
     Ok(())
 }
 
-/// For XMP without a container that states its length.
+/// Blanks XMP of unknown length by searching for its closing tag.
 pub(crate) fn blank_to_closing_tag(scan: &mut Scan, range: Range<u64>) -> Result {
     let mut xml = Vec::new();
     for bytes in [USUAL_BYTES_MAX, METADATA_BYTES_MAX] {
@@ -56,7 +56,7 @@ fn is_in_name(byte: u8) -> bool {
     matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b':' | b'-' | b'_' | b'.')
 }
 
-/// The whole element or attribute, if the word at `word` is the name of one that holds a position.
+/// Returns the range of the element or attribute whose name is at `word`, if it holds location data.
 fn position_at(xml: &[u8], word: Range<usize>) -> Result<Option<Range<usize>>> {
     let name = &xml[word.clone()];
     if name.is_empty() || name.starts_with(b"xmlns:") {

@@ -1,4 +1,4 @@
-//! Turns the failures of the machine and the state into errors for the caller.
+//! Converts state machine and storage failures into API errors.
 
 use althing_machine::Fault;
 use althing_protocol::Error;
@@ -8,7 +8,7 @@ pub(crate) fn internal(error: impl std::fmt::Display) -> Error {
     Error::internal(error.to_string())
 }
 
-/// Passes a refusal on to the caller, and reports a failure of this node as `internal`.
+/// Passes instruction errors through, and maps node failures to `internal`.
 pub(crate) fn outcome(fault: Fault) -> Error {
     match fault {
         Fault::Outcome(error) => error,

@@ -1,10 +1,10 @@
-//! A realm as clients see it: its operations, their JSON, and the words for the entries of its log.
+//! The realm's client-facing API: operations, their JSON types, and human-readable log summaries.
 //!
 //! This crate uses only the public methods of [`Realm`](althing_realm::Realm), so a change of wording does not rebuild
 //! the realm.
 //!
 //! ```text
-//!   operations   the queries and local actions; `operations/jobs/` also says why a job waits
+//!   operations   queries and local actions; `operations/jobs/` also explains why jobs are waiting
 //!   show         entries, outcomes and explanations as JSON, and their summaries
 //!   audit        searches the log
 //!   api          the typed operations, for Rust code that calls them

@@ -12,7 +12,7 @@ pub(crate) fn options(dir: &Path) -> Options {
     Options { disk_low_water_bytes: 0, ..Options::new(dir) }
 }
 
-/// The founder is `key(1)`.
+/// Creates a single-node realm with `key(1)` as founder.
 pub(crate) async fn realm(dir: &Path) -> Arc<Realm> {
     let founding = Founding {
         name: "test".into(),

@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-/// The grants that `records` name, as far as this node can still find them.
+/// Looks up the grants that `records` refer to, skipping any that this node can no longer find.
 pub(super) async fn grants_named(
     realm: &Arc<Realm>,
     records: &[AuditRecord],
@@ -39,7 +39,7 @@ pub(super) async fn grants_named(
     Ok(named)
 }
 
-/// An id is made of the index and the position of the instruction that gave the grant.
+/// Finds a grant in the log. Its id encodes the index and position of the instruction that created it.
 async fn grant_in_log(realm: &Realm, id: u64) -> Result<Option<v1::Grant>> {
     let index = id >> 8;
     let position = usize::from(id as u8);

@@ -1,7 +1,7 @@
-//! The audit: a search through the log for instructions, with the grants under which they ran.
+//! Audit search: finds instructions in the log and the grants that authorised them.
 //!
-//! The log has the author, time and instruction. Only the grant is stored separately, as a note. A search scans a
-//! bounded part of the log, and returns a cursor for the next one.
+//! Author, time and instruction come from the log; the grants used are recorded separately. Each call scans a bounded
+//! range and returns a cursor for the next.
 
 mod grants;
 #[cfg(test)]
@@ -21,7 +21,7 @@ use althing_realm::{Freshness, LogEntry, Realm, blocking};
 use grants::grants_named;
 use std::{ops::Range, sync::Arc};
 
-/// Entries that are read at once, and their bytes.
+/// Maximum entries and bytes per log read.
 const WINDOW_ENTRIES: u64 = 250;
 const WINDOW_BYTES: usize = 4 << 20;
 const SCANNED_ENTRIES_MAX: u64 = 10_000;
@@ -53,7 +53,7 @@ pub(crate) async fn page(
             false => realm.entries(start, window.min(end - start), WINDOW_BYTES).await?,
         };
         if entries.is_empty() {
-            // The log counts an applied entry as committed a moment later. The next page has the entry.
+            // The commit index can briefly lag the applied index. The next page will include the entry.
             break;
         }
         let realm = Arc::clone(&realm);
@@ -71,7 +71,7 @@ pub(crate) async fn page(
     Ok(AuditPage { records, grants, next, first_kept, last })
 }
 
-/// Finds the grants of the records whose entries have no note.
+/// Replays the log to fill in grants that were not recorded.
 async fn add_missing_grants(realm: Arc<Realm>, records: &mut [AuditRecord]) -> Result<()> {
     let missing = records.iter().filter(|record| record.grants.is_none());
     let found = realm.grants_by_replay(missing.map(|record| record.index).collect()).await?;
@@ -88,7 +88,7 @@ impl AuditInput {
         self.backwards == Some(true)
     }
 
-    /// An instruction with unknown grants passes: an audit must show each instruction that it cannot rule out.
+    /// Applies the grant filter. Unknown grants match, since an audit must include anything it cannot rule out.
     fn may_have_grant(&self, grants: Option<&[u64]>) -> bool {
         self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
     }
@@ -104,10 +104,10 @@ impl AuditInput {
 #[derive(Default)]
 struct Scan {
     search: AuditInput,
-    /// The key and the limit of `search`, checked.
+    /// The validated key filter from `search`.
     key: Option<PublicKey>,
     limit: usize,
-    /// The entries that were not looked at.
+    /// Log indexes still to be scanned.
     left: Range<u64>,
     records: Vec<AuditRecord>,
     record_bytes: usize,
@@ -124,7 +124,7 @@ impl Scan {
             || self.looked_bytes >= SCANNED_BYTES_MAX
     }
 
-    /// `entries` come from the end of `left` at which the search continues.
+    /// Scans `entries`, which must be the next ones in `left` in the search direction.
     fn examine(&mut self, realm: &Realm, mut entries: Vec<LogEntry>) -> Result<()> {
         if self.search.is_backwards() {
             entries.reverse();
@@ -160,7 +160,7 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
     let mut outcomes = outcomes(item)?;
     for (position, instruction) in (0..).zip(batch.instructions) {
         let outcome = outcomes.next();
-        // A retry has the outcome of the entry in which the instruction ran, and is listed there.
+        // Skip retries. They are listed under the entry where the instruction first ran.
         let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
         if is_retry || (search.upkeep != Some(true) && is_upkeep_instruction(&instruction)) {
             continue;
@@ -186,7 +186,8 @@ fn records_of(realm: &Realm, scan: &Scan, item: &LogEntry) -> Result<Vec<AuditRe
     Ok(records)
 }
 
-/// Each semantics number has the methods of the numbers before it, so the newest one reads every entry.
+/// Returns the paths that an instruction needs grants for. Uses the newest semantics, which includes all earlier
+/// methods.
 fn paths_of(realm: &Realm, instruction: &v1::Instruction) -> Vec<Vec<u8>> {
     let needs = realm.machine().needs_of(SEMANTICS, instruction).unwrap_or_default();
     let mut paths: Vec<_> = needs.into_iter().map(|need| need.path).collect();

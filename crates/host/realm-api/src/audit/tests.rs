@@ -1,10 +1,10 @@
-//! The audit of a running realm.
+//! Tests audit searches against a running realm.
 
 use super::*;
 use crate::testing::{key, options, put, realm, run};
 use althing_protocol::sys;
 
-/// All pages of a search, and their number.
+/// Fetches every page of a search. Returns the records and the page count.
 async fn all(realm: &Arc<Realm>, mut search: AuditInput) -> (Vec<AuditRecord>, usize) {
     let mut records = Vec::new();
     let mut pages = 0;
@@ -43,14 +43,14 @@ fn puts(keys: impl IntoIterator<Item = String>) -> v1::Instruction {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn notes_outlast_a_restart_and_agree_with_a_replay() {
+async fn recorded_grants_survive_a_restart_and_match_a_replay() {
     let dir = tempfile::tempdir().unwrap();
     let realm = realm(dir.path()).await;
     let wide = grant(&realm, "/a").await;
     let narrow = grant(&realm, "/a/b").await;
     let three = puts(["/a/1", "/a/b/1", "/a/2"].map(String::from));
     realm.submit_as(&key(2), vec![sys::put("/a/b/c", ""), three]).await.unwrap();
-    // The founder passes the intake, and gives up its own grant in the middle of the entry.
+    // The founder passes intake, then revokes its own grant partway through the entry.
     let successor = v1::Grant {
         subject: format!("key:{}", key(3).public()),
         program: "*".into(),
@@ -85,11 +85,11 @@ async fn notes_outlast_a_restart_and_agree_with_a_replay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_have_each_instruction_once_in_both_directions() {
+async fn pagination_returns_each_instruction_once_in_both_directions() {
     let dir = tempfile::tempdir().unwrap();
     let realm = realm(dir.path()).await;
     put(&realm, "small", 5).await;
-    // Two of these fill a page with their paths, and a window cannot hold all of them.
+    // Two of these entries fill a page, and together they exceed one read window.
     for n in 0..9 {
         run(&realm, puts((0..128).map(|k| format!("/large/{n}/{k:04080}")))).await;
     }
@@ -112,7 +112,7 @@ async fn pages_have_each_instruction_once_in_both_directions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_search_that_finds_nothing_ends_at_its_limits() {
+async fn search_without_matches_stops_at_the_scan_limits() {
     let dir = tempfile::tempdir().unwrap();
     let realm = realm(dir.path()).await;
     let left_after = |entry: v1::Entry| {

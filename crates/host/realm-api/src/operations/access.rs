@@ -1,4 +1,4 @@
-//! The rights at one path, and the rights of one key. Both come from the check that a request passes.
+//! Reports effective permissions for a path or a key, using the same check as real requests.
 
 use super::{admin::Grant, blocking, need_sys, reading_in};
 use crate::api;
@@ -48,7 +48,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A path in the tree.
+/// The path whose permissions to report.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PathInput {
@@ -56,12 +56,12 @@ pub struct PathInput {
     pub path: String,
 }
 
-/// The rights at a path and below it.
+/// Effective permissions at and below a path.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PathAccess {
     /// The reserved paths above, at and below the path.
     pub private: BTreeSet<String>,
-    /// The rights, by subject.
+    /// The permissions, ordered by subject.
     pub rights: Vec<PathRight>,
 }
 
@@ -74,7 +74,7 @@ pub struct PathRight {
     pub methods: Vec<String>,
     /// The grant. Its prefix may be below the path.
     pub grant: Grant,
-    /// Present if the method shows contents without a grant for the path: its effect, in words.
+    /// If the method gives indirect access to the contents without a grant for the path, a description of how.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detour: Option<String>,
 }
@@ -139,7 +139,7 @@ fn has_ended(table: &GrantTable, key: &PublicKey, now_us: u64) -> bool {
     table.roles(key).any(|role| TokenRole::parse(role).is_some()) && !table.names(key, now_us)
 }
 
-/// A key.
+/// The key whose permissions to report.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeyInput {
@@ -147,19 +147,19 @@ pub struct KeyInput {
     pub key: Option<String>,
 }
 
-/// The rights of a key.
+/// A key's effective permissions.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct KeyAccess {
     /// The live grants of the key, of its roles and of `any`. An expired or revoked token has none.
     pub grants: Vec<Grant>,
-    /// The folders that are closed to other readers, and that the key may list.
+    /// The private folders that the key may list.
     pub private: BTreeSet<String>,
-    /// The permissions within these grants that are reserved for others. Empty unless the input names the key.
+    /// Exceptions to the grants: permissions reserved for others. Empty unless the input specifies `key`.
     pub except: BTreeSet<String>,
     /// When the token or its last grant expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_us: Option<u64>,
-    /// Whether the key is that of the caller, and the caller manages this node without a grant.
+    /// Whether this is the caller's own key and it can administer this node without a grant.
     pub manages_node: bool,
 }
 

@@ -64,7 +64,7 @@ pub struct Grants {
 /// A permission to use a method.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Grant {
-    /// The grant's number. `action:grant.revoke.v1` needs it.
+    /// The grant's id, as required by `action:grant.revoke.v1`.
     pub id: u64,
     /// `key:HEX`, `role:NAME`, `program:ID` or `any`.
     pub subject: String,
@@ -114,7 +114,7 @@ pub struct Roles {
     pub members: Vec<Member>,
 }
 
-/// A key, and a role that the key has.
+/// A role assignment.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Member {
     /// The role.
@@ -158,12 +158,12 @@ async fn status(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Status> {
     blocking(move || realm.status()).await
 }
 
-/// The document that founded the realm.
+/// The realm's genesis document.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct GenesisShown {
     /// The realm's id: the hash of the genesis.
     pub realm: String,
-    /// The genesis, a message in base64.
+    /// The encoded genesis message, in base64.
     pub genesis_base64: String,
 }
 
@@ -186,7 +186,7 @@ pub struct SaveInput {
 pub struct Saved {
     /// Path of the file on this node.
     pub path: PathBuf,
-    /// The content of the file.
+    /// A summary of the snapshot's contents.
     #[serde(flatten)]
     pub snapshot: RestoredSnapshot,
 }
@@ -194,7 +194,7 @@ pub struct Saved {
 async fn save(realm: Arc<Realm>, _: Context, input: SaveInput) -> Result<Saved> {
     let index = realm.local_view().applied().index;
     let name = input.name.unwrap_or_else(|| format!("at-{index}"));
-    // The caller gives a name, never a path.
+    // Validate the name, so that callers cannot supply a path.
     althing_protocol::ProgramId::new(name.as_str()).map_err(|_| {
         althing_protocol::Error::invalid(format!(
             "name {name:?}: use 1 to 64 characters of a-z 0-9 - _, starting with a letter"

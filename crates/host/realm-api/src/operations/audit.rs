@@ -28,7 +28,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 pub struct AuditInput {
     /// Only instructions that this public key signed, in hexadecimal.
     pub key: Option<String>,
-    /// Only instructions that name this path, or a path below it.
+    /// Only instructions that refer to this path or one below it.
     pub path: Option<String>,
     /// Only instructions that ran under the grant with this id.
     pub grant: Option<u64>,
@@ -42,56 +42,56 @@ pub struct AuditInput {
     pub before_us: Option<u64>,
     /// Includes the realm's housekeeping: sessions, member reports, renewals, readings.
     pub upkeep: Option<bool>,
-    /// Begins with the newest entries. Without it, the search begins with the oldest.
+    /// Search from newest to oldest. The default is oldest first.
     pub backwards: Option<bool>,
-    /// Runs the log again to find the grants of entries that have none recorded. Requires `sys/log_explain`.
+    /// Replay the log to determine grants that were not recorded. Requires `sys/log_explain`.
     pub replay: Option<bool>,
-    /// The page ends with the entry that brings it to this many records. Default: 100, at most 1,000.
+    /// Records per page, exceeded only to finish the last log entry. Default: 100. Maximum: 1,000.
     pub limit: Option<u64>,
 }
 
 /// A page of the audit.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AuditPage {
-    /// The instructions that were found, oldest first. A page may have none although `next` is present.
+    /// The matching instructions, oldest first. May be empty even if `next` is present.
     pub records: Vec<AuditRecord>,
-    /// The grants that the records name. A revoked grant is missing if the log no longer has the entry that
-    /// gave it.
+    /// The grants that the records refer to. A revoked grant is omitted if the entry that created it was truncated from
+    /// the log.
     pub grants: Vec<AuditGrant>,
     /// Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
-    /// First entry that this node keeps. The audit knows nothing of earlier entries.
+    /// The oldest log index retained on this node. Earlier entries cannot be searched.
     pub first_kept: u64,
-    /// Last entry that is applied.
+    /// The last applied log index.
     pub last: u64,
 }
 
-/// One instruction.
+/// An audited instruction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AuditRecord {
-    /// Index of its entry.
+    /// The index of the log entry that contains the instruction.
     pub index: u64,
-    /// Its position in the entry, from 0.
+    /// The instruction's 0-based position in the entry.
     pub position: u32,
     /// When the entry was proposed, in microseconds since the Unix epoch.
     pub timestamp_us: u64,
-    /// The public key that signed it.
+    /// The signer's public key.
     pub key: String,
     /// The program.
     pub program: String,
     /// The method.
     pub method: String,
-    /// Its effect, in a few words: `put /notes/first`.
+    /// A short description, such as `put /notes/first`.
     pub summary: String,
-    /// The paths for which it needed grants. Bytes that are not valid UTF-8 appear as U+FFFD.
+    /// The paths that the instruction needed grants for. Invalid UTF-8 appears as U+FFFD.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<String>,
-    /// Why it failed. An instruction that failed changed nothing.
+    /// The error, if the instruction failed. Failed instructions change nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
-    /// no record of the entry's grants.
+    /// Ids of the grants that authorised the instruction. Empty if it needed none or was rejected. Absent if this node
+    /// did not record them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grants: Option<Vec<u64>>,
 }
@@ -99,16 +99,16 @@ pub struct AuditRecord {
 /// A grant under which an instruction ran.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AuditGrant {
-    /// The grant, as it was given.
+    /// The grant as originally issued.
     #[serde(flatten)]
     pub grant: Grant,
-    /// Whether the realm no longer has the grant.
+    /// Whether the grant has since been removed.
     pub revoked: bool,
 }
 
 async fn list(realm: Arc<Realm>, context: Context, input: AuditInput) -> Result<AuditPage> {
     if input.replay == Some(true) {
-        // A replay costs as much as an explanation.
+        // Replay is as expensive as `log.explain`, so require the same permission.
         context.allow(&need_sys("log_explain")).await?;
     }
     if input.path.as_ref().is_some_and(String::is_empty) {

@@ -43,7 +43,7 @@ pub struct Programs {
 pub struct Program {
     /// The program's id.
     pub program: String,
-    /// The image that calls run.
+    /// The active image, which handles calls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub active: Option<Image>,
     /// The image that can be activated next.
@@ -65,7 +65,7 @@ pub struct Program {
     /// Number of capsules that the program holds. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub held_capsules: u64,
-    /// Bytes of their content. A capsule that is held several times counts once. Absent if there are none.
+    /// Total size of the held capsules, counting each once. Absent if there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub held_bytes: u64,
 }
@@ -95,7 +95,7 @@ pub struct Image {
 pub struct Disabled {
     /// Index of the entry that disabled the program.
     pub index: u64,
-    /// Public key that signed that entry.
+    /// Public key that disabled the program.
     pub key: String,
     /// Whether the program's keys are being deleted. If so, the program cannot be enabled again.
     pub removing: bool,
@@ -149,13 +149,13 @@ fn list(machine: &Machine, view: &View, _: Nothing) -> Result<Programs> {
     Ok(Programs { programs: programs.collect::<Result<_>>()? })
 }
 
-/// Names a program.
+/// Identifies a program.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShowInput {
     /// The program's id.
     pub program: String,
-    /// Whether to count the program's keys. The node reads all of them for it.
+    /// Whether to count the program's keys, which requires scanning them.
     #[serde(default)]
     pub count_keys: bool,
 }
@@ -166,11 +166,10 @@ pub struct Shown {
     /// The program.
     #[serde(flatten)]
     pub program: Program,
-    /// Number of the program's keys. Present if the input asked for it.
+    /// Number of the program's keys. Present if `count_keys` was set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys: Option<u64>,
-    /// Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
-    /// values.
+    /// Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys_more: Option<bool>,
 }

@@ -1,4 +1,4 @@
-//! Reading keys of `sys`.
+//! Key-value queries on the `sys` keyspace.
 
 use super::{page_limit, reading_in};
 use crate::{api, errors::internal};
@@ -35,7 +35,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A key.
+/// The key to read.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GetInput {
@@ -51,7 +51,7 @@ impl GetInput {
     }
 }
 
-/// A page of keys.
+/// Options for listing keys.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -61,7 +61,7 @@ pub struct ListInput {
     pub prefix_base64: Option<String>,
     /// Only keys after this one, as text. For the next page, give the last key of this page.
     pub after: Option<String>,
-    /// The key of `after`, in base64.
+    /// Like `after`, but in base64.
     pub after_base64: Option<String>,
     /// Maximum number of keys to return, up to 1,000. Default: 100.
     pub limit: Option<u64>,
@@ -92,7 +92,7 @@ pub struct Item {
     /// The value in base64. Present if the value is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value_base64: Option<String>,
-    /// Present if the value is the record of a capsule: the size of the capsule, in bytes.
+    /// The capsule's size in bytes, if the value is a capsule record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule_bytes: Option<u64>,
     /// Index of the entry that created the key.
@@ -105,7 +105,7 @@ impl Item {
     /// The key's bytes.
     ///
     /// # Errors
-    /// `invalid`, when the item has no key or wrong base64.
+    /// `invalid` if the key is missing or is not valid base64.
     pub fn key_bytes(&self) -> Result<Vec<u8>> {
         text::bytes("key", self.key.clone(), self.key_base64.clone())
     }
@@ -113,7 +113,7 @@ impl Item {
     /// The value's bytes.
     ///
     /// # Errors
-    /// `invalid`, when the item has no value or wrong base64.
+    /// `invalid` if the value is missing or is not valid base64.
     pub fn value_bytes(&self) -> Result<Vec<u8>> {
         text::bytes("value", self.value.clone(), self.value_base64.clone())
     }
@@ -157,7 +157,7 @@ fn list(realm: &Realm, context: &Context, view: &View, input: ListInput) -> Resu
     let limit = page_limit(input.limit, limits::SCAN_PAIRS_MAX)?;
     let mut after = text::optional_bytes("after", input.after, input.after_base64)?;
     let check = ReadCheck::of_list(realm, context, prefix.clone())?;
-    // A client resumes after the last key that it received, so only the last page may be empty.
+    // Skip fully hidden pages, since clients need a last key to resume from.
     loop {
         let page = realm.machine().kv_list(view, &prefix, after.as_deref(), limit);
         let page = page.map_err(internal)?;

@@ -32,7 +32,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A name.
+/// The lease to look up.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GetInput {
@@ -40,7 +40,7 @@ pub struct GetInput {
     pub name: String,
 }
 
-/// A page of leases.
+/// Options for listing leases.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -53,17 +53,17 @@ pub struct ListInput {
     pub limit: Option<u64>,
 }
 
-/// The lease on one name.
+/// The result of a lease lookup.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Found {
-    /// Null if the name is free.
+    /// The lease, or null if nobody holds it.
     pub lease: Option<ShownLease>,
 }
 
 /// A page of leases.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Page {
-    /// The leases, in the order of their names.
+    /// The leases, sorted by name.
     pub leases: Vec<ShownLease>,
     /// Whether there are more leases after this page.
     pub more: bool,
@@ -71,7 +71,8 @@ pub struct Page {
     pub now_us: u64,
 }
 
-/// A lease is valid until an entry ends it. This node's clock may be ahead of the leader's.
+/// Looks up a lease without checking expiry. Only a log entry ends a lease, and the local clock may be ahead of the
+/// leader's.
 async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Found> {
     let view = realm.view(context.read).await?;
     realm.check_switched("leases", &view).await?;

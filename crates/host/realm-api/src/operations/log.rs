@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
-/// Entries of one page, in bytes.
+/// Maximum total entry size per page.
 const PAGE_BYTES: usize = 4 << 20;
-/// Entries that a backward search reads at once.
+/// Number of entries per read in a backward scan.
 const WINDOW: u64 = 250;
-/// Entries that one backward search looks at.
+/// Maximum entries examined per backward scan.
 const SCANNED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
@@ -42,7 +42,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A page of the log.
+/// Options for listing log entries.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -50,7 +50,7 @@ pub struct ListInput {
     pub from: Option<u64>,
     /// Maximum number of entries to return, up to 1,000. Default: 100.
     pub limit: Option<u64>,
-    /// Lists the last entries before this index, instead of the first from `from` on.
+    /// List the entries just before this index instead of starting at `from`.
     pub before: Option<u64>,
     /// Leaves out housekeeping entries: ticks, sessions, member reports, readings. For use
     /// with `before`.
@@ -59,13 +59,13 @@ pub struct ListInput {
 
 /// A page of the log.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-// With `E`, a client can keep the JSON of each entry.
+// Generic so that clients can deserialise entries as raw JSON.
 pub struct Page<E = ShownEntry> {
     /// The entries, oldest first.
     pub entries: Vec<E>,
-    /// First entry that is kept.
+    /// The oldest retained log index.
     pub first_kept: u64,
-    /// Last entry that is applied.
+    /// The last applied log index.
     pub last: u64,
     /// The first entry that was examined. To continue backwards, pass it as `before`.
     #[serde(default)] // An older node lacks the field.
@@ -98,8 +98,8 @@ async fn list(realm: Arc<Realm>, _: Context, input: ListInput) -> Result<Page> {
     Ok(Page { entries, first_kept, last, from })
 }
 
-/// The last `limit` entries before `end`, or only the changes among them, and the first one that was looked
-/// at. It ends sooner when the page is full, or after [`SCANNED_MAX`] entries.
+/// Returns up to `limit` entries before `end`, optionally without housekeeping, and the lowest index scanned. Stops
+/// early when the page is full or after [`SCANNED_MAX`] entries.
 async fn backwards(
     realm: &Realm,
     end: u64,
@@ -134,7 +134,7 @@ async fn verify(realm: Arc<Realm>, _: Context, _: Nothing) -> Result<Verified> {
     for _ in 0..TRIES {
         let first = realm.first_kept()?;
         let verified = realm.verify(|_, _| {}).await;
-        // Entries that retention truncated in the meantime are not corruption.
+        // Retry if the log was truncated during verification, since that is not corruption.
         if verified.is_ok() || realm.first_kept()? == first {
             return verified;
         }

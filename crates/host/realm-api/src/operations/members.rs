@@ -63,8 +63,8 @@ async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<M
     Ok(MemberList { unsettled, ..listed })
 }
 
-/// A view as fresh as `read`, or else the local view and the reason. A linearizable read needs a leader, and people
-/// most want to see the members when there is none.
+/// Returns a view with the requested freshness, or else the local view and the error. Linearizable reads need a leader,
+/// but the member list matters most when there is none.
 pub(super) async fn view(realm: &Realm, read: Freshness) -> Result<(View, Option<String>)> {
     match realm.view(read).await {
         Ok(view) => Ok((view, None)),

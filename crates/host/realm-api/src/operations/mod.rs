@@ -1,7 +1,7 @@
 //! The operations of a realm: JSON in, JSON out, each with the grant it needs.
 //!
-//! Queries of `sys`'s own tables need grants on `sys`; those of a program, on the program. Queries
-//! are methods too: `sys/get` and `sys/list` at the key, `counter/value` for a contract's query.
+//! Queries need a grant on the program whose data they read, and count as methods: `sys/get` or `sys/list` at a key, or
+//! `counter/value` for a contract query.
 
 pub(crate) mod access;
 pub(crate) mod actors;
@@ -51,7 +51,7 @@ fn need_sys(method: &str) -> RequiredGrant {
     RequiredGrant::new(SYS, method)
 }
 
-/// Entries, pairs or lines of one page.
+/// Validates a requested page size against `max`, or returns the default.
 pub(crate) fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
     match wanted {
         None => Ok(max.min(100)),
@@ -60,7 +60,7 @@ pub(crate) fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
     }
 }
 
-/// Calls `read` off the reactor, with a view of the freshness that the caller asked for.
+/// Builds a handler that runs `read` on a blocking thread with a view of the requested freshness.
 fn reading<I: Send + 'static, O: Send + 'static>(
     realm: &Arc<Realm>,
     read: fn(&Machine, &View, I) -> Result<O>,
@@ -71,7 +71,7 @@ fn reading<I: Send + 'static, O: Send + 'static>(
     })
 }
 
-/// As [`reading`], for a `read` that needs more than the machine.
+/// Like [`reading`], but passes the realm and call context to `read`.
 fn reading_in<I: Send + 'static, O: Send + 'static>(
     realm: &Arc<Realm>,
     read: fn(&Realm, &Context, &View, I) -> Result<O>,

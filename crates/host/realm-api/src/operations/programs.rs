@@ -38,7 +38,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// Names a program.
+/// Identifies a program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DescribeInput {
@@ -46,7 +46,7 @@ pub struct DescribeInput {
     pub program: String,
 }
 
-/// The description that a program gives of itself.
+/// A program's self-description.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Description {
     /// The program's id.
@@ -59,7 +59,7 @@ pub struct Description {
     /// with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
     /// optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
     pub description: Option<Value>,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -91,7 +91,7 @@ async fn describe(
     Ok(Description { program, version, kind, description, index })
 }
 
-/// A query.
+/// A contract query to run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueryInput {
@@ -105,19 +105,19 @@ pub struct QueryInput {
     pub args_base64: Option<String>,
 }
 
-/// A contract's answer to a query.
+/// The result of a contract query.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Answer {
-    /// The answer. Present if the answer is JSON.
+    /// The output, if it is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "althing_operations::present")]
     pub output: Option<Value>,
-    /// The answer in base64. Present if the answer is not JSON.
+    /// The output in base64, if it is not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub output_base64: Option<String>,
     /// Fuel used.
     pub fuel: u64,
-    /// Index of the last entry that the query saw.
+    /// The log index at which the query ran.
     pub index: u64,
 }
 
@@ -143,7 +143,7 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
     runner.run_guest_async(ask).await
 }
 
-/// Lines of a program's log.
+/// Selects lines from a program's log.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogsInput {

@@ -1,4 +1,4 @@
-//! The number of the semantics in force, and whether the members could follow a switch.
+//! Reports the active semantics version and whether the members support a switch.
 
 use super::{Nothing, blocking, members::view, need_sys};
 use crate::{api, errors::internal};
@@ -29,34 +29,34 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// The semantics of a realm and of its members.
+/// The semantics versions of a realm and its members.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SemanticsShown {
-    /// The number in force.
+    /// The active semantics version.
     pub semantics: u32,
-    /// The highest number that the binary of this node runs.
+    /// The highest semantics version that this node supports.
     pub newest: u32,
     /// The current leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<u64>,
     /// The members, by id. An observer lists none.
     pub members: Vec<MemberSemantics>,
-    /// Why the number in force may be out of date on this node.
+    /// Why the reported version may be stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unsettled: Option<String>,
 }
 
-/// A switch that all voters can follow.
+/// A semantics switch that all voters support.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SwitchChecked {
-    /// The number in force.
+    /// The active semantics version.
     pub from: u32,
-    /// The new number.
+    /// The target semantics version.
     pub to: u32,
     /// The current leader, which saves a snapshot before the switch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<u64>,
-    /// The learners that are not responding or cannot run the new number.
+    /// The learners that are unresponsive or do not support the target version.
     pub left_behind: Vec<u64>,
 }
 

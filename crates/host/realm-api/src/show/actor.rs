@@ -1,4 +1,4 @@
-//! Args and outputs of `actor`, which are messages that hold JSON.
+//! Converts the `actor` program's protobuf arguments and outputs to JSON.
 
 use super::sys::{decode, fields, plain};
 use althing_operations::actor::{ShownActor, ShownOut, ShownStep, json as json_of};
@@ -6,7 +6,7 @@ use althing_protocol::v1;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 
-/// The args of a method of `actor`; `None` if they cannot be read.
+/// Decodes an `actor` method's arguments, or returns `None` on failure.
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "spawn" => plain::<v1::ActorSpawn>(bytes),
@@ -38,7 +38,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     }
 }
 
-/// The output of a method of `actor`; `None` if it cannot be read.
+/// Decodes an `actor` method's output, or returns `None` on failure.
 pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "spawn" | "stop" | "rollback" => decode(bytes, |done: v1::ActorDone| {

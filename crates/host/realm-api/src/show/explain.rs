@@ -1,4 +1,4 @@
-//! The JSON form of an explanation.
+//! JSON output for `log.explain`.
 
 use super::{
     ShownEvent, ShownInstruction, ShownOutcome, failure, is_zero, show_event, show_instruction,
@@ -20,17 +20,17 @@ use serde::{Deserialize, Serialize};
 
 /// Keys and values are truncated to this many bytes.
 const SHOWN_BYTES_MAX: usize = 1_024;
-/// Changes of an instruction that are shown; the rest is counted.
+/// Maximum writes listed per instruction. The rest are only counted.
 const CHANGES_MAX: usize = 10_000;
 
-/// What an entry did when it was run again.
+/// A trace of replaying one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownExplanation {
-    /// The entry.
+    /// The entry's log index.
     pub index: u64,
-    /// The entry whose state the log was run from; 0 is genesis.
+    /// The log index that the replay started from, or 0 for genesis.
     pub replayed_from: u64,
-    /// Its instructions in order.
+    /// The entry's instructions, in order.
     pub instructions: Vec<InstructionShown>,
     /// Messages that were delivered to actors, after the instructions or by a tick, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -41,13 +41,13 @@ pub struct ShownExplanation {
     /// Why the envelope was refused as a whole, if it was. In that case there are no instructions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
-    /// Digest of all its writes.
+    /// Digest of the entry's writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes_digest: Option<String>,
     /// Lines that programs logged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub logs: Vec<LogShown>,
-    /// Whether the result is the one that this node recorded; absent if it has no record.
+    /// Whether the replay matches the result recorded on this node. Absent if none was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agrees: Option<bool>,
     /// The recorded outcomes, if they differ.
@@ -61,20 +61,20 @@ pub struct ShownExplanation {
 /// What an instruction did.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct InstructionShown {
-    /// Who signed it.
+    /// The signer's public key.
     pub author: String,
     /// The author's session.
     pub session: u64,
-    /// Its number in the session.
+    /// The sequence number within the session.
     pub sequence: u64,
-    /// Whether it ran; if not, it was refused, or is a retry of one that was decided before.
+    /// Whether the instruction ran. False if it was rejected or was a retry of an earlier one.
     pub ran: bool,
     /// The instruction and its outcome.
     #[serde(flatten)]
     pub instruction: ShownInstruction,
-    /// The permissions that it required, and the grants that provided them.
+    /// The required permissions and the grants that provided them.
     pub grants: Vec<GrantShown>,
-    /// The host calls that its program made, in order.
+    /// The program's host calls, in order.
     pub calls: Vec<CallShown>,
     /// Number of further calls that are not listed.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -91,10 +91,10 @@ pub struct InstructionShown {
 pub struct DeliveryShown {
     /// The actor.
     pub actor: String,
-    /// The step that it became; absent when it did not even reach the actor.
+    /// The resulting history step. Absent if the message never reached the actor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<ShownStep>,
-    /// Why it is a dead letter, if it is.
+    /// Why delivery failed, if the message became a dead letter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<ShownFailure>,
 }
@@ -104,13 +104,13 @@ pub struct DeliveryShown {
 pub struct GrantShown {
     /// The required permission.
     pub need: String,
-    /// Whom the grant is given to.
+    /// The grant's subject.
     pub subject: String,
-    /// The program it is for, or `*`.
+    /// The program that the grant applies to, or `*`.
     pub program: String,
     /// The method, or `*`.
     pub method: String,
-    /// The path prefix that it covers. Empty means everywhere.
+    /// The grant's path prefix. Empty means all paths.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub prefix: String,
 }
@@ -120,14 +120,14 @@ pub struct GrantShown {
 pub struct CallShown {
     /// The function.
     pub function: String,
-    /// Its arguments. Long ones are truncated.
+    /// The arguments, truncated if long.
     pub args: Vec<(String, String)>,
-    /// What it returned, if anything.
+    /// The return value, if any.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub result: String,
-    /// Fuel used, including that of the program that it called.
+    /// Fuel used, including nested program calls.
     pub fuel: u64,
-    /// The grant that let it call another program.
+    /// The grant that authorised a call to another program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub granted_to: Option<String>,
     /// The host calls that the called program made, in order.
@@ -138,25 +138,25 @@ pub struct CallShown {
 /// A key that was written.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ChangeShown {
-    /// Its owner: a program, or one of the machine's own keyspaces.
+    /// The keyspace, which belongs to a program or to the state machine itself.
     pub keyspace: String,
     /// The key.
     pub key: BytesShown,
-    /// Its value before; absent when there was none.
+    /// The previous value. Absent if the key did not exist.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old: Option<BytesShown>,
-    /// Its value after; absent when it is deleted.
+    /// The new value. Absent if the key was deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub new: Option<BytesShown>,
 }
 
-/// Bytes, or the start of them.
+/// A byte string, possibly truncated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BytesShown {
-    /// As text.
+    /// The bytes as text, if readable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// In base64, if it is not readable text.
+    /// The bytes in base64, if they are not readable text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub base64: Option<String>,
     /// Total number of bytes.
@@ -168,7 +168,7 @@ pub struct BytesShown {
 pub struct LogShown {
     /// The program.
     pub program: String,
-    /// The actor that wrote it, if the program has actors.
+    /// The actor that logged the line, for actor programs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
     /// `debug`, `info`, `warn` or `error`.
@@ -182,7 +182,7 @@ pub fn explanation_json(explanation: Explanation) -> Result<serde_json::Value> {
     serde_json::to_value(show_explanation(explanation)?).map_err(internal)
 }
 
-/// Turns a replay into an explanation. The consensus engine's own entries give an empty one.
+/// Converts a replay trace for display. Raft's internal entries yield an empty explanation.
 pub fn show_explanation(explanation: Explanation) -> Result<ShownExplanation> {
     let Explanation { item, replayed_from, explained } = explanation;
     let mut shown = ShownExplanation { index: item.index, replayed_from, ..Default::default() };
@@ -277,7 +277,7 @@ fn change(change: &Change) -> ChangeShown {
 
 fn bytes(bytes: &[u8]) -> BytesShown {
     let mut start = &bytes[..bytes.len().min(SHOWN_BYTES_MAX)];
-    // A cut within a character does not make the rest binary.
+    // Truncation may split a UTF-8 character, which should not make the text count as binary.
     if let Err(error) = std::str::from_utf8(start)
         && start.len() < bytes.len()
         && error.error_len().is_none()

@@ -1,4 +1,5 @@
-//! Args and outputs of `sys/jobs.*`. If a method has an operation, the args read like its input.
+//! Converts `sys/jobs.*` arguments and outputs to JSON, matching the corresponding operation's input where there is
+//! one.
 
 use super::sys::{decode, plain, txn, txn_result};
 use althing_operations::jobs::{
@@ -8,7 +9,7 @@ use althing_protocol::v1::{self, job_moment::Moment};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The args of a method; `None` if they cannot be read.
+/// Decodes a job method's arguments, or returns `None` on failure.
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     let shown = match method {
         "jobs.request" => decode(bytes, request),
@@ -44,7 +45,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     shown.map(without_blanks)
 }
 
-/// The output of a method; `None` if it cannot be read.
+/// Decodes a job method's output, or returns `None` on failure.
 pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "jobs.request" | "jobs.fail" | "jobs.cancel" | "jobs.retry" => decode(
@@ -62,7 +63,7 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     }
 }
 
-/// Most fields of most calls are empty, and would push the others off a line.
+/// Removes empty fields, which would otherwise crowd out the useful ones.
 fn without_blanks(mut shown: Value) -> Value {
     let blanks = [Value::Null, json!(""), json!([]), json!({})];
     if let Some(fields) = shown.as_object_mut() {
@@ -139,7 +140,7 @@ mod tests {
     use althing_protocol::{jobs, v1};
     use althing_realm::{LogEntry, Realm, changed_keys};
 
-    /// Runs an instruction. Its entry must have these words, and no bytes that JSON cannot show.
+    /// Runs an instruction and asserts that its entry is summarised as `words` and contains no undecoded bytes.
     async fn check(realm: &Realm, instruction: v1::Instruction, words: &str) -> LogEntry {
         let index = realm.submit_as(&key(1), vec![instruction]).await.unwrap()[0].index;
         let entry = realm.entries(index, 1, usize::MAX).await.unwrap().remove(0);

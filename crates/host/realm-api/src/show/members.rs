@@ -1,4 +1,4 @@
-//! Args and outputs of the methods of `sys` that are about members.
+//! Converts the arguments and outputs of `sys` membership methods to JSON.
 
 use super::sys::{decode, fields, plain};
 use althing_protocol::v1;

@@ -1,4 +1,4 @@
-//! The JSON form of entries, for people and programs that follow the log.
+//! JSON representation of log entries.
 
 mod actor;
 
@@ -26,22 +26,22 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// An entry, for people and programs that read JSON.
+/// A decoded log entry.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownEntry {
-    /// Its index.
+    /// The log index.
     pub index: u64,
-    /// Term of the leader that proposed it.
+    /// The term in which the entry was proposed.
     pub term: u64,
     /// `signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own entries.
     pub kind: String,
-    /// What it did, in a few words that leave out who signed it: `put /notes/first`.
+    /// A short description without the author, such as `put /notes/first`.
     #[serde(default)] // An older node lacks the field.
     pub summary: String,
-    /// When it was proposed, in microseconds since the Unix epoch.
+    /// When the entry was proposed, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timestamp_us: Option<u64>,
-    /// Who signed it.
+    /// The signer's public key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<String>,
     /// The author's session.
@@ -69,16 +69,16 @@ pub struct ShownEntry {
 pub struct ShownInstruction {
     /// The program.
     pub program: String,
-    /// Its method.
+    /// The method.
     pub method: String,
-    /// The args, if they are JSON; those of native programs are shown as JSON.
+    /// The arguments, if they are JSON. Native programs' arguments are converted to JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "althing_operations::present")]
     pub args: Option<Value>,
-    /// The args in base64, if they are not.
+    /// The arguments in base64, if they are not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub args_base64: Option<String>,
-    /// Its outcome.
+    /// The instruction's outcome.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outcome: Option<ShownOutcome>,
 }
@@ -86,9 +86,9 @@ pub struct ShownInstruction {
 /// The outcome of an instruction.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownOutcome {
-    /// Index of the entry in which it ran: for a retry, the first one.
+    /// The log index at which the instruction ran. For a retry, this is the original index.
     pub index: u64,
-    /// Whether it succeeded.
+    /// Whether the instruction succeeded.
     pub ok: bool,
     /// Kind of error.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -99,14 +99,14 @@ pub struct ShownOutcome {
     /// When to try again, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u64>,
-    /// The output, if it is JSON; that of native programs is shown as JSON.
+    /// The output, if it is JSON. Native programs' output is converted to JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "althing_operations::present")]
     pub output: Option<Value>,
-    /// The output in base64, if it is not.
+    /// The output in base64, if it is not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub output_base64: Option<String>,
-    /// What it emitted.
+    /// The emitted events.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<ShownEvent>,
     /// Fuel used.
@@ -116,9 +116,9 @@ pub struct ShownOutcome {
 /// An event.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownEvent {
-    /// Who emitted it.
+    /// The program that emitted the event.
     pub program: String,
-    /// What it is about.
+    /// The event's topic.
     pub topic: String,
     /// The data, if it is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -127,7 +127,7 @@ pub struct ShownEvent {
     /// The data, if it is text and not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_text: Option<String>,
-    /// The data in base64, if it is neither.
+    /// The data in base64, if it is neither JSON nor text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_base64: Option<String>,
 }
@@ -135,11 +135,11 @@ pub struct ShownEvent {
 /// The values of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownCheckpoint {
-    /// The entry after which these values apply.
+    /// The log index that the checkpoint covers.
     pub index: u64,
-    /// Chain over entries.
+    /// Hash chain over all entries.
     pub entry_chain: String,
-    /// Chain over results.
+    /// Hash chain over all results.
     pub result_chain: String,
     /// Hash of the state.
     pub state_hash: String,
@@ -155,7 +155,7 @@ pub fn show_entry(item: &LogEntry) -> Result<ShownEntry> {
     Ok(shown)
 }
 
-/// One instruction in the words of [`ShownEntry::summary`].
+/// Summarises one instruction in the style of [`ShownEntry::summary`].
 pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outcome>) -> String {
     summary::signed(&[show_instruction(instruction, outcome)])
 }
@@ -259,7 +259,7 @@ pub fn show_event(event: v1::Event) -> ShownEvent {
     ShownEvent { program, topic, data: json, data_text, data_base64 }
 }
 
-/// The args or the output of `instruction`. Those of native programs are messages, and the others show as they are.
+/// Renders an instruction's arguments or output as JSON or base64, decoding protobuf for native programs.
 fn show_bytes(
     instruction: &v1::Instruction,
     bytes: &[u8],
@@ -366,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tick_shows_all_its_parts() {
+    fn tick_outcomes_are_merged_for_display() {
         let part = |topic: &str, data: &str| v1::Outcome {
             result: Some(v1::outcome::Result::Output(Vec::new())),
             events: vec![v1::Event { program: SYS.into(), topic: topic.into(), data: data.into() }],

@@ -1,4 +1,4 @@
-//! Args and outputs of `sys`, which are messages and not JSON.
+//! Converts the `sys` program's protobuf arguments and outputs to JSON.
 
 use super::{jobs, json_or_base64, members};
 use althing_operations::{sys::ShownLease, text};
@@ -11,7 +11,7 @@ use prost::Message;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// The args of a method of `sys`; `None` if they cannot be read.
+/// Decodes a `sys` method's arguments, or returns `None` on failure.
 pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" => decode(bytes, put),
@@ -49,7 +49,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
     }
 }
 
-/// The output of a method of `sys`; `None` if it cannot be read.
+/// Decodes a `sys` method's output, or returns `None` on failure.
 pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" | "compare_and_swap" => decode(bytes, written),
@@ -75,7 +75,7 @@ pub(super) fn decode<M: Message + Default>(
     M::decode(bytes).ok().map(show)
 }
 
-/// A message whose fields need no conversion.
+/// Decodes a protobuf message and serialises it directly as JSON.
 pub(super) fn plain<M: Message + Default + Serialize>(bytes: &[u8]) -> Option<Value> {
     decode(bytes, |message: M| json!(message))
 }
@@ -180,7 +180,7 @@ fn written(written: v1::Written) -> Value {
     json!(written.revision.unwrap_or_default())
 }
 
-/// Reads like the input of `action:program.call.v1`.
+/// Formats a call to match the input of `action:program.call.v1`.
 fn call(call: v1::CapsulesCall) -> Value {
     let v1::Instruction { program_id, method, args, .. } = call.instruction.unwrap_or_default();
     let (args, base64) = json_or_base64(&args);
@@ -221,7 +221,7 @@ fn program_rules(rules: v1::ProgramRules) -> Value {
         .done()
 }
 
-/// The fields of a program that its managers change. Images show only as hashes: `stage` shows the manifest.
+/// Formats a program's mutable settings. Images appear only as hashes, since `stage` already shows the manifest.
 fn program(info: v1::ProgramInfo) -> Value {
     let image = |info: v1::ImageInfo| HEXLOWER.encode(&info.image);
     let versions: Vec<_> = info.versions.into_iter().map(image).collect();
@@ -247,7 +247,7 @@ mod tests {
     use althing_protocol::sys;
 
     #[test]
-    fn a_transaction_reads_like_its_operation() {
+    fn transaction_json_matches_the_operation_input() {
         let condition = v1::Condition {
             key: b"a".to_vec(),
             comparison: v1::condition::Comparison::NotEqual.into(),

@@ -1,12 +1,11 @@
-//! Housekeeping entries, which are of no interest to people.
+//! Identifies housekeeping entries, so that log views can hide them.
 
 use althing_protocol::{Batch, SYS, v1};
 use althing_realm::LogEntry;
 use prost::Message;
 
-/// Machines write measurements below these prefixes every few seconds. Readings have their own lists and charts. The
-/// sizes of transformed capsules, photo dates and extension progress appear in their respective lists. The record of
-/// roles only repeats earlier entries.
+/// Key prefixes whose frequent automatic writes count as housekeeping. Readings, transformed sizes, photo dates and
+/// extension progress have their own views, and the role record only duplicates earlier entries.
 const MEASURED: [&[u8]; 7] = [
     b"/readings/",
     b"/readings-history/",
@@ -18,7 +17,7 @@ const MEASURED: [&[u8]; 7] = [
 ];
 
 /// Whether an entry is only housekeeping: ticks, checkpoints, sessions, member and worker reports, renewals and
-/// readings. An unreadable entry is not, so that a person sees it.
+/// readings. False for undecodable entries, so that they stay visible.
 pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     let Some(entry) = item.entry.clone().map(v1::Entry::decode) else { return true };
     let Ok(v1::Entry { kind: Some(kind), .. }) = entry else { return false };
@@ -66,7 +65,7 @@ mod tests {
     use althing_protocol::sys;
 
     #[test]
-    fn readings_are_upkeep_and_notes_are_not() {
+    fn readings_count_as_housekeeping_but_user_writes_do_not() {
         let put = |key: &str| v1::Op {
             op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value: Vec::new() })),
         };

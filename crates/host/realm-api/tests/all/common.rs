@@ -1,4 +1,4 @@
-//! Calls of operations, on the realms that the tests of `althing-realm` use.
+//! Helpers for calling operations on the `althing-realm` test fixtures.
 #![allow(unreachable_pub, clippy::unwrap_used)]
 
 pub use crate::world::*;
@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use serde_json::Value;
 use std::sync::Arc;
 
-/// The authority of an operation, which signs with the given key.
+/// An `Authority` that signs with the given key.
 struct Founder(Arc<Realm>, SecretKey);
 
 impl Authority for Founder {

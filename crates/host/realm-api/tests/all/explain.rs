@@ -1,4 +1,4 @@
-//! An entry is run again and explained, from genesis or from a snapshot.
+//! Tests `log.explain`, replaying from genesis or a snapshot.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{self, World, key, output};
@@ -50,11 +50,11 @@ async fn explain_reports_what_a_contract_did() {
     assert!(spent > 10_000 && spent < outcome.fuel, "{spent} of {}", outcome.fuel);
     let [write] = &*instruction.writes else { panic!("{:?}", instruction.writes) };
     assert_eq!(write.keyspace, "counter");
-    // A number of eight bytes, which nobody reads as text.
+    // The value is an 8-byte integer, so it is shown as base64.
     let base64 = |bytes: &Option<BytesShown>| bytes.clone().unwrap().base64.unwrap();
     assert_eq!((&*base64(&write.old), &*base64(&write.new)), ("AgAAAAAAAAA=", "BQAAAAAAAAA="));
     assert_eq!(instruction.instruction.outcome.as_ref().unwrap().fuel, outcome.fuel);
-    // The explanation changed nothing in the realm.
+    // Explaining has no side effects.
     assert_eq!(explain(&world, outcome.index).await, told);
     assert!(!common::options(&world.dir).dir.join("explain").exists());
     output(&world.run(increment(1)).await);
@@ -87,7 +87,7 @@ async fn every_entry_can_be_explained() {
 }
 
 #[tokio::test]
-async fn the_grant_of_an_author_is_named() {
+async fn explain_reports_the_authorising_grant() {
     let world = World::new().await;
     let bob = key(8);
     let grant = v1::Grant {

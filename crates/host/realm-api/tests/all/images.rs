@@ -33,14 +33,14 @@ fn compiled(world: &World) -> Vec<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn preparing_ends_with_an_image_or_a_reason() {
+async fn prepare_reports_success_or_the_compile_error() {
     let world = World::new().await;
     let (_, ready) = prepared(&world, &contract(DONE, DONE)).await;
     assert_eq!(ready["state"], "ready");
     let (image, refused) = prepared(&world, b"no component").await;
     assert_eq!(refused["state"], "refused");
     assert!(refused["reason"].as_str().unwrap().contains("WebAssembly"), "{refused}");
-    // The refusal is remembered, so the image is not compiled again.
+    // The failure is cached, so the image is not recompiled.
     let input = json!({"image": image.to_string()});
     let again = world.call("action:image.prepare.v1", input).await.unwrap();
     assert_eq!(again["state"], "refused");

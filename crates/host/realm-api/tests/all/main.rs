@@ -1,6 +1,6 @@
-//! The operations of a realm, on one node and on several.
+//! Tests realm operations on single nodes and clusters.
 //!
-//! All files are modules of one program, so that it is linked only once.
+//! All tests share one binary to save link time.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 mod common;

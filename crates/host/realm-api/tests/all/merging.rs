@@ -1,6 +1,6 @@
-//! Calls of one key that wait together share a signature and an entry, and no call suffers from that.
+//! Tests that queued calls from one key are batched into one signed entry without affecting each other.
 //!
-//! These tests have one thread. So all calls of `at_once` are in the queue before the first one is sent.
+//! The runtime is single-threaded, so `at_once` queues all of its calls before the first is sent.
 
 use crate::common::{DONE, World, contract, failure, key, output};
 use crate::nodes::{self, founder, three, until, value};
@@ -20,7 +20,7 @@ async fn at_once(
     unconstrained(join_all(calls.into_iter().map(call))).await
 }
 
-/// The entry of each call, counted from the entry of the first. None for a call that was refused.
+/// Returns each call's log index relative to the first call's, or `None` if it was rejected.
 fn entries(answers: &[Result<v1::Outcome>]) -> Vec<Option<u64>> {
     let first = answers[0].as_ref().unwrap().index;
     answers.iter().map(|answer| Some(answer.as_ref().ok()?.index - first)).collect()
@@ -39,7 +39,7 @@ async fn has(realm: &Realm, path: &str) -> bool {
 }
 
 #[tokio::test]
-async fn calls_of_one_key_share_entries_up_to_a_limit() {
+async fn calls_from_one_signer_are_batched_up_to_a_limit() {
     let world = World::new().await;
     let answers =
         at_once(&world.realm, &world.founder, (0..200).map(|n| put(format!("/{n}")))).await;
@@ -59,7 +59,7 @@ async fn two_writes_of_a_key_get_two_revisions() {
 }
 
 #[tokio::test]
-async fn after_a_refusal_the_other_calls_are_retried_in_order_on_any_node() {
+async fn calls_batched_with_a_rejected_call_are_retried_in_order_on_any_node() {
     let dir = tempfile::tempdir().unwrap();
     for node in three(dir.path()).await {
         let calls = [put("/a"), call("missing"), put("/b"), put("/a"), put("/c")];
@@ -73,7 +73,7 @@ async fn after_a_refusal_the_other_calls_are_retried_in_order_on_any_node() {
 }
 
 #[tokio::test]
-async fn the_switch_gets_its_own_entry_while_its_key_floods_the_realm() {
+async fn semantics_switch_is_never_batched_even_under_load() {
     let dir = tempfile::tempdir().unwrap();
     let realm = nodes::found_at(dir.path(), 1).await;
     let flood = (0..3 * limits::SESSION_WINDOW).map(|n| put(format!("/{n}")));
@@ -85,7 +85,7 @@ async fn the_switch_gets_its_own_entry_while_its_key_floods_the_realm() {
 }
 
 #[tokio::test]
-async fn a_caller_that_goes_away_harms_no_other_call() {
+async fn cancelled_call_does_not_affect_the_rest_of_its_batch() {
     let world = World::new().await;
     world.run(put("/opens-the-session")).await;
     let begin = |path| {
@@ -97,7 +97,7 @@ async fn a_caller_that_goes_away_harms_no_other_call() {
     let late = begin("/late");
     let stays = begin("/stays");
     drop(early);
-    // The queue's task signs the other two.
+    // Yield so that the queue task signs the two remaining calls.
     tokio::spawn(async {}).await.unwrap();
     drop(late);
     output(&stays.await.unwrap()[0]);
@@ -147,13 +147,13 @@ async fn revoked_flooding_and_trapping_callers_do_not_affect_the_others() {
 }
 
 #[tokio::test]
-async fn without_a_quorum_a_queue_fails_as_one_and_a_retry_succeeds() {
+async fn queued_calls_fail_together_without_quorum_and_succeed_on_retry() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     for gone in [second, third] {
         gone.shutdown().await.unwrap();
     }
-    // Each needs an envelope of its own, and each envelope would be tried for seconds.
+    // Writes to the same key cannot be batched, so failing them one by one would take seconds each.
     let calls = || (0..300).map(|n| sys::put("/same", n.to_string()));
     let key = founder();
     let patience = std::time::Duration::from_secs(90);

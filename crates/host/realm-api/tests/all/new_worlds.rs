@@ -1,4 +1,4 @@
-//! Images that need semantics 2, at the intake of a realm that runs semantics 1.
+//! Tests that a semantics 1 realm rejects images that require semantics 2.
 
 use crate::{
     common::{call, output},
@@ -30,7 +30,7 @@ async fn intake_reports_the_required_switch_and_writes_no_entry() {
         }
         stages.push(stage);
     }
-    // The node's report of its own address may come at any time.
+    // The node may append an entry announcing its address at any time.
     for entry in realm.entries(head.index + 1, 100, usize::MAX).await.unwrap() {
         let summary = althing_realm_api::show_entry(&entry).unwrap().summary;
         assert!(!summary.contains("stage"), "{summary}");

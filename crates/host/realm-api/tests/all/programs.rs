@@ -1,4 +1,4 @@
-//! Programs over the life of a realm: after a restore, and in the outputs of operations.
+//! Tests programs after a restore, and how operations report them.
 
 use crate::common::{DONE, World, call, contract, key, output};
 use althing_protocol::{DESCRIPTION_SECTION, Hash, ImageClaim, Result, SecretKey, sys, v1};
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use tempfile::TempDir;
 
-/// The same code with a custom section is another image.
+/// Uploads the counter with a custom section, so that each `n` yields a distinct image.
 fn upload(world: &World, n: u8) -> Hash {
     let mut component = althing_testing::component("guests/counter");
     component.extend([0, 3, 1, b'v', n]);
@@ -124,7 +124,7 @@ async fn describe_returns_the_programs_description() {
         ("no JSON", Value::Null),
     ] {
         world.deploy("shop", &described(json)).await;
-        // The second answer comes from memory.
+        // The second call hits the cache.
         for _ in 0..2 {
             let told = describe("shop").await.unwrap();
             assert_eq!((&told["kind"], &told["description"]), (&json!("contract"), &wanted));

@@ -1,4 +1,4 @@
-//! Guest queries must not starve apply of instances or time.
+//! Tests that contract queries cannot starve log application of sandbox instances or CPU time.
 
 use crate::common::{DONE, FOREVER, World, contract, options, output};
 use althing_protocol::{Kind, sys};
@@ -10,7 +10,7 @@ use std::sync::Arc;
 const FEW: u32 = althing_sandbox::limits::RESERVED_INSTANCES + 1;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_storm_of_queries_leaves_an_instance_for_apply() {
+async fn query_flood_leaves_a_sandbox_instance_for_writes() {
     let world = World::with(|all| Options { guest_instances_max: FEW, ..all }).await;
     world.deploy("quick", &contract(DONE, DONE)).await;
     let asked = (0..100)
@@ -26,7 +26,7 @@ async fn a_storm_of_queries_leaves_an_instance_for_apply() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn slow_queries_delay_no_write() {
+async fn slow_queries_do_not_block_writes() {
     const WRITES: usize = 50;
     let world = Arc::new(World::new().await);
     world.deploy("slow", &contract(DONE, FOREVER)).await;
@@ -69,7 +69,7 @@ async fn a_query_is_subject_to_the_nodes_time_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn too_few_instances_are_refused() {
+async fn too_small_an_instance_pool_is_rejected() {
     let World { dir, realm, .. } = World::new().await;
     realm.shutdown().await.unwrap();
     drop(realm);

@@ -1,4 +1,4 @@
-//! A realm that was founded at semantics 1 switches to 2.
+//! Tests switching a realm from semantics 1 to 2.
 
 use crate::{
     common::{call, output},
@@ -26,7 +26,7 @@ async fn switch(realm: &Arc<Realm>) -> u64 {
     ask(realm, RAISE, json!({"to": 2})).await.unwrap()["index"].as_u64().unwrap()
 }
 
-/// The check and the switch itself refuse `input` alike.
+/// Asserts that both the check and the switch reject `input` with the same error.
 async fn refused(realm: &Arc<Realm>, input: Value, kind: Kind, words: &str) {
     let (checked, raised) =
         tokio::join!(ask(realm, CHECK, input.clone()), ask(realm, RAISE, input));
@@ -43,7 +43,7 @@ fn way_back(dir: &Path) -> PathBuf {
     options(dir, 1).dir.join("snapshots/before-semantics-2.snapshot")
 }
 
-/// A call that is under way holds the files a little longer than the shutdown.
+/// Shuts down and waits for in-flight calls to release the realm's files.
 async fn end(realm: Arc<Realm>) {
     realm.shutdown().await.unwrap();
     let blobs = Arc::downgrade(realm.blobs());
@@ -51,7 +51,7 @@ async fn end(realm: Arc<Realm>) {
     until("the end of the realm", async || blobs.strong_count() == 0).await;
 }
 
-/// Waits until `node` has the chains of `leader`.
+/// Waits until `node` has caught up with `leader`.
 async fn level(node: &Realm, leader: &Realm) {
     until("the same chains", async || node.head() == leader.head()).await;
 }
@@ -69,7 +69,7 @@ async fn a_single_voter_switches_and_rolls_back_from_the_snapshot() {
     assert_eq!(stranger.unwrap_err().kind, Kind::Denied);
     assert!(number(&realm) == 1 && !file.exists());
 
-    // Without a way back there is no switch.
+    // The switch fails if the rollback snapshot cannot be saved.
     fs::create_dir_all(&file).unwrap();
     let unsaved = ask(&realm, RAISE, json!({"to": 2})).await.unwrap_err();
     assert!(unsaved.message.contains("before-semantics-2") && number(&realm) == 1, "{unsaved}");
@@ -117,7 +117,7 @@ async fn the_log_shows_explains_and_verifies_the_switch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_silent_voter_stops_the_switch_and_a_silent_learner_catches_up() {
+async fn offline_voter_blocks_the_switch_but_offline_learner_catches_up() {
     let dir = tempfile::tempdir().unwrap();
     let first = found_at(dir.path(), 1).await;
     let second = join(&first, dir.path(), 2).await;

@@ -38,7 +38,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A page of a history.
+/// Selects a page of an actor's history.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryInput {
@@ -64,7 +64,7 @@ pub struct HistoryPage {
     pub last: u64,
     /// Hash chain over all steps.
     pub chain: String,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -83,7 +83,7 @@ fn history(machine: &Machine, view: &View, input: HistoryInput) -> Result<Histor
     })
 }
 
-/// Steps to run again.
+/// The actor and range of steps to replay.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplayInput {
@@ -93,36 +93,34 @@ pub struct ReplayInput {
     pub from: Option<u64>,
     /// The last step to run. Default: the newest step.
     pub to: Option<u64>,
-    /// The state before the first step. Give it only if the realm no longer keeps it. It must match the
-    /// hash in the history.
+    /// The state before the first step. Needed only if the realm has pruned it. Must match the hash in the history.
     #[serde(default, deserialize_with = "althing_operations::present")]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(!skip_serializing_if)]
     pub state: Option<Value>,
 }
 
-/// The result of running an actor's steps again.
+/// The result of replaying an actor's history.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Replayed {
-    /// Number of steps that ran and agreed with the history.
+    /// Number of replayed steps that matched the history.
     pub steps: u64,
-    /// The last step that ran and agreed.
+    /// The last replayed step that matched.
     pub last: u64,
     /// The last step of the whole replay.
     pub to: u64,
     /// The first difference from the history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_difference: Option<Difference>,
-    /// The next page starts with this step: give it as `from`, together with `state`. Absent on the last
-    /// page.
+    /// The next step to replay. Pass it as `from`, together with `state`. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
     /// The state after the last step.
     pub state: Value,
-    /// Hash chain over the history. Present if the replay agreed up to the newest step.
+    /// Hash chain over the history. Present if the replay matched up to the newest step.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chain: Option<String>,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The queries of actors: states, history, dead letters, timers and subscriptions.
+//! Actor queries: state, history, dead letters, timers and subscriptions.
 
 pub(crate) mod history;
 pub(crate) mod programs;
@@ -14,7 +14,7 @@ use althing_protocol::{ACTOR, ActorId, Result};
 use althing_realm::Realm;
 use std::sync::Arc;
 
-/// Items of one page.
+/// Maximum items per page.
 const PAGE_MAX: usize = 1_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {

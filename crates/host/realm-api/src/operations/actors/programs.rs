@@ -1,5 +1,4 @@
-//! `query:actor.upgrade.v1` and `query:actor.describe.v1`, of the actors of a program, and
-//! `query:actor.logs.v1`.
+//! `query:actor.upgrade.v1`, `query:actor.describe.v1` and `query:actor.logs.v1`.
 
 use super::{
     super::{catalog, need_sys},
@@ -49,7 +48,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     .example(json!({"actor": "bank/alice"}))]
 }
 
-/// Names a program.
+/// Identifies a program.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramInput {
@@ -57,13 +56,13 @@ pub struct ProgramInput {
     pub program: String,
 }
 
-/// The upgrades of a program's actors.
+/// Upgrade status for a program's actors.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct UpgradeOutput {
     /// The running upgrade and the last one.
     #[serde(flatten)]
     pub upgrade: ShownUpgrade,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -73,7 +72,7 @@ fn upgrade(machine: &Machine, view: &View, input: ProgramInput) -> Result<Upgrad
     Ok(UpgradeOutput { upgrade: program.into(), index: view.applied().index })
 }
 
-/// The description that a program gives of itself.
+/// A program's self-description.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Description {
     /// The program's description of its messages and states. Programs made with an SDK give an object
@@ -81,7 +80,7 @@ pub struct Description {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "althing_operations::present")]
     pub description: Option<Value>,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -91,7 +90,7 @@ async fn describe(realm: Arc<Realm>, context: Context, input: ProgramInput) -> R
     Ok(Description { description: description(realm, view, input.program).await?, index })
 }
 
-/// The description of messages and states that the active version of `program` gives.
+/// Returns the message and state description from `program`'s active version.
 pub(in crate::operations) async fn description(
     realm: Arc<Realm>,
     view: View,
@@ -105,7 +104,7 @@ pub(in crate::operations) async fn description(
     runner.run_guest_async(run).await
 }
 
-/// Lines of an actor's log.
+/// Selects lines from an actor's log.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogsInput {

@@ -56,7 +56,7 @@ pub struct StateInput {
 /// An actor's state at one step.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct StateOutput {
-    /// The actor as it is now.
+    /// Current information about the actor.
     pub info: ShownActor,
     /// The step after which the actor had this state.
     pub step: u64,
@@ -64,12 +64,12 @@ pub struct StateOutput {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "althing_operations::present")]
     pub state: Option<Value>,
-    /// If the state is absent, a replay from this step computes it.
+    /// If the state is absent, the step to replay from to recompute it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replay_from: Option<u64>,
     /// BLAKE3 of the state as canonical JSON.
     pub hash: String,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -89,7 +89,7 @@ fn state(machine: &Machine, view: &View, input: StateInput) -> Result<StateOutpu
     })
 }
 
-/// A page of actors.
+/// Options for listing actors.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListInput {
@@ -110,11 +110,11 @@ pub struct ActorPage {
     pub actors: Visible<ShownActor>,
     /// Whether there are more actors after this page.
     pub more: bool,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
-/// A client resumes after the last actor that it received, so only the last page may be empty.
+/// Lists visible actors, skipping fully hidden pages, since clients need a last id to resume from.
 fn list(realm: &Realm, context: &Context, view: &View, mut input: ListInput) -> Result<ActorPage> {
     let check = ReadCheck::of(realm, context, RequiredGrant::new(ACTOR, "list"))?;
     loop {
@@ -143,7 +143,7 @@ fn page(machine: &Machine, view: &View, input: &ListInput) -> Result<(Vec<v1::Ac
         let is_own = |info: &v1::ActorInfo| info.actor == *under && after.is_none();
         actors.extend(own.into_iter().filter(is_own));
     }
-    // A cursor before the prefix `below` skips none of these actors.
+    // Ignore a cursor that sorts before the prefix.
     let after = after.filter(|after| *after >= below.as_str());
     let rest = limit - actors.len();
     let page = machine.actor_list(view, program, &below, after, rest.max(1)).map_err(outcome)?;

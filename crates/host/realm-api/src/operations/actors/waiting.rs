@@ -52,7 +52,7 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-/// A page of dead letters.
+/// Options for listing dead letters.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LettersInput {
@@ -69,11 +69,11 @@ pub struct LettersInput {
 pub struct Letters {
     /// The letters, oldest first.
     pub letters: Visible<ShownLetter>,
-    /// For the next page, give this number as `after`. Absent on the last page. A page can be empty
-    /// without being the last one, because letters for other actors count too.
+    /// The `after` value for the next page. Absent on the last page. Earlier pages can be empty, since the actor filter
+    /// is applied after pagination.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -86,7 +86,7 @@ fn letters(realm: &Realm, context: &Context, view: &View, input: LettersInput) -
     Ok(Letters { letters, next: page.next, index: view.applied().index })
 }
 
-/// A page of an actor's timers.
+/// Options for listing an actor's timers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TimersInput {
@@ -105,7 +105,7 @@ pub struct Timers {
     pub timers: Vec<ShownTimer>,
     /// Whether there are more items after this page.
     pub more: bool,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 
@@ -118,7 +118,7 @@ fn timers(machine: &Machine, view: &View, input: TimersInput) -> Result<Timers> 
     Ok(Timers { timers, more: page.more, index: view.applied().index })
 }
 
-/// A page of an actor's subscriptions.
+/// Options for listing an actor's subscriptions.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubscriptionsInput {
@@ -130,7 +130,7 @@ pub struct SubscriptionsInput {
     pub limit: Option<u64>,
 }
 
-/// The key of a subscription.
+/// Identifies a subscription, for use as a pagination cursor.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AfterTopic {
@@ -151,7 +151,7 @@ pub struct Subscriptions {
     pub subscriptions: Vec<ShownSubscription>,
     /// Whether there are more items after this page.
     pub more: bool,
-    /// Index of the last entry that this read saw.
+    /// The log index at which the read was served.
     pub index: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Single jobs, and pages of jobs.
+//! Job lookup and listing.
 
 use super::{Queue, reasons, survey::Survey};
 use crate::operations::page_limit;
@@ -13,13 +13,13 @@ use data_encoding::HEXLOWER;
 use prost::Message;
 use v1::JobState;
 
-/// Jobs of one page.
+/// Maximum jobs per page.
 const PAGE_JOBS_MAX: usize = 1_000;
-/// A page ends after this many bytes of jobs. JSON may spend six bytes on one byte.
+/// Maximum job bytes per page, before JSON escaping, which can expand them sixfold.
 const PAGE_BYTES_MAX: usize = 512 << 10;
-/// Jobs that one walk looks at.
+/// Maximum jobs examined per scan.
 const WALK_JOBS_MAX: usize = 8_192;
-/// Jobs that a walk reads at once.
+/// Number of jobs read per batch during a scan.
 const STEP_JOBS: usize = 128;
 
 pub(super) fn list(queue: &Queue, input: ListInput) -> Result<JobPage, Fault> {
@@ -60,7 +60,7 @@ pub(super) fn show(queue: &Queue, IdInput { id }: IdInput) -> Result<ShownJob, F
     Ok(shown(queue, survey.as_ref(), job)?)
 }
 
-/// A survey reads all workers and running jobs, and only a queued job needs that.
+/// Builds a [`Survey`] only if some job is queued, since it reads all workers and running jobs.
 fn survey_for<'a>(queue: &'a Queue, jobs: &[v1::Job]) -> Result<Option<Survey<'a>>, Halt> {
     jobs.iter().any(|job| job.state() == JobState::Queued).then(|| Survey::of(queue)).transpose()
 }
@@ -87,7 +87,7 @@ pub(super) fn logs(queue: &Queue, LogsInput { id, from }: LogsInput) -> Result<J
     })
 }
 
-/// A checkpoint may hold parts of the inputs. So a worker that did not claim the job needs `may_read`.
+/// Returns a job's checkpoint. It may contain input data, so workers other than the claimant need `may_read`.
 pub(super) fn checkpoint(
     queue: &Queue,
     id: u64,
@@ -102,7 +102,7 @@ pub(super) fn checkpoint(
 }
 
 impl Queue {
-    /// Calls `take` for the jobs after `cursor`, newest first, while it asks for more. Returns a cursor if jobs remain.
+    /// Calls `take` for each job after `cursor`, newest first, until it returns false. Returns a cursor if jobs remain.
     pub(super) fn walk(
         &self,
         listed: Listed<'_>,

@@ -1,13 +1,13 @@
-//! The queries of jobs. `althing_operations::jobs` has their JSON, and the actions.
+//! Job queries. Their JSON types and the job actions are in `althing_operations::jobs`.
 //!
 //! ```text
-//!   lists     single jobs, and pages of jobs
-//!   overview  the whole queue, for the page, the house and the metrics
-//!   survey    finds out why a queued job waits; `reasons` has the words
-//!   poll      lets a worker wait for work; `pulse` keeps the polls of a node cheap
+//!   lists     job lookup and listing
+//!   overview  queue summary for the web UI, cluster status and metrics
+//!   survey    diagnoses why a job is still queued; `reasons` formats the messages
+//!   poll      long polling for workers; `pulse` shares state between polls
 //! ```
 //!
-//! `query:jobs.types.v1` reads capsules, so the node has that query.
+//! `query:jobs.types.v1` is implemented by the node, because it reads capsules.
 
 mod lists;
 mod overview;
@@ -89,7 +89,7 @@ where
     Operation::needing(op, summary, need_sys(jobs::READ), run)
 }
 
-/// The jobs of one view, with its grants and the log's clock.
+/// A consistent view of the job queue, with the grants and log time.
 #[derive(Clone)]
 struct Queue {
     view: View,
@@ -98,7 +98,7 @@ struct Queue {
 }
 
 impl Queue {
-    /// Fails in a realm whose semantics has no jobs.
+    /// Opens the job queue. Fails if the realm's semantics version predates jobs.
     async fn open(realm: &Realm, read: Freshness) -> Result<Self> {
         let view = realm.view(read).await?;
         realm.check_switched("jobs", &view).await?;
@@ -119,7 +119,7 @@ impl Queue {
         self.view.applied().index
     }
 
-    /// Runs `reader` off the reactor.
+    /// Runs `reader` on a blocking thread.
     async fn read<T: Send + 'static>(
         self,
         reader: impl FnOnce(&Self) -> Result<T, Fault> + Send + 'static,

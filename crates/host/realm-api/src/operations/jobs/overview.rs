@@ -1,4 +1,4 @@
-//! The whole queue: for the page, and for the node's house, metrics and catalogue.
+//! Job queue summary for the web UI, cluster status, metrics and the job catalogue.
 
 use super::{
     Queue,
@@ -19,10 +19,10 @@ use althing_realm::Realm;
 use data_encoding::HEXLOWER;
 use std::{cmp::Reverse, collections::BTreeMap, iter};
 
-/// An overview shows this many groups, of the first [`GROUPS_READ_MAX`] by name.
+/// Maximum groups in an overview, chosen from the first [`GROUPS_READ_MAX`] by name.
 const GROUPS_SHOWN_MAX: usize = 50;
 const GROUPS_READ_MAX: usize = 10_000;
-/// A worker that restarts is back within this time, and nobody has to act.
+/// Grace period before a job is reported as stuck, long enough for a worker to restart.
 const STUCK_US_MIN: u64 = 60_000_000;
 
 pub(super) fn overview(queue: &Queue, _: Nothing) -> Result<JobsOverview, Fault> {
@@ -98,16 +98,16 @@ pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault
     Ok(JobSchedules { schedules })
 }
 
-/// The problems with jobs that need a person.
+/// Job problems that need manual attention.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct JobTroubles {
-    /// Dead letters.
+    /// Number of dead jobs.
     pub dead: u64,
-    /// Number and time of the oldest job that heads a lane and that no worker can take.
+    /// Id and last change time of the oldest job at the head of a lane that no worker can run.
     pub stuck: Option<(u64, u64)>,
-    /// Schedules whose last firing was refused.
+    /// Number of schedules whose last firing was rejected.
     pub refused_schedules: u64,
-    /// Workers that fail each job of a type.
+    /// Number of workers that fail every job of some type.
     pub failing_workers: u64,
 }
 
@@ -131,7 +131,7 @@ fn oldest_stuck(queue: &Queue) -> Result<Option<(u64, u64)>, Halt> {
     fronts.sort_by_key(|(job, _)| job.changed_us);
     for (job, _) in fronts {
         let waits = survey.why(&job)?;
-        // A person has set the pauses and limits on purpose.
+        // Pauses and limits are deliberate, so do not report them.
         if waits.is_stuck && !matches!(waits.reason.as_str(), "paused" | "limit") {
             return Ok(Some((job.id, job.changed_us)));
         }
@@ -139,12 +139,12 @@ fn oldest_stuck(queue: &Queue) -> Result<Option<(u64, u64)>, Halt> {
     Ok(None)
 }
 
-/// The problems with jobs that need a person, as this node knows them. Checks no grant.
+/// Returns job problems that need manual attention, based on local state. Does not check grants.
 pub async fn job_troubles(realm: &Realm) -> Result<JobTroubles> {
     Queue::of(realm, realm.view(Freshness::Local).await?)?.read(troubles).await
 }
 
-/// The answer of `query:jobs.overview.v1`, as this node knows it. Checks no grant.
+/// Runs `query:jobs.overview.v1` on local state. Does not check grants.
 pub async fn jobs_overview(realm: &Realm) -> Result<JobsOverview> {
     let queue = Queue::of(realm, realm.view(Freshness::Local).await?)?;
     queue.read(|queue| overview(queue, Nothing {})).await

@@ -1,6 +1,6 @@
 //! `query:jobs.poll.v1`: a worker waits for work without writing to the log.
 //!
-//! The answer is only a hint. The claim decides, and the fence stops a late result.
+//! The response is only a hint. Claims are authoritative, and fencing rejects late results.
 
 use super::{
     Queue, need_sys,
@@ -21,7 +21,7 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// A new grant, rule or task changes no count. A poll checks for those, and for a lost leader, at this interval.
+/// Interval for full rechecks, which catch what the queue counters miss: new grants, rules or tasks, and a lost leader.
 const RECHECK: Duration = Duration::from_millis(500);
 
 pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
@@ -37,7 +37,7 @@ pub(super) fn operation(realm: &Arc<Realm>) -> Operation {
 
 struct Polls {
     realm: Arc<Realm>,
-    /// Held for a whole check, so all polls together occupy one thread at most.
+    /// Locked for the duration of each check, so that all polls together use at most one thread.
     pulse: Mutex<Pulse>,
 }
 
@@ -51,7 +51,7 @@ struct PollRequest {
     ends: Instant,
 }
 
-/// The counts at which a poll last found nothing new.
+/// Queue counters at the last check that found no updates.
 #[derive(Default)]
 struct CheckedCounts {
     work: Option<Beat>,
@@ -83,7 +83,7 @@ async fn poll(polls: Arc<Polls>, context: Context, input: PollInput) -> Result<P
             return polls.check_in_touch().map(|()| polled);
         }
         let until = deferred.unwrap_or(recheck).min(asked.ends);
-        // An entry and the timeout both lead to the next check.
+        // Check again after the next log entry or the timeout.
         let _ = timeout_at(until, applied.wait_for(|index| *index > polled.index)).await;
         if Instant::now() >= recheck {
             polls.check_in_touch()?;
@@ -121,7 +121,7 @@ impl Polls {
         Ok((polled, deferred))
     }
 
-    /// A partitioned node sees no new jobs, which must not be mistaken for an empty queue.
+    /// Fails if the leader is unreachable, so that a partition is not mistaken for an empty queue.
     fn check_in_touch(&self) -> Result<()> {
         let leader = self.realm.leader_in_reach()?;
         leader.map(drop).ok_or_else(|| {
@@ -151,7 +151,7 @@ impl PollRequest {
         let room = room.into_iter().map(|(selector, jobs_max)| v1::JobLimit { selector, jobs_max });
         let claim = v1::JobClaim {
             worker: worker.clone(),
-            // One job answers the question.
+            // One match is enough to know that there is work.
             jobs_max: jobs_max.min(1),
             room: room.collect(),
             has_suspect,
@@ -171,7 +171,7 @@ impl PollRequest {
             }
             worker => polled.needs_offer = worker.is_none(),
         }
-        // A claim that this node has not applied yet is not over.
+        // Skip claims that this node has not applied yet, or they would appear lost.
         for held in self.held.iter().filter(|held| for_held && held.fence <= queue.index()) {
             let job = tables.job(held.id)?.filter(|job| job.state() == v1::JobState::Running);
             if job.and_then(|job| job.lease).is_none_or(|lease| lease.fence != held.fence) {
@@ -203,7 +203,7 @@ impl PollRequest {
     }
 }
 
-/// Whether the worker says that it fails each job of a type.
+/// Whether the worker reports that it fails every job of some type.
 pub(super) fn is_failing(offer: &v1::JobOffer) -> bool {
     offer.labels.iter().any(|label| label.name == jobs::FAILING)
 }

@@ -1,4 +1,4 @@
-//! The state that the polls of one node share, so that many idle workers cost as little as one.
+//! State shared by all job polls on a node, so that many idle workers cost no more than one.
 
 use super::Queue;
 use althing_operations::jobs::JobCounts;
@@ -6,10 +6,10 @@ use althing_protocol::{PublicKey, Result};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The other polls wait this long for the claim of a worker that was woken.
+/// How long a woken worker has to claim a job before others are woken.
 const TURN: Duration = Duration::from_millis(100);
 
-/// The counts of the queue. While they stay the same, no job has changed its state.
+/// Queue counters. If they are unchanged, no job has changed state.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Beat {
     pub(super) queued: u64,
@@ -18,7 +18,7 @@ pub(super) struct Beat {
 }
 
 impl Beat {
-    /// Grows whenever an attempt may have ended without its worker.
+    /// Returns a counter that increases whenever a running attempt may have been cancelled or lost.
     pub(super) fn interruptions(&self) -> u64 {
         self.entered.cancelled + self.entered.dead + self.lost
     }
@@ -36,7 +36,7 @@ pub(super) struct Pulse {
 }
 
 impl Pulse {
-    /// The first poll that sees an entry reads the counts for all polls.
+    /// Returns the queue counters, reading them once per log index for all polls.
     pub(super) async fn beat(&mut self, queue: &Queue) -> Result<Beat> {
         if queue.index() != self.index {
             let totals = queue.clone().read(|queue| Ok(queue.tables().totals()?)).await?;
@@ -50,13 +50,14 @@ impl Pulse {
         Ok(self.beat)
     }
 
-    /// If another worker has the turn, the end of that turn.
+    /// If another worker was woken first, returns when its turn to claim a job ends.
     pub(super) fn defers(&self, worker: &WorkerId) -> Option<Instant> {
         let (woken, ends) = self.turn.as_ref()?;
         (woken != worker && *ends > Instant::now()).then_some(*ends)
     }
 
-    /// Only a claim makes room for a new turn. So a worker that never claims starves no other worker.
+    /// Starts `worker`'s turn unless one has started since the last claim, so a worker that never claims cannot starve
+    /// others.
     pub(super) fn woke(&mut self, worker: &WorkerId) {
         self.turn.get_or_insert_with(|| (worker.clone(), Instant::now() + TURN));
     }

@@ -1,5 +1,4 @@
-//! Messages that explain why a job waits. Authors and workers choose the names in them, and a person pastes the
-//! commands.
+//! Messages that explain why a job is waiting. They embed untrusted names, and users paste the suggested commands.
 
 use super::survey::Worker;
 use althing_machine::jobs::Brake;
@@ -11,7 +10,7 @@ use althing_protocol::{RequiredGrant, v1};
 use data_encoding::HEXLOWER;
 
 const TEXT_CHARS_MAX: usize = 500;
-/// Workers or jobs that one sentence names.
+/// Maximum workers or jobs listed in one message.
 const NAMED_MAX: usize = 3;
 const WORKERS: &str = "althing job workers";
 const NEW_WORKER: &str = "althing token new helper --role worker --out helper.token && \
@@ -61,7 +60,7 @@ pub(super) fn grant(worker: &Worker, need: &RequiredGrant) -> JobWait {
     let mut command =
         format!("althing grant key:{} sys/{method}", HEXLOWER.encode(&worker.row.key));
     if !path.is_empty() {
-        // The next job will have another input of the same folder.
+        // Suggest a grant for the folder, since later jobs will read other files in it.
         let folder = path.rsplit_once('/').map(|(folder, _)| folder);
         let prefix = folder.filter(|folder| method == "get" && folder.len() > 1).unwrap_or(&path);
         text = format!("{text} at {path}");

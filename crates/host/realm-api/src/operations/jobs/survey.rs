@@ -1,4 +1,4 @@
-//! Finds out why a queued job waits. The machine's own rules for claims give the facts.
+//! Diagnoses why a job is still queued, using the state machine's own claim rules.
 
 use super::{Queue, reasons};
 use althing_machine::{
@@ -25,7 +25,7 @@ pub(super) struct Worker {
 /// The workers, lanes, pauses and limits of a queue.
 pub(super) struct Survey<'a> {
     queue: &'a Queue,
-    /// By name and key.
+    /// Workers, keyed by name and public key.
     pub(super) workers: BTreeMap<(String, Vec<u8>), Worker>,
     lanes: BTreeMap<Vec<u8>, v1::JobLane>,
     brakes: Brakes,
@@ -56,7 +56,7 @@ impl<'a> Survey<'a> {
         Ok(fronts)
     }
 
-    /// A reason that needs a person takes precedence over a temporary one.
+    /// Explains why `job` is waiting, preferring reasons that need manual action over temporary ones.
     pub(super) fn why(&self, job: &v1::Job) -> Result<JobWait, Halt> {
         let brake = self.lanes.get(&job.lane).and_then(|lane| self.brakes.brake(lane));
         Ok(match (brake.map(reasons::brake), self.fitting(job.spec.clone())?) {
@@ -66,7 +66,7 @@ impl<'a> Survey<'a> {
         })
     }
 
-    /// The workers that fit `spec` and are not away. The inner error says why there is none.
+    /// Returns the online workers that can run `spec`. The inner error explains why there are none.
     pub(super) fn fitting(
         &self,
         spec: Option<v1::JobSpec>,
@@ -86,7 +86,7 @@ impl<'a> Survey<'a> {
         if !present.is_empty() {
             return Ok(Ok(present));
         }
-        // The closest-matching worker needs the smallest fix.
+        // Report the closest-matching worker, since it needs the smallest fix.
         let nearest = misfits.into_iter().max_by_key(|(worker, misfit)| {
             (matches!(misfit, Misfit::Grant(_)), *misfit != Misfit::Type, !worker.is_away)
         });
@@ -109,12 +109,12 @@ impl<'a> Survey<'a> {
 
     /// Why none of the `fitting` workers has claimed `job`.
     fn unclaimed(&self, job: &v1::Job, fitting: &[&Worker]) -> Result<JobWait, Halt> {
-        // A worker with a free slot may have reached a limit of its own, which the realm does not know.
+        // Treat any active worker as busy, since it may have local limits that the realm cannot see.
         if fitting.iter().all(|worker| !worker.running.is_empty()) {
             return Ok(reasons::busy(fitting));
         }
         let idle: Vec<_> = fitting.iter().copied().filter(|one| one.running.is_empty()).collect();
-        // While jobs change, an idle worker may be between two jobs.
+        // If the queue changed recently, an idle worker may just be between jobs.
         let last_us = idle.iter().map(|one| one.row.offered_us).fold(self.changed_us, u64::max);
         if self.queue.now_us.saturating_sub(last_us) < CLAIM_US_MAX {
             return Ok(reasons::next(&idle));

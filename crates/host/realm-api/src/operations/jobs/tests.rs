@@ -1,11 +1,11 @@
-//! The answers that depend on the time that has passed.
+//! Tests time-dependent job diagnostics.
 
 use super::*;
 use crate::testing;
 use althing_protocol::v1;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_that_died_is_first_silent_then_away_and_then_needs_a_person() {
+async fn dead_worker_is_reported_unresponsive_then_offline_then_as_a_problem() {
     let dir = tempfile::tempdir().unwrap();
     let realm = testing::realm(dir.path()).await;
     let types = vec![v1::JobType { name: "x".into(), ..Default::default() }];

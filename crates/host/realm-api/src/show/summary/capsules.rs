@@ -4,7 +4,7 @@ use super::{Deed, named};
 use althing_operations::text::decode_base64;
 use serde_json::Value;
 
-/// The first bytes of a capsule's record. The log has no realm keys, so it cannot check the seal.
+/// Magic prefix of a capsule record. The seal cannot be verified here, without the realm keys.
 const RECORD: &[u8] = b"\xffcapsule";
 const POLICIES: &str = "/.althing/policies";
 const IMAGES: &str = "/.althing/images/";
@@ -22,7 +22,7 @@ enum Write {
     Delete,
 }
 
-/// The call of a contract that names capsules.
+/// Summarises a contract call that takes capsules.
 pub(super) fn call(args: &Value) -> Option<Deed> {
     let method = named(&format!("{}/{}", args["program"].as_str()?, args["method"].as_str()?));
     let object = match &args["capsules"].as_array()?[..] {
@@ -33,7 +33,7 @@ pub(super) fn call(args: &Value) -> Option<Deed> {
     Some(Deed::new("called", "call", object))
 }
 
-/// The single action that describes all of `ops`. None if it would omit a write.
+/// Summarises `ops` as a single action. Returns `None` if that would omit a write.
 pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
     let mut writes = ops.iter().map(write).collect::<Option<Vec<_>>>()?;
     let keys: Vec<_> = writes.iter().map(|(_, key)| *key).collect();

@@ -1,4 +1,4 @@
-//! Summaries of job and lease instructions, and of their part of a tick.
+//! Summaries of job and lease instructions and tick events.
 
 use super::{Deed, of_keys, text};
 use crate::ShownEvent;
@@ -59,7 +59,7 @@ pub(super) fn of_leases(method: &str, args: &Value, output: &Value) -> Option<De
     })
 }
 
-/// The action of a tick that emitted this `sys` event.
+/// Summarises a `sys` event emitted by a tick.
 pub(super) fn of_event(event: &ShownEvent) -> Option<Deed> {
     let data = event.data.as_ref().unwrap_or(&Value::Null);
     let on_job = |past, base| Deed::new(past, base, format!("job {}", data["id"])).many("jobs");

@@ -1,5 +1,5 @@
-//! An entry in a few words, for people who look at the log. The words leave the author out, so that
-//! a reader can put a name in front: "phone" and "put /notes/first".
+//! Short human-readable summaries of log entries. They omit the author so that a name can be prepended, as in "phone
+//! put /notes/first".
 
 mod capsules;
 mod jobs;
@@ -14,7 +14,7 @@ use serde_json::Value;
 
 /// The longest name in a summary, in characters.
 const NAME_CHARS_MAX: usize = 80;
-/// Runs that a summary spells out. The others are counted.
+/// Maximum groups of similar actions listed in a summary. The rest are only counted.
 const RUNS_MAX: usize = 3;
 
 /// One action in a summary.
@@ -39,7 +39,7 @@ impl Deed {
         Self { plural: Some(plural), ..self }
     }
 
-    /// Whether both can be merged: they are the same, or their objects can be counted.
+    /// Whether two actions can be merged: they are identical, or share a verb and a countable object type.
     fn is_like(&self, other: &Self) -> bool {
         let is_counted = self.plural.is_some() && self.plural == other.plural;
         self == other || (is_counted && self.past == other.past)
@@ -51,7 +51,7 @@ struct Run {
     first: Deed,
     succeeded: bool,
     count: usize,
-    /// Whether all have the same object.
+    /// Whether all actions in the group have the same object.
     is_same: bool,
 }
 
@@ -270,7 +270,7 @@ fn of_actors(method: &str, args: &Value) -> Option<Deed> {
     })
 }
 
-/// A text field of the args. A field in base64 is unreadable, and gets a placeholder.
+/// Returns a text argument for display, or a placeholder if it is binary.
 fn text(args: &Value, field: &str) -> String {
     match args.get(field).and_then(Value::as_str) {
         Some(text) => named(text),
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_names_stay_on_their_line_and_are_cut() {
+    fn untrusted_names_are_truncated_to_one_line() {
         let put = |key: &str| signed(&[ok("sys", "put", json!({ "key": key }))]);
         assert_eq!(put("<b>a</b>"), "put <b>a</b>");
         assert_eq!(put("a\n\u{202e}b\u{1b}[2J"), "put a\u{fffd}\u{fffd}b\u{fffd}[2J");

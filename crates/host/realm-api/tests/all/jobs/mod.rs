@@ -1,4 +1,4 @@
-//! The operations of jobs. The tests sign the instructions of workers themselves.
+//! Tests job operations, simulating workers by signing their instructions directly.
 
 mod poll;
 mod reasons;
@@ -33,7 +33,7 @@ impl World {
         self.call(&format!("query:jobs.{verb}.v1"), input).await.unwrap()
     }
 
-    /// Asks for a job, by default of the type `x`.
+    /// Dispatches a job, of type `x` by default, and returns its id.
     async fn dispatch(&self, mut input: Value) -> u64 {
         input.as_object_mut().unwrap().entry("type").or_insert("x".into());
         self.act("dispatch", input).await["id"].as_u64().unwrap()
@@ -69,7 +69,7 @@ impl World {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_give_each_matching_job_once() {
+async fn pagination_returns_each_matching_job_once() {
     let world = World::new().await;
     let job = |id: u64| json!({"type": if id.is_multiple_of(2) { "x" } else { "y" }, "group": "g"});
     world.act("dispatch_many", json!({"jobs": (1..=256).map(job).collect::<Vec<_>>()})).await;
@@ -95,7 +95,7 @@ async fn pages_give_each_matching_job_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_report_reaches_overview_logs_and_only_the_jobs_own_worker() {
+async fn progress_report_updates_overview_and_logs_and_checkpoint_is_restricted_to_its_worker() {
     let world = World::new().await.staffed().await;
     let id = world.dispatch(json!({})).await;
     let other = world.dispatch(json!({})).await;
@@ -164,7 +164,7 @@ async fn an_actor_is_notified_when_a_job_is_done() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn before_the_switch_every_entry_point_reports_that_it_is_required() {
+async fn job_operations_require_the_semantics_switch() {
     let dir = tempfile::tempdir().unwrap();
     let leader = found_at(dir.path(), 1).await;
     let follower = join(&leader, dir.path(), 2).await;

@@ -1,4 +1,4 @@
-//! The long poll of workers.
+//! Tests worker long polling.
 
 use super::{Kind, Value, World, call, founder, join, json, offer, worker};
 use crate::{
@@ -15,7 +15,7 @@ impl World {
         call(&self.realm, &worker(), POLL, input).await.unwrap()
     }
 
-    /// A poll that begins before `event`. It must end before its own wait does.
+    /// Starts a poll, runs `event`, and asserts that the poll returns before its timeout.
     async fn poll_until(&self, mut input: Value, event: impl Future) -> Value {
         input["wait_ms"] = 20_000.into();
         let poll = tokio::time::timeout(std::time::Duration::from_secs(19), self.poll(input));
@@ -24,7 +24,7 @@ impl World {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_poll_ends_at_a_job_at_a_cancel_and_at_a_grant() {
+async fn poll_wakes_on_new_job_cancellation_or_grant() {
     let world = World::new().await.staffed().await;
     assert_eq!(world.poll(json!({"worker": "new"})).await["needs_offer"], true);
     world.dispatch(json!({"places": ["/out"]})).await;
@@ -42,11 +42,11 @@ async fn a_poll_ends_at_a_job_at_a_cancel_and_at_a_grant() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_second_worker_waits_for_the_claim_of_the_first_but_not_for_ever() {
+async fn second_worker_is_woken_after_a_delay_if_the_first_does_not_claim() {
     let world = World::new().await.staffed().await;
     world.work(offer("attic", 1)).await;
     world.dispatch(json!({})).await;
-    // Polls take turns only within one registry, and a node has one.
+    // Share one registry, as a node does, since polls only coordinate within a registry.
     let registry = Registry::new(althing_realm_api::operations(&world.realm)).unwrap();
     let begun = std::time::Instant::now();
     for name in ["desk", "attic"] {

@@ -1,4 +1,4 @@
-//! Why a job waits, and the command that helps.
+//! Tests the reasons and suggested commands reported for waiting jobs.
 
 use super::{World, jobs, json, offer, v1};
 

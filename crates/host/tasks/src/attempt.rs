@@ -12,26 +12,26 @@ use std::{
 /// One attempt at a job.
 #[derive(Clone, Copy, Debug)]
 pub struct Attempt<'a> {
-    /// The job, as the claim gave it.
+    /// The job, as returned by the claim.
     pub job: &'a v1::Job,
-    /// The last bytes that [`Host::checkpoint`] got for this job. Empty for none.
+    /// The last data passed to [`Host::checkpoint`] for this job, or empty.
     pub checkpoint: &'a [u8],
-    /// The bounds of the task.
+    /// Resource limits.
     pub bounds: Bounds,
-    /// The parts of this machine that the task may reach.
+    /// Local folders and network addresses that the task may access.
     pub grants: &'a Grants,
     /// Cancels the attempt.
     pub stop: &'a Arc<Stop>,
 }
 
-/// The bounds of one attempt.
+/// Resource limits for one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
-    /// Linear memory.
+    /// Maximum linear memory.
     pub memory_bytes_max: u64,
-    /// Time from the start, with all waits.
+    /// Wall-clock time limit.
     pub time_max: Duration,
-    /// All files of the result.
+    /// Maximum total size of output files.
     pub output_bytes_max: u64,
 }
 
@@ -45,15 +45,15 @@ impl Default for Bounds {
     }
 }
 
-/// The worker's side of an attempt.
+/// Callbacks that the worker provides to a running task.
 ///
 /// The methods run on the thread that called [`Task::run`](crate::Task::run). Readers and writers are used on the
 /// task's thread. An attempt cannot end while one of them blocks. The task sees `invalid` and `not-found` errors as
 /// permanent failures, and all others as transient.
 pub trait Host {
-    /// Reads the input with this index from its first byte.
+    /// Opens the input file at index `input`.
     fn open(&mut self, input: usize) -> Result<Box<dyn Read + Send>>;
-    /// Creates a result file. `path` is within the job's places, and is never repeated.
+    /// Creates an output file. `path` is unique and within the job's allowed output paths.
     fn create(&mut self, path: &str) -> Result<Box<dyn Write + Send>>;
     /// Receives the latest progress.
     fn progress(&mut self, advance: v1::JobAdvance);
@@ -63,21 +63,21 @@ pub trait Host {
     fn checkpoint(&mut self, bytes: Vec<u8>) -> Result<()>;
 }
 
-/// The result of a task. All its writers are flushed and dropped.
+/// A successful task's result. All output files have been flushed and closed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Done {
-    /// The answer.
+    /// The task's return value.
     pub value: String,
-    /// Small values, by their paths.
+    /// Small key-value outputs, by path.
     pub keys: BTreeMap<String, Vec<u8>>,
 }
 
-/// The reason why an attempt has no result.
+/// Why an attempt failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// Another attempt may succeed.
+    /// A transient failure that may be retried.
     Passing(String),
-    /// No attempt can succeed.
+    /// A failure that retrying cannot fix.
     Permanent(String),
     /// The worker cancelled the attempt.
     Stopped,

@@ -1,4 +1,4 @@
-//! The interface `host` of the world: the only way out of a task's sandbox.
+//! Implements the WIT `host` interface, a task's only access outside its sandbox.
 
 use crate::{
     Attempt, Done, Grants, Host, Stop,
@@ -25,12 +25,12 @@ pub(crate) mod wit {
     wasmtime::component::bindgen!({ path: "../../../wit/task", world: "task" });
 }
 
-/// A call of the worker, for the worker's thread.
+/// A host callback to run on the worker's thread.
 pub(crate) type Request = Box<dyn FnOnce(&mut dyn Host) + Send>;
 
 enum Stream {
     Source(Box<dyn Read + Send>),
-    /// A file of the result.
+    /// An output file.
     File(Box<dyn Write + Send>),
     Socket(Box<dyn Write + Send>),
 }
@@ -45,9 +45,9 @@ pub(crate) struct Gate {
     outputs: Outputs,
     scratch: Scratch,
     grants: Grants,
-    /// Each stream with its name for errors, by the number of its resource.
+    /// Open streams by resource id, each with a name for error messages.
     streams: BTreeMap<u32, (String, Stream)>,
-    /// The last field, so that all streams are dropped when the worker sees this channel close.
+    /// Must be the last field, so that all streams are dropped before the worker sees this channel close.
     worker: SyncSender<Request>,
 }
 
@@ -67,7 +67,7 @@ impl Gate {
         })
     }
 
-    /// The result of a task that has returned `value`.
+    /// Closes all streams and builds the result from the task's return `value`.
     pub(crate) fn finish(&mut self, value: String) -> Result<Done> {
         while let Some((&number, _)) = self.streams.first_key_value() {
             self.close(number);
@@ -84,7 +84,7 @@ impl Gate {
         answer.recv().unwrap_or_else(|_| Err(Error::unavailable("attempt: is over")))
     }
 
-    /// Comes before a stream is opened, so that a refusal leaves no empty file in the result.
+    /// Enforces the open stream limit. Call before opening, so that a rejection leaves no empty output file.
     fn check_room(&self, streams: usize) -> Result<()> {
         (self.streams.len() + streams <= STREAMS_MAX).then_some(()).ok_or_else(|| {
             Error::invalid(format!(

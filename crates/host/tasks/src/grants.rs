@@ -1,4 +1,4 @@
-//! Folders and addresses that the owner of a worker opens to a task. The task knows them only by their names.
+//! Folders and network addresses that a worker's owner exposes to a task, which refers to them only by alias.
 
 use crate::{Stop, limits::CONNECT_MAX};
 use althing_protocol::{Error, Result};
@@ -16,7 +16,7 @@ use std::{
 /// How often a blocked socket operation checks whether the task must stop.
 const TICK: Duration = Duration::from_millis(100);
 
-/// The parts of a machine that a task may reach. The default is none.
+/// Local resources that a task may access. Empty by default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Grants {
@@ -55,10 +55,10 @@ impl Grants {
                 .components()
                 .all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
             let root = root.canonicalize()?;
-            // A link may lead outside. A pipe or a device could block for ever.
+            // Reject symlinks that escape the folder, and pipes or devices, which could block forever.
             match stays_below.then(|| root.join(path).canonicalize()) {
                 Some(Ok(file)) if file.starts_with(&root) && file.is_file() => File::open(file),
-                // One answer for all, so that the task learns nothing about files outside.
+                // Use one error for all cases, so that the task cannot probe for files outside the folder.
                 _ => Err(io::Error::other("the folder has no such regular file")),
             }
         };

@@ -1,14 +1,14 @@
-//! Runs tasks: guests of the world `althing:task`, which do the work of a job.
+//! Runs tasks: WebAssembly guests of the `althing:task` world that execute jobs.
 //!
 //! ```text
 //!   Engine::load ─> Task::run ─> Done or Failure
 //!
-//!   attempt   the contract with the worker       task      an instance, and its end
+//!   attempt   the interface to the worker        task      instance lifecycle
 //!   gate      the functions that a task calls    outputs   paths and limits of a result
 //!   scratch   scratch keys and checkpoints       grants    folders and addresses of the machine
 //! ```
 //!
-//! Does not know: clients, realms, leases.
+//! Out of scope: clients, realms and leases.
 
 mod attempt;
 mod gate;
@@ -23,24 +23,24 @@ pub use gate::wit::exports::althing::task::work::Description;
 pub use grants::Grants;
 pub use task::{Code, Engine, Task};
 
-/// Limits of every task, beside its [`Bounds`].
+/// Fixed limits for all tasks, in addition to their [`Bounds`].
 pub mod limits {
     use std::time::Duration;
 
-    /// Readers and writers that are open at once. Each may cost the worker a file descriptor.
+    /// Maximum open readers and writers. Each may use a file descriptor.
     pub const STREAMS_MAX: usize = 64;
-    /// One read, in bytes.
+    /// Maximum bytes per read.
     pub const READ_BYTES_MAX: usize = 256 << 10;
-    /// The values of all keys of a result, in bytes. One instruction carries them, beside paths and records.
+    /// Maximum total size of key-value outputs, which must fit in one instruction along with paths and records.
     pub const VALUES_BYTES_MAX: usize = 512 << 10;
-    /// Memories of a task, and tables, each. Even an empty memory takes 4 GiB of address space.
+    /// Maximum number of memories, and of tables. Even an empty memory reserves 4 GiB of address space.
     pub const MEMORIES_MAX: u32 = 16;
-    /// The path of a file or a key of a result, in bytes.
+    /// Maximum length of an output path.
     pub const PATH_BYTES_MAX: usize = 2 << 10;
-    /// A cancelled task has this time to return by itself.
+    /// Grace period for a cancelled task to exit.
     pub const GRACE_MAX: Duration = Duration::from_secs(1);
-    /// A task has this time to describe itself.
+    /// Timeout for a task's `describe` call.
     pub const DESCRIBE_MAX: Duration = Duration::from_secs(30);
-    /// A granted address has this time to accept a connection.
+    /// TCP connect timeout.
     pub const CONNECT_MAX: Duration = Duration::from_secs(10);
 }

@@ -1,4 +1,4 @@
-//! The paths and the limits of a result. The realm checks them too, but only after all the work.
+//! Validates output paths and sizes early. The realm also checks them, but only once the job has finished.
 
 use crate::{
     Done,
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Outputs {
     places: Vec<String>,
     folder: String,
-    /// Of files and of keys.
+    /// Paths already used by output files and keys.
     paths: BTreeSet<String>,
     keys: BTreeMap<String, Vec<u8>>,
     file_bytes: u64,
@@ -71,7 +71,7 @@ impl Outputs {
         Ok(())
     }
 
-    /// Counts bytes before they go into a file.
+    /// Charges `bytes` against the output size limit before they are written.
     pub(crate) fn count(&mut self, bytes: usize) -> Result<()> {
         self.file_bytes = self.file_bytes.saturating_add(bytes as u64);
         (self.file_bytes <= self.file_bytes_max).then_some(()).ok_or_else(|| {
@@ -82,7 +82,7 @@ impl Outputs {
         })
     }
 
-    /// Notes that a file lacks bytes. Even if the task ignores the error, that file must not reach the realm.
+    /// Records a write failure, so that an incomplete file is never committed even if the task ignores the error.
     pub(crate) fn spoil(&mut self, error: &Error) {
         self.spoiled.get_or_insert_with(|| error.clone());
     }
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn an_output_name_must_be_unique_and_within_the_places() {
+    fn output_names_must_be_unique_and_within_allowed_paths() {
         let mut outputs = outputs();
         assert_eq!(outputs.reserve("a/b").unwrap(), "/out/june/a/b");
         assert_eq!(outputs.reserve("/other").unwrap(), "/other");
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn each_part_of_a_result_has_a_limit() {
+    fn output_limits_are_enforced() {
         let mut outputs = outputs();
         outputs.put("0", vec![0; VALUES_BYTES_MAX]).unwrap();
         assert!(outputs.put("1", vec![0]).is_err());

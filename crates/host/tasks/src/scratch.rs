@@ -78,7 +78,7 @@ mod tests {
     use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
     #[test]
-    fn the_keys_always_fit_a_checkpoint() {
+    fn scratch_data_cannot_exceed_the_checkpoint_size_limit() {
         let mut scratch = Scratch::decode(b"\x01\x01\0\0\0k\x02\0\0\0vv").unwrap();
         assert_eq!(scratch.get("k"), Some(&b"vv"[..]));
         scratch.set("k".into(), Some(vec![0; JOB_CHECKPOINT_BYTES_MAX - 10])).unwrap();

@@ -1,4 +1,4 @@
-//! A compiled task, and the life of each of its instances.
+//! Task compilation and instance lifecycle.
 
 use crate::{
     Attempt, Bounds, Description, Done, Failure, Grants, Host,
@@ -23,16 +23,16 @@ const TICK: Duration = Duration::from_millis(20);
 /// The task blocks once this many requests are waiting for the worker.
 const REQUESTS_MAX: usize = 16;
 
-/// Compiles tasks. One for a worker is enough.
+/// Compiles tasks. One engine per worker is enough.
 pub struct Engine(althing_plugins::Engine);
 
 impl Engine {
-    /// An engine that keeps compiled tasks in `cache_dir`, which nothing else uses.
+    /// Creates an engine that caches compiled tasks in `cache_dir`, which must not be shared.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         althing_plugins::Engine::for_large_guests(cache_dir).map(Self)
     }
 
-    /// As [`load`](Self::load), but takes a WASI command too.
+    /// Like [`load`](Self::load), but also accepts WASI commands.
     ///
     /// # Errors
     /// `invalid` when the bytes are neither a task nor a command.
@@ -78,7 +78,7 @@ impl Engine {
 pub enum Code {
     /// A guest of the world `althing:task`.
     Task(Task),
-    /// A program that knows nothing of jobs.
+    /// A plain WASI command that does not use the job API.
     Command(Command),
 }
 
@@ -93,7 +93,8 @@ impl Task {
     /// Runs one attempt in a fresh instance. Blocks until the instance is gone.
     ///
     /// # Errors
-    /// The task's own failure. A trap, or running out of time or memory, is transient: another worker may have more.
+    /// The task's own failure. Traps, timeouts and out-of-memory are transient, since another worker may have higher
+    /// limits.
     pub fn run(&self, attempt: Attempt<'_>, host: &mut dyn Host) -> Result<Done, Failure> {
         let v1::JobSpec { arguments, inputs, places, .. } =
             attempt.job.spec.clone().unwrap_or_default();
@@ -110,11 +111,11 @@ impl Task {
             })
         };
         let done = self.call(attempt, |request| request(host), run);
-        // A cancelled task may return half of its work as a success.
+        // Discard the result after cancellation, since the task may report partial work as success.
         if attempt.stop.is_told() { Err(Failure::Stopped) } else { done? }
     }
 
-    /// Asks the task for its description, which nothing checks. Blocks.
+    /// Returns the task's self-description, without validating it. Blocks.
     ///
     /// # Errors
     /// `guest-failed` when the task traps or takes too long.
@@ -170,7 +171,7 @@ impl Task {
     }
 }
 
-/// Serves an instance. Returns whether it ended on its own, which closes `requests`.
+/// Handles an instance's host calls. Returns whether it exited on its own, closing `requests`.
 fn attend(
     attempt: Attempt<'_>,
     requests: &Receiver<Request>,

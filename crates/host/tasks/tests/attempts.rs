@@ -1,4 +1,4 @@
-//! The probe of `packages/tasks/task-probe`, in the real engine.
+//! Runs the `packages/tasks/task-probe` test guest in the real engine.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use althing_protocol::{Kind, Result, v1};
@@ -21,7 +21,7 @@ static PROBE: LazyLock<Task> = LazyLock::new(|| {
     ENGINE.load(&bytes).unwrap()
 });
 
-/// Has one job with one input. Cancels the attempt when the task logs `stop`.
+/// A mock worker with one single-input job. Cancels the attempt when the task logs `stop`.
 struct Worker {
     dir: tempfile::TempDir,
     input: Vec<u8>,
@@ -98,7 +98,7 @@ impl Worker {
 }
 
 #[test]
-fn a_file_larger_than_the_memory_streams_through() {
+fn task_can_stream_a_file_larger_than_its_memory() {
     let mut worker = Worker::new();
     assert_eq!(worker.run(""), Ok(Done::default()));
     worker.bounds.memory_bytes_max = 2 << 20;
@@ -110,7 +110,7 @@ fn a_file_larger_than_the_memory_streams_through() {
 }
 
 #[test]
-fn the_next_attempt_begins_at_the_checkpoint() {
+fn retry_resumes_from_the_checkpoint() {
     let mut worker = Worker::new();
     worker.fails(r#"{"steps": 2, "end": "trap"}"#, "Passing", "unreachable");
     assert!(worker.log.contains("probe: traps"), "{}", worker.log);
@@ -119,7 +119,7 @@ fn the_next_attempt_begins_at_the_checkpoint() {
 }
 
 #[test]
-fn a_failure_says_whether_another_attempt_may_help() {
+fn failures_are_classified_as_transient_or_permanent() {
     let mut worker = Worker::new();
     worker.fails(r#"{"fail_until": 2}"#, "Passing", "attempt 1 fails");
     worker.fails(r#"{"end": "refuse"}"#, "Permanent", "refuses");
@@ -143,14 +143,14 @@ fn each_limit_is_enforced() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_full_disk_fails_a_task_that_ignores_it() {
+fn disk_full_fails_the_attempt_even_if_the_task_ignores_the_error() {
     let mut worker = Worker::new();
     symlink("/dev/full", worker.dir.path().join("fill")).unwrap();
     worker.fails(r#"{"fill": 1}"#, "Passing", "No space left");
 }
 
 #[test]
-fn a_cancel_ends_a_task_whatever_it_does() {
+fn cancellation_stops_even_an_uncooperative_task() {
     for work in
         [r#""end": "wait""#, r#""end": "loop""#, r#""sleep_ms": 99999999"#, r#""ask": "server""#]
     {
@@ -178,7 +178,7 @@ fn a_task_reads_only_below_a_granted_folder() {
 }
 
 #[test]
-fn a_task_reaches_an_address_only_by_its_granted_name() {
+fn task_can_connect_only_through_a_granted_alias() {
     let mut worker = Worker::new();
     let server = worker.grant_server();
     let address = server.local_addr().unwrap();
@@ -195,7 +195,7 @@ fn a_task_reaches_an_address_only_by_its_granted_name() {
 }
 
 #[test]
-fn only_a_task_loads() {
+fn loading_a_non_task_fails() {
     assert!(PROBE.describe().unwrap().schema.contains("fail_until"));
     for bytes in [&b"text"[..], b"\0asm\x01\0\0\0", b"\0asm\x0d\0\x01\0"] {
         assert_eq!(ENGINE.load(bytes).err().unwrap().kind, Kind::Invalid);

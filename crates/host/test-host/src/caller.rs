@@ -1,4 +1,4 @@
-//! The callers of a test, by number.
+//! Test identities, derived from small numbers.
 
 use althing_operations::{Authority, Caller, Context, Freshness, RequiredGrant};
 use althing_protocol::{Result, SecretKey, v1};
@@ -9,12 +9,12 @@ use std::sync::Arc;
 /// The founder, who may do everything. Numbers from 100 on belong to nodes and invitations.
 pub const OWNER: u8 = 1;
 
-/// The key of this number.
+/// Returns the deterministic test key for `number`.
 pub fn key(number: u8) -> SecretKey {
     SecretKey::from_seed(&[number; 32])
 }
 
-/// The context of a request by `caller`, whose own key signs. Reads are linearizable.
+/// Builds a request context that signs with `caller`'s key and reads linearizably.
 pub fn context(realm: &Arc<Realm>, caller: u8) -> Context {
     let authority = Arc::new(Signer(Arc::clone(realm), key(caller)));
     let caller = Caller { key: key(caller).public(), name: "test".into() };

@@ -1,4 +1,4 @@
-//! Founds the realm of a test, and lets more nodes join it.
+//! Creates test realms and adds nodes to them.
 
 use crate::{OWNER, TestNode, key, until, until_some};
 use althing_protocol::{Contact, JoinToken, SEMANTICS, SecretKey, sys, v1};
@@ -8,18 +8,18 @@ use tempfile::TempDir;
 /// The settings of a test's realm.
 #[derive(Clone)]
 pub struct TestHost {
-    /// The grants beside those of the founder and of the role `node`.
+    /// Extra grants, in addition to those of the founder and the `node` role.
     pub grants: Vec<v1::Grant>,
-    /// The semantics number with which the realm begins.
+    /// The initial semantics version.
     pub semantics: u32,
-    /// The number of the first node's key.
+    /// Seed number for the first node's key.
     pub node_key: u8,
     /// Changes the options of each node before its realm is made or opened.
     pub adjust: fn(&mut Options),
 }
 
 impl TestHost {
-    /// A realm of the newest semantics.
+    /// Creates settings for a realm with the newest semantics version.
     pub fn new(grants: Vec<v1::Grant>) -> Self {
         Self { grants, semantics: SEMANTICS, node_key: 101, adjust: |_| {} }
     }
@@ -30,7 +30,7 @@ impl TestHost {
         self
     }
 
-    /// The only node of a new realm.
+    /// Starts a single-node realm.
     pub async fn node(self) -> TestNode {
         let dir = TempDir::new().unwrap();
         let secret = key(self.node_key);
@@ -41,7 +41,7 @@ impl TestHost {
         TestNode::open(self, dir, secret).await
     }
 
-    /// The voters of a new realm, once each of them knows all the others.
+    /// Starts a cluster and waits until every voter sees the full membership.
     pub async fn cluster(self, voters: u8) -> Vec<TestNode> {
         let mut nodes = vec![self.node().await];
         for number in 2..=voters {
@@ -68,7 +68,7 @@ impl TestHost {
 }
 
 impl TestNode {
-    /// Lets another voter join. Its key has the number `100 + number`.
+    /// Adds a voter that uses test key `100 + number`.
     pub async fn invite(&self, number: u8) -> Self {
         let own = || self.realm.members().unwrap().into_iter().find(|it| it.id == self.realm.me());
         let known = async || own().map(|it| it.address).filter(|address| !address.is_empty());

@@ -1,4 +1,4 @@
-//! Runs a node or a cluster inside a test, with only the features that the test adds. There is no HTTP and no process.
+//! Runs an in-process node or cluster for tests, with only the requested features and no HTTP server.
 //!
 //! ```text
 //!   let node = TestHost::new(althing_readings::grants()).node().await;
@@ -6,7 +6,7 @@
 //!   node.call("action:mqtt.set.v1", json!({"address": broker})).await;
 //! ```
 //!
-//! Does not know: any feature.
+//! Out of scope: specific features.
 #![allow(clippy::unwrap_used, reason = "only tests use this crate, and a panic fails them")]
 
 mod caller;
@@ -21,7 +21,7 @@ pub use node::TestNode;
 use althing_protocol::{Kind, Result};
 use serde_json::Value;
 
-/// The call must have failed with this kind and with `words`.
+/// Asserts that `answer` is an error of `kind` whose message contains `words`.
 #[track_caller]
 pub fn refused(answer: Result<Value>, kind: Kind, words: &str) {
     let error = answer.unwrap_err();

@@ -1,4 +1,4 @@
-//! One node of a test: its features, and calls of their operations.
+//! A test node that hosts features and calls their operations.
 
 use crate::{OWNER, TestHost, context, key, until};
 use althing_capsules::{Capsules, KEEPS, LABEL};
@@ -15,17 +15,17 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A node without its server.
+/// An in-process node without an HTTP server.
 pub struct TestNode {
-    /// Its realm.
+    /// The node's realm.
     pub realm: Arc<Realm>,
-    /// Its own key.
+    /// The node's signing key.
     pub key: SecretKey,
-    /// Its data directory.
+    /// The node's data directory.
     pub dir: TempDir,
     pub(crate) host: TestHost,
     capsules: OnceLock<Arc<Capsules>>,
-    /// Each feature has its own list, so that a test can stop just one. Each calls the registry that it is paired with.
+    /// One list per feature, so that each can be stopped separately, paired with the registry that the feature calls.
     features: Mutex<Vec<(Features, Arc<Operations>)>>,
     operations: Mutex<Arc<Operations>>,
 }
@@ -83,7 +83,7 @@ impl TestNode {
         features.push((list, operations));
     }
 
-    /// Stops the tasks of `feature`, unless they have stopped. Its operations go on until the test adds the next feature.
+    /// Stops `feature`'s tasks if they are running. Its operations stay registered until the next feature is added.
     pub async fn stop<F: Feature>(&self, feature: &Arc<F>) {
         let is_meant =
             |it: &Arc<dyn Feature>| std::ptr::addr_eq(Arc::as_ptr(it), Arc::as_ptr(feature));
@@ -94,7 +94,7 @@ impl TestNode {
         }
     }
 
-    /// Starts the capsules at the first call.
+    /// Returns the capsule service, starting it on first use.
     pub fn capsules(&self) -> Arc<Capsules> {
         let options = althing_capsules::Options {
             dir: self.dir.path().join("capsules"),
@@ -114,7 +114,7 @@ impl TestNode {
         Arc::clone(self.capsules.get_or_init(start))
     }
 
-    /// As [`Self::capsules`], for a test that stores bytes. Only a member with the label stores them.
+    /// Like [`Self::capsules`], but also labels this node as a keeper so that it can store chunks.
     pub async fn storing_capsules(&self) -> Arc<Capsules> {
         let capsules = self.capsules();
         self.realm.set_label(LABEL, Some(KEEPS.into()));
@@ -125,36 +125,36 @@ impl TestNode {
         capsules
     }
 
-    /// Runs an operation for the caller of this number.
+    /// Runs an operation as test identity `caller`.
     pub async fn call_as(&self, caller: u8, operation: &str, input: Value) -> Result<Value> {
         let operations = Arc::clone(&self.operations.lock());
         operations.0.dispatch(context(&self.realm, caller), operation, input).await
     }
 
-    /// Runs an operation for the owner. It must succeed.
+    /// Runs an operation as the owner, panicking on error.
     pub async fn call(&self, operation: &str, input: Value) -> Value {
         self.call_as(OWNER, operation, input).await.unwrap()
     }
 
-    /// The owner's call must fail with `words`.
+    /// Asserts that the operation fails for the owner with an error containing `words`.
     pub async fn refuses(&self, operation: &str, input: Value, words: &str) {
         let error = self.call_as(OWNER, operation, input).await.unwrap_err();
         assert!(error.message.contains(words), "{error}");
     }
 
-    /// Submits an instruction of the owner. It must succeed.
+    /// Submits an instruction as the owner, panicking on error.
     pub async fn submit(&self, instruction: v1::Instruction) {
         let mut outcomes = self.realm.submit_as(&key(OWNER), vec![instruction]).await.unwrap();
         outcomes.remove(0).into_output().unwrap();
     }
 
-    /// The number of keys of `sys` on the first page of a list.
+    /// Counts the `sys` keys under `prefix`, up to one page.
     pub async fn keys(&self, prefix: &str) -> usize {
         let page = self.call("query:kv.list.v1", json!({"prefix": prefix})).await;
         page["items"].as_array().unwrap().len()
     }
 
-    /// The newest value of a key of `sys`.
+    /// Reads the latest value of a `sys` key.
     pub async fn get(&self, key: &str) -> Option<Vec<u8>> {
         let view = self.realm.view(Freshness::Linearizable).await.unwrap();
         kv::get(&view, key).unwrap().map(|stored| stored.value)

@@ -1,4 +1,4 @@
-//! Gives tests the guests that they need, so that plain `cargo test` passes in a fresh clone.
+//! Builds test guests on demand, so that plain `cargo test` works in a fresh clone.
 
 use crate::checkout;
 use std::{
@@ -8,8 +8,8 @@ use std::{
     thread,
 };
 
-/// The path of the package that is built of `project`, such as `guests/counter`. Builds the package if it is missing.
-/// After a change of a guest, `cargo xtask test` or `cargo xtask guests` renews the package.
+/// Returns the path of `project`'s package, e.g. for `guests/counter`, building it if missing. Stale packages are
+/// rebuilt by `cargo xtask test` or `cargo xtask guests`.
 ///
 /// # Panics
 /// If the build fails.
@@ -25,7 +25,7 @@ pub fn built(project: &str) -> PathBuf {
     package
 }
 
-/// The bytes of [`built`].
+/// Reads the package that [`built`] returns.
 ///
 /// # Panics
 /// As [`built`].
@@ -33,7 +33,7 @@ pub fn component(project: &str) -> Vec<u8> {
     fs::read(built(project)).unwrap_or_else(|error| panic!("{project}: {error}"))
 }
 
-/// The one folder in which all tests and runs keep compiled guests. The interpreter for Python alone takes minutes.
+/// Returns the compilation cache shared by all test runs. The Python interpreter alone takes minutes to compile.
 ///
 /// # Panics
 /// If the folder cannot be made.
@@ -43,7 +43,7 @@ pub fn compiled() -> PathBuf {
     folder
 }
 
-/// `cargo xtask test` names the guests that this machine cannot build, and lists a test that fails here as not run.
+/// Fails if `cargo xtask test` marked `project` as unbuildable on this machine. It then reports the test as not run.
 fn fail_without_compiler(project: &str) {
     let missing = env::var("XTASK_MISSING_GUESTS").unwrap_or_default();
     if let Some(remedy) =

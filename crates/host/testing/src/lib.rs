@@ -1,6 +1,6 @@
-//! Test helpers shared by all crates: built guests, waits, and timing promises.
+//! Test helpers shared by all crates: guest builds, polling, and latency assertions.
 //!
-//! Does not know: any other crate of Althing.
+//! This crate depends on no other Althing crate.
 
 mod guests;
 mod promise;

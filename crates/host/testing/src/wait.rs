@@ -1,12 +1,12 @@
-//! Waits for a condition, at little cost to the tests that run beside it.
+//! Polls for a condition with backoff, to limit the load on concurrent tests.
 
 use std::time::{Duration, Instant};
 
-/// Nothing takes this long unless it hangs, even while other tests share the processor.
+/// Test timeout, long enough that only a hang reaches it even on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
-/// A wait overshoots by at most this fraction of its length.
+/// The poll interval is the elapsed time divided by this, which bounds the overshoot.
 const LATENESS_DIVISOR: u32 = 6;
 
 /// Backoff for one wait. The pauses grow, because each poll often starts a process.
@@ -16,7 +16,7 @@ pub struct Wait {
 }
 
 impl Wait {
-    /// A wait that begins now, and may last for `patience`.
+    /// Starts a wait with timeout `patience`.
     pub fn begin(patience: Duration) -> Self {
         Self { begun: Instant::now(), patience }
     }
@@ -31,7 +31,7 @@ impl Wait {
 /// Polls until `ask` returns `Some`.
 ///
 /// # Panics
-/// With `condition`, after [`PATIENCE`].
+/// After [`PATIENCE`] elapses, with `condition` in the message.
 pub async fn until_some<T>(condition: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
     let wait = Wait::begin(PATIENCE);
     loop {

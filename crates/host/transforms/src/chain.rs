@@ -38,12 +38,12 @@ impl Chain {
         self.programs.is_empty()
     }
 
-    /// Whether a range of the input gives the same range of the output. True for an empty chain.
+    /// Whether transforming an input range yields the same range of the full output. True for an empty chain.
     pub fn is_seekable(&self) -> bool {
         self.is_seekable
     }
 
-    /// The transforms whose modules cannot take their args, each with a note for its author.
+    /// Returns the transforms whose modules do not accept the configured args, each with a warning.
     pub fn unused_args(&self) -> impl Iterator<Item = (&Transform, String)> {
         self.programs.iter().filter_map(|program| {
             let Program { transform, code: Code::Image(Image::V0(module)), .. } = &**program else {
@@ -55,13 +55,13 @@ impl Chain {
         })
     }
 
-    /// Sends `input` through fresh guests. The output comes in pieces of 1 to [`CHUNK_BYTES`] bytes.
+    /// Streams `input` through fresh guest instances, yielding buffers of 1 to [`CHUNK_BYTES`] bytes.
     ///
-    /// The guests start when tokio first polls the output, and wait while the reader waits. Dropping the output
-    /// ends the guests and drops `input`.
+    /// The guests start on the first poll and are subject to backpressure. Dropping the output stops them and drops
+    /// `input`.
     ///
-    /// An error is the last item: an error of `input`, unchanged; `guest-failed` with the name of the transform;
-    /// or `exhausted` when too many transforms run.
+    /// An error ends the stream: either one passed through from `input`, `guest-failed` naming the transform, or
+    /// `exhausted` if too many transforms are running.
     pub fn stream(&self, input: Body) -> Body {
         let chain = self.clone();
         let batches =
@@ -94,7 +94,7 @@ impl Chain {
     }
 }
 
-/// A chain at work on one stream.
+/// A running transform chain.
 struct Run {
     output: pipe::Receiver,
     feeder: JoinHandle<Option<()>>,
@@ -110,7 +110,7 @@ impl Run {
 
 impl Drop for Run {
     fn drop(&mut self) {
-        // A guest that computes sees the stop. A guest that waits sees its pipe close.
+        // Running guests notice the stop signal; blocked ones notice their pipe closing.
         self.stop.tell();
         self.feeder.abort();
     }

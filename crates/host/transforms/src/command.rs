@@ -18,7 +18,7 @@ use std::{
     vec,
 };
 
-/// The argument whose text is split into the words of a command line.
+/// Name of the policy argument that is split into command-line arguments.
 pub const ARGV: &str = "argv";
 
 /// The command line of `transform`: its name, `--NAME=VALUE` for each argument, and the words of [`ARGV`].
@@ -67,10 +67,10 @@ pub(crate) fn run(
     let ran = command.run(&run, Arc::clone(&ends) as _);
     let mut ends = ends.lock();
     if ran.is_ok() {
-        // A command may exit before the end of its input, and an input that is cut short is still an error.
+        // Drain the input, since an upstream error must be reported even if the command exited early.
         while ends.input.next()?.is_some() {}
     }
-    // Errors that come down the pipe do not get the name of this transform.
+    // Upstream errors are not attributed to this transform.
     ends.input.end.take().transpose()?;
     let reason = match ran {
         // Some tools fail silently, and a policy must not store or serve empty output for a file.
@@ -90,12 +90,12 @@ pub(crate) fn run(
     Err(transform.named(Error::guest_failed(reason)))
 }
 
-/// The pieces that come down the pipe.
+/// Reader for the upstream pipe.
 struct Input {
     pipe: pipe::Receiver,
     pieces: vec::IntoIter<Bytes>,
     bytes: u64,
-    /// How the stream has ended, once it has.
+    /// The stream's final result, once it has ended.
     end: Option<Result<()>>,
 }
 
@@ -109,7 +109,7 @@ impl Input {
             if let Some(end) = &self.end {
                 return end.clone().map(|()| None);
             }
-            // `blocking_recv` refuses to wait inside the command's runtime.
+            // `blocking_recv` cannot be called inside the command's runtime.
             match block_on(self.pipe.recv()).unwrap_or_else(|| Err(pipe::broken())) {
                 Ok(Some(batch)) => self.pieces = batch.into_iter(),
                 end => self.end = Some(end.map(drop)),
@@ -118,11 +118,11 @@ impl Input {
     }
 }
 
-/// Both ends of a running command.
+/// A running command's stdin and stdout.
 struct Ends {
     input: Input,
     output: pipe::Sender,
-    /// A command may write byte by byte.
+    /// Output buffer, since a command may write byte by byte.
     unsent: BytesMut,
     has_written: bool,
     budget: OutputBudget,
@@ -140,7 +140,7 @@ impl Ends {
         let begun = Instant::now();
         let piece = self.unsent.split().freeze();
         block_on(self.output.send(Ok(Some(vec![piece])))).map_err(|_| pipe::broken())?;
-        // The wait for a slow reader is not the command's time.
+        // Time spent waiting for a slow reader does not count against the deadline.
         self.deadline += begun.elapsed();
         Ok(())
     }
@@ -163,7 +163,7 @@ impl Host for Ends {
         if self.unsent.len() < CHUNK_BYTES { Ok(()) } else { self.flush() }
     }
 
-    /// A transform has no log. An error has an excerpt of stderr.
+    /// Discards log output. Transforms have no log, but errors quote an excerpt of stderr.
     fn log(&mut self, _: &[u8]) {}
 
     fn check(&mut self) -> Result<()> {

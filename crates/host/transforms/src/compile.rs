@@ -1,4 +1,4 @@
-//! From the transforms of a policy to a chain that can run.
+//! Compiles a policy's transforms into a runnable chain.
 
 use crate::{
     Chain, Transform, command,
@@ -10,29 +10,29 @@ use althing_protocol::{Error, Result};
 use std::{path::Path, sync::Arc, time::Duration};
 use tokio::sync::Semaphore;
 
-/// Compiles transforms. One for a machine is enough.
+/// Compiles transforms. One instance per machine is enough.
 pub struct Transforms {
     engine: Engine,
     call_time: Duration,
-    /// A permit for each transform that may run.
+    /// Limits the number of concurrently running transforms.
     places: Arc<Semaphore>,
 }
 
 impl Transforms {
-    /// A compiler that keeps its files in `cache_dir`, which nothing else uses.
+    /// Creates a compiler that caches its output in `cache_dir`, which must not be shared.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         let engine = Engine::new(cache_dir)?;
         let places = Arc::new(Semaphore::new(RUNNING_MAX));
         Ok(Self { engine, call_time: CALL_TIME_MAX, places })
     }
 
-    /// Gives each call of a guest less time than [`CALL_TIME_MAX`].
+    /// Sets the per-call timeout, capped at [`CALL_TIME_MAX`].
     #[must_use]
     pub fn with_call_time(self, time: Duration) -> Self {
         Self { call_time: time.min(CALL_TIME_MAX), ..self }
     }
 
-    /// How many transforms work on streams now.
+    /// Returns the number of running transforms.
     pub fn running(&self) -> usize {
         RUNNING_MAX - self.places.available_permits()
     }
@@ -41,9 +41,8 @@ impl Transforms {
     /// each guest starts once with its arguments.
     ///
     /// # Errors
-    /// With the transform's name: the errors of `image`; `invalid` when the image fits no ABI or refuses its
-    /// arguments; `denied` when hash or signature belong to another image; `guest-failed` when the guest does
-    /// not start.
+    /// Any error from `image`; `invalid` if the image matches no ABI or rejects its arguments; `denied` on a hash or
+    /// signature mismatch; `guest-failed` if the guest fails to start. Errors name the transform.
     pub fn chain(
         &self,
         transforms: Vec<Transform>,
@@ -73,11 +72,12 @@ impl Transforms {
     }
 }
 
-/// Starts a guest, and returns whether it is seekable. The caller's stack may be too small for a guest.
+/// Test-starts a guest and returns whether it is seekable. Uses a new thread, since the caller's stack may be too
+/// small.
 fn try_out(program: Arc<Program>) -> Result<bool> {
     let start = move || match &program.code {
         Code::Image(image) => Ok(Guest::start(image, &program, Arc::default())?.is_seekable()),
-        // A command may refuse an empty input, so only a real file can try it.
+        // Commands are not test-run, since they may reject empty input.
         Code::Command(_) => command::words(&program.transform).map(|_| false),
     };
     guest::spawn(start)?.join().map_err(|_| Error::internal("its thread panicked"))?

@@ -1,12 +1,12 @@
 //! Transforms: programs that change a file while it is read or written.
 //!
 //! ```text
-//!   Policy      names the programs and their limits, as its author writes it
-//!   Transforms  compiles the programs that the policy names
-//!   Chain       runs it: bytes go in, other bytes come out
+//!   Policy      user-written list of programs and their limits
+//!   Transforms  compiles a policy's programs
+//!   Chain       streams bytes through the compiled programs
 //! ```
 //!
-//! Does not know: where bytes come from and go to.
+//! Out of scope: data sources and storage.
 
 mod chain;
 mod command;
@@ -27,7 +27,7 @@ pub use policy::{
 };
 pub use verification::{Verification, sha256};
 
-/// Transforms that change nothing, in WebAssembly text, for tests and measurements.
+/// Identity transforms in WAT, for tests and benchmarks.
 pub mod identity {
     /// A module of ABI v0.
     pub const V0: &str = include_str!("../wat/identity-v0.wat");
@@ -39,32 +39,32 @@ pub mod identity {
 pub mod limits {
     use std::time::Duration;
 
-    /// A chunk that a transform gets, in bytes.
+    /// Size of the chunks passed to a transform.
     pub const CHUNK_BYTES: usize = 64 << 10;
-    /// Transforms of a policy.
+    /// Maximum transforms per policy.
     pub const TRANSFORMS_MAX: usize = 16;
-    /// Arguments of a transform, as JSON, in bytes.
+    /// Maximum size of a transform's JSON-encoded arguments.
     pub const ARGS_BYTES_MAX: usize = 64 << 10;
-    /// Names and values of the arguments of a placement program, in bytes.
+    /// Maximum total size of a placement program's argument names and values.
     pub const PLACEMENT_ARGS_BYTES_MAX: usize = 1 << 10;
-    /// A transform's module, in bytes.
+    /// Maximum size of a transform module.
     pub const IMAGE_BYTES_MAX: u64 = 64 << 20;
-    /// A page of memory, in bytes.
+    /// WebAssembly page size.
     pub const PAGE_BYTES: usize = 64 << 10;
-    /// All memories of a transform together, in pages of 64 KiB: 256 MiB.
+    /// Maximum total memory per transform, in 64 KiB pages (256 MiB).
     pub const MEMORY_PAGES_MAX: u32 = 4_096;
-    /// A call of a transform must end within this time.
+    /// Timeout for each call into a transform.
     pub const CALL_TIME_MAX: Duration = Duration::from_secs(60);
-    /// Elements of a transform's tables.
+    /// Maximum total table elements per transform.
     pub const TABLE_ELEMENTS_MAX: usize = 100_000;
-    /// Memories of a transform. Each takes address space, even while it is empty.
+    /// Maximum memories per transform. Each reserves address space even when empty.
     pub const MEMORIES_MAX: usize = 8;
-    /// Core instances of a transform, and its tables.
+    /// Maximum number of core instances, and of tables, per transform.
     pub const INSTANCES_MAX: usize = 64;
-    /// Output that a transform may produce for any input, in bytes.
+    /// Base output allowance, regardless of input size.
     pub const OUTPUT_BASE_BYTES: u64 = 256 << 20;
-    /// Further bytes of output for each byte of input. DEFLATE unpacks a byte to 1,032 at most.
+    /// Additional output allowed per input byte. DEFLATE expands by at most 1,032 times.
     pub const OUTPUT_FACTOR_MAX: u64 = 2_048;
-    /// Transforms that work on streams at once. Each has a thread.
+    /// Maximum concurrently running transforms. Each uses a thread.
     pub const RUNNING_MAX: usize = 256;
 }

@@ -1,20 +1,20 @@
-//! The pipes before, between and after the transforms of a chain.
+//! Channels that connect the stages of a transform chain.
 //!
-//! Pieces travel in batches, because waking a thread can take longer than transforming a chunk. The end and
-//! errors travel like bytes do, so a pipe that merely closes is never mistaken for a whole stream.
+//! Buffers are batched, because waking a thread can cost more than transforming a chunk. EOF and errors are explicit
+//! messages, so a closed channel is never mistaken for a complete stream.
 
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use std::mem;
 use tokio::sync::mpsc;
 
-/// Batches that wait in a pipe. If the pipe is full, its sender waits.
+/// Channel capacity, in batches. Senders block when it is full.
 const BATCHES_MAX: usize = 2;
-/// A batch is full with this many bytes, or this many pieces.
+/// A batch is sent when it reaches this many bytes or buffers.
 const BATCH_BYTES: usize = 512 << 10;
 const BATCH_PIECES: usize = 64;
 
-/// The pieces of a batch; none at the end of the stream.
+/// A batch of buffers, or `None` at EOF.
 pub(crate) type Message = Result<Option<Vec<Bytes>>>;
 pub(crate) type Sender = mpsc::Sender<Message>;
 pub(crate) type Receiver = mpsc::Receiver<Message>;
@@ -28,7 +28,7 @@ pub(crate) fn broken() -> Error {
     Error::unavailable("chain of transforms: was stopped before the end of its input; try again")
 }
 
-/// Pieces that are not sent yet.
+/// Buffers waiting to be sent.
 #[derive(Default)]
 pub(crate) struct Batch {
     pieces: Vec<Bytes>,

@@ -9,12 +9,12 @@ use serde::{
 };
 use std::{collections::BTreeMap, fmt};
 
-/// A placement program with its arguments. The name alone stands for the program without arguments.
+/// A placement program and its arguments. May be written as just the name if there are none.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Placement {
-    /// The id of a program of the realm. Its active image decides.
+    /// The program's id. Its active image makes the placement decisions.
     pub program: String,
-    /// Its arguments. Each value is a string, exactly as it is written.
+    /// The program's arguments. Values are kept verbatim as strings.
     #[serde(default)]
     pub args: BTreeMap<String, String>,
 }
@@ -26,7 +26,7 @@ impl Placement {
         Self::check_args(&self.args)
     }
 
-    /// Checks the limit of the arguments.
+    /// Checks the arguments' total size.
     ///
     /// # Errors
     /// `invalid`, with the limit.
@@ -40,7 +40,7 @@ impl Placement {
     }
 }
 
-// An untagged enum would read `scheme: 3` as a number, and its errors would name no field.
+// Implemented by hand: an untagged enum would parse `scheme: 3` as a number and omit field names from errors.
 impl<'de> Deserialize<'de> for Placement {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(NameOrFields)

@@ -1,4 +1,4 @@
-//! A policy, as its author writes it.
+//! The policy file format.
 
 use crate::{
     Placement, Verification,
@@ -9,18 +9,18 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
-/// Bytes of a transform's name.
+/// Maximum length of a transform name.
 const NAME_BYTES_MAX: usize = 64;
-/// Bytes of the address of an image.
+/// Maximum length of an image URL.
 const ADDRESS_BYTES_MAX: usize = 8 << 10;
-/// The time in the trash, unless a policy names another.
+/// Default trash retention.
 pub const TRASH_TIME_DEFAULT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// How files are stored, and which programs change them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Policy {
-    /// The programs in their order: each gets the output of the one before it.
+    /// The transforms to apply, in order. Each receives the previous one's output.
     pub transform: Vec<Transform>,
     /// How stored chunks are compressed.
     pub compression: Compression,
@@ -80,24 +80,24 @@ pub enum Encryption {
     None,
 }
 
-/// One program of a chain.
+/// One step in a transform chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transform {
-    /// Its name in errors.
+    /// The name shown in error messages.
     pub name: String,
-    /// Where its module is, like `file://resize.wasm`.
+    /// The module's location, such as `file://resize.wasm`.
     pub image: String,
-    /// When it runs.
+    /// When the transform runs.
     #[serde(default)]
     pub trigger: Trigger,
-    /// Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
+    /// The transform's arguments. Values are kept verbatim as strings, so `007` stays `007`.
     #[serde(default)]
     pub args: BTreeMap<String, String>,
-    /// Its limits.
+    /// Resource limits.
     #[serde(default)]
     pub resources: Resources,
-    /// The hash and the signature that its image must have.
+    /// The image's expected hash and signature.
     #[serde(default)]
     pub verification: Verification,
 }
@@ -106,11 +106,11 @@ pub struct Transform {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trigger {
-    /// Whenever a file is read. An input may also say `OnRead`.
+    /// Whenever a file is read. Also accepted as `OnRead`.
     #[default]
     #[serde(alias = "OnRead")]
     OnRead,
-    /// Once, before the file is stored. An input may also say `OnWrite`.
+    /// Once, before the file is stored. Also accepted as `OnWrite`.
     #[serde(alias = "OnWrite")]
     OnWrite,
 }
@@ -141,7 +141,7 @@ impl Policy {
         let policy: Option<Self> = serde_saphyr::from_str(text).map_err(|error| {
             Error::invalid(parser_words(text, error).trim_start_matches("error: "))
         })?;
-        // A file that is empty by accident must not switch off the transforms of a prefix.
+        // An accidentally empty file must not disable a prefix's transforms.
         let policy = policy.ok_or_else(|| {
             Error::invalid(
                 "policy: is empty; for a policy without transforms, write `transform: []`",
@@ -151,7 +151,7 @@ impl Policy {
         Ok(policy)
     }
 
-    /// Checks the values of the fields. [`parse`](Self::parse) does so by itself.
+    /// Validates the policy. [`parse`](Self::parse) already does this.
     ///
     /// # Errors
     /// `invalid`, with the field; `denied` when a required signature is missing.

@@ -1,4 +1,4 @@
-//! The thread of one transform in a chain: it cuts its input into chunks, and passes the guest's output on.
+//! Runs one stage of a transform chain: splits the input into chunks and forwards the guest's output.
 
 use crate::{
     command,
@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// If the last batch was sent this long ago, a piece is sent immediately: batching does not help a slow guest.
+/// Output is flushed immediately if this long has passed since the last batch, as batching does not help slow guests.
 const BATCH_TIME: Duration = Duration::from_millis(1);
 
 /// Runs `program` over all of `input`. The caller sends the outcome as the last message to `output`.
@@ -29,7 +29,7 @@ pub(crate) fn run(
         Code::Command(it) => return command::run(it, program, stop, input, output),
     };
     let mut outlet = Outlet { pipe: output, batch: Batch::default(), sent: Instant::now() };
-    // Errors that come down the pipe do not get this name.
+    // Only this stage's errors are labelled with its name, not upstream ones.
     let named = |error| program.transform.named(error);
     let mut guest = Guest::start(image, program, stop).map_err(named)?;
     let mut rest = Vec::new();

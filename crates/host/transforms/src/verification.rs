@@ -1,4 +1,4 @@
-//! The hash of a transform's image, and a publisher's signature of that hash.
+//! Hash and signature verification for transform images.
 
 use crate::Transform;
 use althing_protocol::{Error, Hash, ImageClaim, PublicKey, Result, SecretKey, v1::ImageSignature};
@@ -44,7 +44,7 @@ impl Verification {
         }
     }
 
-    /// Checks the form of both fields.
+    /// Validates the syntax of the hash and signature.
     pub(crate) fn check(&self) -> Result<()> {
         self.hash()?;
         self.signature.as_deref().map(decode).transpose().map(drop)
@@ -81,7 +81,7 @@ impl Transform {
         self.verification.publisher(trusted).map_err(|error| self.named(error))
     }
 
-    /// Checks that hash and signature belong to `image`. Any publisher will do.
+    /// Verifies the hash and signature against `image`, without checking that the publisher is trusted.
     pub(crate) fn verify(&self, image: &[u8]) -> Result<()> {
         let found = digest(image);
         if self.verification.hash()?.is_some_and(|wanted| wanted != found) {

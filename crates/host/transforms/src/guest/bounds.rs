@@ -1,4 +1,4 @@
-//! The limits of a guest, and the errors that name them.
+//! Enforces guest resource limits and reports which one was exceeded.
 
 use super::Program;
 use crate::{Resources, limits};
@@ -12,7 +12,7 @@ use wasmtime::{Engine, ResourceLimiter, Trap, UpdateDeadline};
 
 pub(super) type Store = wasmtime::Store<Bounds>;
 
-/// How much a guest may still use.
+/// A guest's remaining resource budget.
 pub(super) struct Bounds {
     resources: Resources,
     memory_bytes: Budget,
@@ -20,7 +20,7 @@ pub(super) struct Bounds {
     pub(super) output: OutputBudget,
     call_time: Duration,
     deadline: Instant,
-    /// Whether the last call ended by the guest's own decision.
+    /// Whether the guest deliberately rejected its input in the last call.
     pub(super) has_refused: bool,
     stop: Arc<Stop>,
     _ticking: Ticking,
@@ -42,7 +42,7 @@ pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Resu
     };
     let mut store = Store::new(engine, bounds);
     store.limiter(|bounds| bounds);
-    // The engine checks a component's result against this before it takes memory for the result.
+    // The engine checks a component's result size against this before allocating.
     store.set_hostcall_fuel(memory_bytes);
     store.set_max_component_handles(althing_plugins::limits::HANDLES_MAX);
     store.set_epoch_deadline(1);
@@ -50,7 +50,7 @@ pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Resu
     Ok(store)
 }
 
-/// Makes one call into a guest, with fresh fuel and a fresh deadline. `failure` begins the text of an error.
+/// Calls into the guest with fresh fuel and a fresh deadline. `failure` is the error message prefix.
 pub(super) fn call<T>(
     store: &mut Store,
     failure: &str,
@@ -80,14 +80,14 @@ impl Bounds {
     }
 
     fn on_tick(&self) -> wasmtime::Result<UpdateDeadline> {
-        // After a stop nobody reads the error, so one trap serves both reasons.
+        // Cancellation can share the timeout trap, since its error is never read.
         match self.stop.is_told() || Instant::now() > self.deadline {
             true => Err(Trap::Interrupt.into()),
             false => Ok(UpdateDeadline::Continue(1)),
         }
     }
 
-    /// Why the guest has ended, with the remedy if a limit was the reason.
+    /// Describes a guest failure, with a hint if it exceeded a limit.
     fn reason(&self, error: &wasmtime::Error) -> String {
         match error.downcast_ref::<Trap>() {
             Some(Trap::OutOfFuel) => lack_of_fuel(self.resources),
@@ -132,7 +132,7 @@ pub(crate) fn lack_of_memory(resources: Resources) -> String {
     )
 }
 
-/// An input that passes one lowered limit usually fails at the other.
+/// Suggests removing both limits if both were lowered, since an input that exceeds one usually exceeds the other.
 fn lifting_both(resources: Resources) -> &'static str {
     match resources.max_memory_pages < limits::MEMORY_PAGES_MAX && resources.fuel_limit.is_some() {
         true => ", or leave `resources` out, which lifts both max_memory_pages and fuel_limit",
@@ -152,7 +152,7 @@ impl Default for OutputBudget {
 }
 
 impl OutputBudget {
-    /// Counts the bytes of a call, before its output is passed on.
+    /// Charges one call against the output budget, before its output is forwarded.
     pub(crate) fn count(&mut self, input_bytes: usize, output_bytes: usize) -> Result<()> {
         let allowed =
             self.bytes_left.saturating_add(input_bytes as u64 * limits::OUTPUT_FACTOR_MAX);
@@ -167,16 +167,16 @@ impl OutputBudget {
     }
 }
 
-/// Room that all memories of a guest share, or all its tables.
+/// A growth budget shared by all of a guest's memories, or all of its tables.
 struct Budget {
     left: usize,
-    /// Whether the guest has asked for more than was left.
+    /// Whether the guest tried to exceed the budget.
     was_short: bool,
 }
 
 impl Budget {
     fn grow(&mut self, from: usize, to: usize, own_max: Option<usize>) -> bool {
-        // The guest's own maximum refuses this growth, and a higher limit would not help.
+        // This exceeds the module's declared maximum, so raising the host limit would not help.
         if own_max.is_some_and(|max| to > max) {
             return false;
         }

@@ -26,10 +26,10 @@ use std::{
     time::Duration,
 };
 
-/// The engine's own limit for a guest's stack, and room for the host above it.
+/// The guest stack limit plus headroom for host frames.
 const THREAD_STACK_BYTES: usize = althing_plugins::limits::STACK_BYTES_MAX + (1 << 20);
 
-/// Takes the output of a call, piece by piece. It may wait for a slow reader.
+/// Output callback. May block on a slow reader.
 type Take<'a> = &'a mut dyn FnMut(Bytes) -> Result<()>;
 
 /// A transform, ready to run.
@@ -42,9 +42,9 @@ pub(crate) struct Program {
 
 /// The compiled code of a transform.
 pub(crate) enum Code {
-    /// The host calls it for each chunk.
+    /// A module or component that the host calls once per chunk.
     Image(Image),
-    /// It reads and writes by itself.
+    /// A WASI command that reads stdin and writes stdout.
     Command(Command),
 }
 
@@ -73,7 +73,7 @@ impl Code {
     }
 }
 
-/// A transform that runs, with its memory from call to call. Use it on a thread of [`spawn`].
+/// A transform instance whose memory persists between calls. Use it only on a thread from [`spawn`].
 pub(crate) enum Guest {
     V0(Box<v0::Guest>),
     V1(Box<v1::Guest>),
@@ -126,12 +126,12 @@ pub(crate) fn spawn<T: Send + 'static>(
     })
 }
 
-/// Passes `output` on in pieces of their own. A slice would keep all of a large output alive in a pipe.
+/// Forwards `output` as copied chunks. Slices would keep the entire buffer alive while queued.
 fn copy_out(output: &[u8], take: Take<'_>) -> Result<()> {
     output.chunks(CHUNK_BYTES).map(Bytes::copy_from_slice).try_for_each(take)
 }
 
-/// The text of a guest's error, fit for terminals and logs.
+/// Truncates a guest's error message and removes control characters.
 fn printable(text: &str) -> String {
     const CHARS_MAX: usize = 400;
     text.chars().take(CHARS_MAX).map(|c| if c.is_control() { ' ' } else { c }).collect()

@@ -1,7 +1,6 @@
 //! ABI v0: bare modules.
 //!
-//! The guest is not trusted. The host checks each address and length before it reads or writes there, and before
-//! it takes memory of its own.
+//! The guest is untrusted, so every pointer and length is bounds-checked before the host accesses memory or allocates.
 
 use super::{
     Take,
@@ -53,7 +52,7 @@ impl Guest {
             dealloc: exports.needed("dealloc(i32, i32) -> ()")?,
             process: exports.needed("process(i32, i32) -> (i64)")?,
             finish: exports.optional("finish() -> (i64)")?,
-            // An older module may use this name for something else.
+            // Ignore a type mismatch, since an older module may export an unrelated `refusal`.
             refusal: instance.get_typed_func(&mut store, "refusal").ok(),
             store,
         };
@@ -100,7 +99,7 @@ impl Guest {
         self.free(&output)
     }
 
-    /// The guest's own reason in place of `error`, if the guest gives one.
+    /// Replaces `error` with the guest's rejection message, if it provides one.
     fn explained(&mut self, error: Error) -> Error {
         self.refusal().map_or(error, |why| Error::guest_failed(format!("refuses its input: {why}")))
     }
@@ -147,12 +146,12 @@ impl Guest {
     }
 }
 
-/// Address and length, as the guest takes them.
+/// Converts a buffer to a guest pointer and length.
 fn address(buffer: &Buffer) -> (u32, u32) {
     (buffer.start as u32, buffer.len() as u32)
 }
 
-/// Finds the functions of the ABI. Each `export` is a name and its types, which are for errors.
+/// Looks up ABI functions. Each `export` argument is a name plus a signature for error messages.
 struct Exports<'a> {
     instance: Instance,
     store: &'a mut Store,

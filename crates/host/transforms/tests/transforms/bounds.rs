@@ -1,4 +1,4 @@
-//! Guests that reach a limit.
+//! Tests guest resource limits.
 
 use crate::common::*;
 use althing_transforms::limits::{CHUNK_BYTES, INSTANCES_MAX, MEMORIES_MAX};
@@ -6,7 +6,7 @@ use futures::StreamExt as _;
 use std::time::{Duration, Instant};
 
 #[test]
-fn a_guest_that_wants_too_much_is_told_which_limit_to_raise() {
+fn limit_errors_name_the_setting_to_raise() {
     let endless = process("(loop $on (br $on)) (i64.const 0)");
     let begun = Instant::now();
     let error = fails(module(1, &endless), "  resources: {fuel_limit: 100000}\n");
@@ -23,7 +23,7 @@ fn a_guest_that_wants_too_much_is_told_which_limit_to_raise() {
 }
 
 #[test]
-fn memories_and_tables_count_together() {
+fn limits_apply_to_the_total_across_memories_and_tables() {
     let with = |more: &str| {
         fails(module(5, &format!("{more} {}", same())), "  resources: {max_memory_pages: 9}\n")
     };
@@ -34,27 +34,27 @@ fn memories_and_tables_count_together() {
 }
 
 #[test]
-fn a_guest_that_never_frees_runs_out_of_its_own_memory() {
+fn leaking_guest_hits_its_memory_limit() {
     let leaks = gives("(i32.shl (memory.grow (i32.const 1)) (i32.const 16))", "(local.get $len)");
     let run = run(&[module(2, &leaks)], "  resources: {max_memory_pages: 4}\n", &vec![0; 1 << 20]);
     assert!(run.result.is_err() && run.output.len() <= 2 * CHUNK_BYTES);
 }
 
 #[test]
-fn endless_recursion_ends_only_the_guest() {
+fn guest_stack_overflow_does_not_crash_the_host() {
     let deep = format!("(func $deep (call $deep)) (start $deep) {}", same());
     says(&fails(module(1, &deep), ""), "call stack exhausted");
 }
 
 #[test]
-fn each_call_has_fuel_of_its_own() {
+fn fuel_is_reset_for_each_call() {
     let burn = "(local $n i32) (loop $on (local.set $n (i32.add (local.get $n) (i32.const 1))) \
                 (br_if $on (i32.lt_u (local.get $n) (i32.const 10000)))) (i64.const 0)";
     let works = |code: &str, fuel: u64, bytes: usize| {
         let lines = format!("  resources: {{fuel_limit: {fuel}}}\n");
         run(&[module(2, code)], &lines, &vec![0; bytes]).result.is_ok()
     };
-    // Enough for one call, and too little for two.
+    // Find a fuel limit that covers one call but not two.
     let fuel = (13..30).map(|n| 1 << n).find(|fuel| works(&process(burn), *fuel, 1)).unwrap();
     let both = format!(r#"{} (func (export "finish") (result i64) {burn})"#, process(burn));
     assert!(works(&both, fuel, 3 * CHUNK_BYTES));
@@ -75,7 +75,7 @@ async fn the_deadline_stops_a_loop_in_any_call() {
 }
 
 #[tokio::test]
-async fn waiting_for_a_slow_reader_costs_a_guest_no_time() {
+async fn backpressure_does_not_count_against_the_deadline() {
     let time = Duration::from_secs(1);
     let bytes = 8 << 20;
     let large = gives("(i32.const 0)", &format!("(i32.const {bytes})"));
@@ -88,7 +88,7 @@ async fn waiting_for_a_slow_reader_costs_a_guest_no_time() {
 }
 
 #[tokio::test]
-async fn the_output_of_all_calls_together_is_bounded() {
+async fn total_output_is_limited() {
     let all = module(4096, &gives("(i32.const 0)", "(i32.const 0x10000000)"));
     let output = Host::new().chain(&[all], "").unwrap().stream(body(&vec![0; CHUNK_BYTES + 1]));
     says(&length(output).await.unwrap_err(), "produced too much output");

@@ -10,7 +10,7 @@ const SLEEP: &str = "(i32.store (i32.const 112) (i32.const 1))
     (i64.store (i32.const 120) (i64.const 3600000000000))
     (drop (call $poll (i32.const 96) (i32.const 200) (i32.const 1) (i32.const 8)))";
 
-/// A command of preview 1 that runs `body`. `$say` writes some bytes of its memory to a stream.
+/// Builds a WASI preview 1 command that runs `body`. Its `$say` helper writes a memory range to a file descriptor.
 fn command(body: &str) -> Vec<u8> {
     let text = format!(
         r#"(module
@@ -64,7 +64,7 @@ fn the_args_of_the_policy_become_a_command_line() {
 }
 
 #[test]
-fn the_exit_code_decides_and_the_error_quotes_stderr() {
+fn nonzero_exit_code_fails_with_stderr_in_the_error() {
     run(&[command("(call $exit (i32.const 0))")], "", b"").result.unwrap();
     says(&fails(command("(call $exit (i32.const 0))"), ""), "wrote nothing to stdout");
     let complains = "(call $say (i32.const 2) (i32.const 512) (i32.const 15))";
@@ -84,7 +84,7 @@ async fn a_broken_input_is_an_error_even_if_the_command_does_not_read_it() {
 }
 
 #[tokio::test]
-async fn each_limit_stops_a_command_and_is_named() {
+async fn exceeded_limit_stops_the_command_and_is_reported() {
     let flood = |to| {
         format!(
             "(loop $on (call $say (i32.const {to}) (i32.const 1024) (i32.const 4096)) (br $on))"
@@ -122,7 +122,7 @@ async fn a_command_ends_when_its_reader_is_dropped() {
 }
 
 #[test]
-fn a_foreign_file_that_cannot_run_is_named_with_the_remedy() {
+fn unsupported_wasm_file_is_rejected_with_a_hint() {
     let module = |import: &str, export: &str| {
         format!(r#"(module (import {import} (func)) (func (export "{export}")))"#)
     };

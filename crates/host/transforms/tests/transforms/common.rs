@@ -1,4 +1,4 @@
-//! Guests in text form, and ways to run them.
+//! Helpers for building and running WAT test guests.
 
 use althing_protocol::{Error, Result};
 use althing_transforms::{Body, Chain, Policy, Transforms};
@@ -20,12 +20,12 @@ pub(crate) fn module(pages: u32, rest: &str) -> Vec<u8> {
     wat::parse_str(text).unwrap()
 }
 
-/// `process` that does this with its input `$at` and `$len`.
+/// Builds a `process` export from `body`, with parameters `$at` and `$len`.
 pub(crate) fn process(body: &str) -> String {
     format!(r#"(func (export "process") (param $at i32) (param $len i32) (result i64) {body})"#)
 }
 
-/// A result: `len` bytes at `at`.
+/// Builds a `process` export that returns `len` bytes at address `at`.
 pub(crate) fn gives(at: &str, len: &str) -> String {
     process(&format!(
         "(i64.or (i64.shl (i64.extend_i32_u {at}) (i64.const 32)) (i64.extend_i32_u {len}))"
@@ -54,7 +54,7 @@ impl Host {
         }
     }
 
-    /// A chain of `images`, each with these lines of a policy.
+    /// Builds a chain of `images`, appending the YAML `lines` to each transform's config.
     pub(crate) fn chain(&self, images: &[Vec<u8>], lines: &str) -> Result<Chain> {
         let transforms = (0..images.len()).flat_map(|n| {
             let policy = format!("transform:\n- name: t{n}\n  image: '{n}'\n{lines}");
@@ -65,7 +65,7 @@ impl Host {
     }
 }
 
-/// `bytes` in pieces that do not align with chunks.
+/// Streams `bytes` in buffers that are misaligned with chunk boundaries.
 pub(crate) fn body(bytes: &[u8]) -> Body {
     let pieces: Vec<_> = bytes.chunks(100_003).map(Bytes::copy_from_slice).collect();
     stream::iter(pieces).map(Ok).boxed()
@@ -103,7 +103,7 @@ pub(crate) fn says(error: &Error, words: &str) {
     assert!(error.message.contains(words), "{words:?} is not in: {error}");
 }
 
-/// Waits for less time than a call may take, so the clock cannot be the reason that a guest ends.
+/// Waits for `condition`. Gives up before the call deadline, so that a guest timeout cannot make the test pass.
 pub(crate) async fn until(condition: impl Fn() -> bool) {
     let begun = Instant::now();
     while !condition() {

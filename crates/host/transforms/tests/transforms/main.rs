@@ -1,4 +1,4 @@
-//! Well-behaved and hostile transforms: the host keeps running, and reports why they ended.
+//! Tests that the host survives misbehaving transforms and reports why they failed.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 mod bounds;

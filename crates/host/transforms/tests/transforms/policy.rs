@@ -1,4 +1,4 @@
-//! Policies as their authors write them, and signatures.
+//! Tests policy parsing and signature verification.
 
 use crate::common::*;
 use althing_protocol::{Kind, SecretKey};
@@ -61,7 +61,7 @@ fn a_wrong_signature_and_an_untrusted_publisher_are_refused() {
 }
 
 #[test]
-fn the_fields_for_storage_have_defaults() {
+fn storage_settings_have_defaults() {
     let defaults = json!({
         "transform": [], "compression": "zstd", "encryption": "aes-256-gcm",
         "dedupe": true, "require_signature": false,
@@ -75,7 +75,7 @@ fn the_fields_for_storage_have_defaults() {
 }
 
 #[test]
-fn args_stay_as_they_are_written() {
+fn args_are_preserved_verbatim() {
     for text in
         ["007", "1.10", "no", "True", "0x1F", "1e3", "1_000", ".inf", "99999999999999999999"]
     {
@@ -95,7 +95,7 @@ fn an_empty_policy_file_is_rejected() {
 }
 
 #[test]
-fn a_wrong_field_is_named() {
+fn error_names_the_invalid_field() {
     let long = "x".repeat(64 << 10);
     let many = format!("transform:{}", "\n  - {name: a, image: b}".repeat(16));
     for (right, wrong, named) in [
@@ -138,12 +138,12 @@ fn placement_is_a_name_or_a_program_with_arguments() {
         let error = Policy::parse(text).unwrap_err();
         assert!(error.message.contains(words), "{error}");
     }
-    // A node that does not know the field refuses a rule that has it.
+    // The field must be omitted when unset, since older releases reject it.
     assert!(!serde_json::to_string(&Policy::default()).unwrap().contains("placement"));
 }
 
 #[test]
-fn both_spellings_of_a_trigger_are_taken_and_one_is_written() {
+fn trigger_accepts_both_spellings_and_serialises_canonically() {
     for (typed, written) in
         [("OnRead", "on-read"), ("OnWrite", "on-write"), ("on-write", "on-write")]
     {

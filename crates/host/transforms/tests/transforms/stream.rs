@@ -1,4 +1,4 @@
-//! A chain as a stream: order, errors, back pressure, and the end.
+//! Tests streaming through a chain: ordering, errors, backpressure and termination.
 
 use crate::common::*;
 use althing_protocol::{Error, Kind};
@@ -13,12 +13,12 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering::Relaxed},
 };
 
-/// One chunk; then the input stays open.
+/// Returns a stream that yields one chunk and then stalls.
 fn stalling() -> Body {
     body(&vec![1; CHUNK_BYTES]).chain(stream::pending()).boxed()
 }
 
-/// `input`, which counts its pieces and holds the counter until it is dropped.
+/// Wraps `input` to count its items. The stream holds a reference to the counter until dropped.
 fn counted(input: Body) -> (Body, Arc<AtomicUsize>) {
     let count = Arc::new(AtomicUsize::new(0));
     let held = Arc::clone(&count);
@@ -42,7 +42,7 @@ fn bytes_pass_through_a_chain_unchanged_and_in_order() {
 
 #[test]
 fn a_failure_in_mid_chain_ends_the_stream_with_an_error() {
-    // The second chunk is one too many.
+    // This guest traps on its second chunk.
     let once = process(
         "(if (i32.load (i32.const 0)) (then unreachable)) (i32.store (i32.const 0) (i32.const 1)) \
          (i64.or (i64.shl (i64.extend_i32_u (local.get $at)) (i64.const 32)) (i64.extend_i32_u (local.get $len)))",
@@ -64,7 +64,7 @@ fn an_empty_chain_changes_nothing() {
 }
 
 #[tokio::test]
-async fn neither_output_nor_a_failure_waits_for_more_input() {
+async fn output_and_errors_are_delivered_while_the_input_is_stalled() {
     let start =
         |code: String| Host::new().chain(&[module(2, &code)], "").unwrap().stream(stalling());
     assert_eq!(start(same()).next().await.unwrap().unwrap().len(), CHUNK_BYTES);
@@ -82,7 +82,7 @@ async fn a_failing_input_ends_the_stream_with_an_error() {
 }
 
 #[tokio::test]
-async fn the_input_is_read_only_a_little_ahead_of_a_slow_reader() {
+async fn slow_reader_applies_backpressure_to_the_input() {
     let (input, count) = counted(endless());
     let mut output = Host::new().chain(&[module(2, &same())], "").unwrap().stream(input);
     for read in 0..200 {
@@ -93,7 +93,7 @@ async fn the_input_is_read_only_a_little_ahead_of_a_slow_reader() {
 }
 
 #[tokio::test]
-async fn a_stuck_guest_blocks_no_reader_and_stops_when_its_output_is_dropped() {
+async fn stuck_guest_does_not_block_the_reader_and_stops_when_output_is_dropped() {
     let host = Host::new();
     let other = host.chain(&[module(2, &same())], "").unwrap();
     for (code, input) in [(process(LOOP), endless()), (same(), endless()), (same(), stalling())] {

@@ -1,12 +1,12 @@
-//! The calls and the buffers of ABI v0.
+//! Tests the ABI v0 calling convention and buffer handling.
 
 use crate::common::*;
 use althing_protocol::Kind;
 use althing_transforms::limits::CHUNK_BYTES;
 
 #[test]
-fn a_transform_gets_whole_chunks_and_finish_may_add_output() {
-    // Each chunk becomes its length, in four bytes; the end is the first four bytes of its memory.
+fn transform_receives_full_chunks_and_finish_can_append_output() {
+    // `process` outputs each chunk's length as four bytes, and `finish` outputs the first four bytes of memory.
     let lengths = process(
         "(i32.store (i32.const 8) (local.get $len)) \
          (i64.or (i64.shl (i64.const 8) (i64.const 32)) (i64.const 4))",
@@ -36,7 +36,7 @@ fn out_of_bounds_guest_memory_is_not_read() {
 }
 
 #[test]
-fn a_module_that_does_not_fit_is_refused_with_the_reason() {
+fn module_with_wrong_abi_is_rejected_with_a_reason() {
     let with = |rest: &str| module(1, &format!("{} {rest}", same()));
     let imports = r#"(module (import "env" "open" (func)) (memory (export "memory") 1))"#;
     for (bytes, reason) in [
@@ -80,7 +80,7 @@ fn both_buffers_are_freed_unless_they_overlap() {
 }
 
 #[test]
-fn refused_args_fail_when_the_chain_is_made() {
+fn rejected_args_fail_chain_construction() {
     let refuses = format!(r#"{} (func (export "configure") (param i32 i32) unreachable)"#, same());
     let error = Host::new().chain(&[module(1, &refuses)], "  args: {by: 007}\n").err().unwrap();
     assert_eq!(error.kind, Kind::Invalid);
@@ -88,7 +88,7 @@ fn refused_args_fail_when_the_chain_is_made() {
 }
 
 #[test]
-fn a_refusal_has_the_text_of_the_guest_if_that_text_can_be_read() {
+fn rejection_includes_the_guest_message_if_readable() {
     for (body, refusal, expected) in [
         ("unreachable", "i64.const 7", "refuses its input: no text"),
         ("unreachable", "i64.const 0", "it gave up"),
@@ -105,7 +105,7 @@ fn a_refusal_has_the_text_of_the_guest_if_that_text_can_be_read() {
 }
 
 #[test]
-fn a_module_without_configure_runs_with_args_and_gets_a_note() {
+fn module_without_configure_ignores_args_with_a_warning() {
     let plain = [module(1, &same())];
     let args = "  args: {width: 3}\n";
     assert_eq!(run(&plain, args, b"abc").output, b"abc");

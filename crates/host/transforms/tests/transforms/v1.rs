@@ -4,7 +4,7 @@ use crate::common::*;
 use althing_protocol::Kind;
 use althing_transforms::{identity, limits::INSTANCES_MAX};
 
-/// Parts of the identity that the tests replace.
+/// Fragments of the identity component that the tests substitute.
 const PROCESS: &str = "(call $ok (local.get $at) (local.get $len))";
 const FINISH: &str = "(call $ok (i32.const 0) (i32.const 0))";
 const INSTANCE: &str = "(core instance $guest";
@@ -39,14 +39,14 @@ fn only_a_seekable_guest_must_keep_the_length() {
 }
 
 #[test]
-fn typed_errors_reach_the_user_short_and_printable() {
+fn guest_errors_are_truncated_and_sanitised() {
     for (case, kind, lead) in [
         (0, Kind::Invalid, "refuses its args"),
         (1, Kind::GuestFailed, "refuses its input"),
         (2, Kind::GuestFailed, "does not support its input"),
         (3, Kind::GuestFailed, "failed"),
     ] {
-        // The input becomes the text of the error.
+        // This guest returns its input as the error message.
         let code = format!(
             "(i32.store (i32.const 0) (i32.const 1)) (i32.store (i32.const 4) (i32.const {case})) \
              (i32.store (i32.const 8) (local.get $at)) (i32.store (i32.const 12) (local.get $len)) (i32.const 0)"
@@ -61,7 +61,7 @@ fn typed_errors_reach_the_user_short_and_printable() {
 }
 
 #[test]
-fn a_component_has_the_bounds_of_a_module() {
+fn components_have_the_same_limits_as_modules() {
     let lines = "  resources: {max_memory_pages: 3, fuel_limit: 100000}\n";
     let second = format!("(core instance (instantiate $code)) {INSTANCE}");
     let many = "(core instance (instantiate $empty))".repeat(INSTANCES_MAX);

@@ -1,4 +1,4 @@
-//! The operations that Rust code calls, with their inputs and outputs.
+//! Typed handles for calling the VDFS operations from Rust.
 
 pub use crate::{
     Entry,
@@ -28,7 +28,7 @@ pub const VDFS_UPDATE_METADATA: Op<UpdateInput, Changed> =
 /// Writes a sidecar.
 pub const VDFS_WRITE_SIDECAR: Op<SidecarWriteInput, Changed> =
     Op::new("action:vdfs.write_sidecar.v1");
-/// Reads a piece of a sidecar.
+/// Reads a byte range of a sidecar.
 pub const VDFS_READ_SIDECAR: Op<SidecarReadInput, Piece> = Op::new("query:vdfs.read_sidecar.v1");
 /// Lists the sidecars of an entry.
 pub const VDFS_LIST_SIDECARS: Op<EntryInput, Sidecars> = Op::new("query:vdfs.list_sidecars.v1");

@@ -1,4 +1,4 @@
-//! One entry: as the state has it, and as callers see it.
+//! Stored and client-facing representations of a tree entry.
 
 use crate::{
     Tree,
@@ -22,27 +22,27 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// Prefixes of the names of attached keys.
+/// Name prefixes for attached keys.
 pub(crate) const ID: &str = "id/";
 pub(crate) const SIDECARS: &str = "sidecars/";
 
-/// Fields by namespace.
+/// Metadata fields, grouped by namespace.
 pub type Metadata = BTreeMap<String, Map<String, Value>>;
 
-/// An entry of the tree.
+/// A file or value in the tree, with its metadata.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Entry {
-    /// The UUID. New content and `move_entry` keep it.
+    /// The UUID, which is stable across content changes and `move_entry`.
     pub id: String,
     /// The display name. Default: the last part of the path.
     pub name: String,
     /// The path.
     pub path: String,
-    /// The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes.
+    /// The type set by the creator. Default: `file` for a capsule, `value` for plain bytes.
     pub entry_type: String,
-    /// Fields by namespace.
+    /// Metadata fields, grouped by namespace.
     pub metadata: Metadata,
-    /// Bytes of the content.
+    /// The content size in bytes.
     pub size: u64,
     /// Identifies the bytes that a read returns.
     pub hash: String,
@@ -56,7 +56,7 @@ pub struct Entry {
     pub modified_us: Option<u64>,
 }
 
-/// The value of `PATH/.vdfs/entry`.
+/// An entry's id and metadata, stored at `PATH/.vdfs/entry`.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Head {
     pub(crate) id: Uuid,
@@ -68,7 +68,7 @@ pub(crate) struct Head {
 }
 
 impl Head {
-    /// The head of the key that the log entry `created` made at `path`, and the revision of the head's key. Blocks.
+    /// Reads the header and its revision for the key created at log index `created`. Blocks.
     pub(crate) fn read(
         capsules: &Capsules,
         view: &View,
@@ -94,7 +94,7 @@ impl Head {
         Ok((Self { id, ..Self::default() }, revision))
     }
 
-    /// The change that makes this the head of `path`.
+    /// Builds a change that stores this header for `path`.
     pub(crate) async fn write(&self, capsules: &Capsules, path: &str) -> Result<Change> {
         self.check()?;
         let head = capsules.seal_value(&attached::key(path, HEAD), &encode(self)).await?;
@@ -113,12 +113,12 @@ impl Head {
                 metadata.len()
             )));
         }
-        // Metadata that is too deep to be read again would break each list of its folder.
+        // Reject metadata nested too deeply to parse back, which would break listings of its folder.
         json::read("metadata", &metadata).map(drop)
     }
 }
 
-/// An entry in one state.
+/// A tree entry loaded from one view.
 pub(crate) struct Loaded {
     pub(crate) path: String,
     pub(crate) content: Stored,
@@ -128,7 +128,7 @@ pub(crate) struct Loaded {
 }
 
 impl Loaded {
-    /// Blocks.
+    /// Loads the entry at `path`, if any. Blocks.
     pub(crate) fn at(capsules: &Capsules, view: &View, path: &str) -> Result<Option<Self>> {
         let Some(content) = kv::get(view, path)? else { return Ok(None) };
         let (head, head_revision) = Head::read(capsules, view, path, content.create)?;
@@ -136,7 +136,7 @@ impl Loaded {
         Ok(Some(Self { path: path.to_owned(), content, capsule, head, head_revision }))
     }
 
-    /// A change that happens only while the entry is as it was read.
+    /// Builds a change that commits only if the entry is unmodified since it was loaded.
     pub(crate) fn guard(&self) -> Change {
         Change::default()
             .expect(&self.path, Some(self.content.modify))

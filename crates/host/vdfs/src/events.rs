@@ -1,4 +1,4 @@
-//! Entry events, derived from the key changes that watches see.
+//! Tree entry events, derived from key changes in the log.
 
 use crate::entry::{ID, SIDECARS, id_at};
 use althing_capsules::{Capsules, attached, path};
@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
-/// The change of one entry by one entry of the log.
+/// A change to one file or value, made by one log entry.
 #[derive(Clone, Debug, Serialize)]
 pub struct Event {
     /// The UUID. None if the entry is gone, and the log does not contain its id.
@@ -18,16 +18,16 @@ pub struct Event {
     /// The kind of change.
     #[serde(rename = "type")]
     pub kind: EventType,
-    /// `extension:NAME` or `key:HEX`.
+    /// Who made the change: `extension:NAME` or `key:HEX`.
     pub writer: String,
-    /// Index of the entry of the log.
+    /// The log index of the change.
     pub index: u64,
     /// The name of the sidecar that changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sidecar: Option<String>,
 }
 
-/// If several of these happen to an entry at once, the event has the last one. A move is two events.
+/// The kind of change. If several apply at once, the one listed last is reported. A move produces two events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum EventType {
@@ -37,7 +37,7 @@ pub enum EventType {
     Sidecar,
     /// The entry is new, or has new content.
     Written,
-    /// The entry is gone.
+    /// The entry was deleted.
     Deleted,
 }
 
@@ -57,14 +57,14 @@ pub fn changed_paths(log: &[LogEntry]) -> Result<BTreeSet<String>> {
     Ok(paths)
 }
 
-/// The name of a key as a writer. An extension keeps its name when its key changes.
+/// Returns the writer name for `key`. Extensions are identified by name, which survives key changes.
 pub(crate) fn writer(realm: &Realm, key: &PublicKey) -> Result<String> {
     let (grants, _) = realm.grants()?;
     let extension = grants.roles(key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
     Ok(extension.map_or_else(|| format!("key:{key}"), |name| format!("extension:{name}")))
 }
 
-/// The events of the keys that the log entry `index` changed, deletions first. No grant is checked. Blocks.
+/// Builds events from the keys changed at log index `index`, deletions first. Does not check grants. Blocks.
 ///
 /// # Errors
 /// When this node's disk fails, or this node lacks the realm keys.
@@ -88,7 +88,7 @@ pub fn events(
         let named = |start: &str| {
             let alike = changes.iter().filter(|change| change.value.is_none() == is_deleted);
             let mut names = alike.filter_map(|change| attached_name(change)?.strip_prefix(start));
-            // Of two ids, one is left from an earlier entry at this path.
+            // Two ids are ambiguous, since one is left over from an earlier entry at this path.
             names.next().filter(|_| names.next().is_none())
         };
         let id = match named(ID).and_then(|id| id.parse().ok()) {
@@ -105,7 +105,7 @@ pub fn events(
             sidecar: sidecar.and_then(|name| Some(name.split_once('/')?.1.to_owned())),
         });
     }
-    // A reader that keeps entries by id must not lose an entry that has moved.
+    // Emit deletions first, or consumers that track entries by id would drop a moved entry.
     events.sort_by_key(|event| event.kind != EventType::Deleted);
     Ok(events)
 }

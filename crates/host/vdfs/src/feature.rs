@@ -1,4 +1,4 @@
-//! The tree as a feature of a node: its operations, and the task that keeps the index of names.
+//! Registers the VDFS operations and the background task that maintains the name index.
 
 use crate::Tree;
 use althing_context::{Feature, NodeContext, RunningNode, note_error};
@@ -8,17 +8,17 @@ use std::{
     time::Duration,
 };
 
-/// A search reads the log since the last round by itself, so this pause only bounds that work.
+/// Interval between index updates. Searches catch up on their own, so this only limits their backlog.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// Offers the operations of a [`Tree`], and indexes its names before anybody searches.
+/// Exposes a [`Tree`]'s operations and builds its name index in the background.
 pub struct Entries {
     node: NodeContext,
     tree: Arc<Tree>,
 }
 
 impl Entries {
-    /// Reads nothing before its start.
+    /// Creates the feature. No I/O happens until it is started.
     pub fn new(node: NodeContext, tree: &Arc<Tree>) -> Arc<Self> {
         Arc::new(Self { node, tree: Arc::clone(tree) })
     }
@@ -46,7 +46,7 @@ impl Feature for Entries {
     fn start(self: Arc<Self>, _: Weak<dyn RunningNode>) {
         // An observer has no realm keys, and so cannot show entries.
         if !self.node.realm.observes() {
-            // A scan holds the state open, so a stop has to wait for it.
+            // Shutdown must wait for a running scan, which holds the state open.
             self.node.spawn_graceful("indexing names", Arc::clone(&self).keep_index());
         }
     }

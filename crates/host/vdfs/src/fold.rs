@@ -2,15 +2,15 @@
 
 use unicode_normalization::UnicodeNormalization;
 
-/// `text` without letter case, and with composed accents. A Mac writes `ü` as two characters, and a phone as one.
+/// Case-folds `text` and normalises it to NFC, since macOS encodes `ü` as two code points and phones as one.
 pub fn fold(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
-    // The detour through upper case joins `ß` with `ss`, and the two lower cases of sigma.
+    // Round-tripping through upper case unifies `ß` with `ss`, and both forms of lower-case sigma.
     let upper = text.nfd().flat_map(char::to_lowercase).flat_map(char::to_uppercase);
     let lower: String = upper.flat_map(char::to_lowercase).nfc().collect();
-    // The Turkish `İ` leaves its dot behind.
+    // Remove the combining dot left by lower-casing Turkish `İ`.
     lower.replace("i\u{307}", "i")
 }
 

@@ -1,4 +1,4 @@
-//! The path of each id.
+//! Index from entry id to path.
 
 use crate::{entry::id_at, mirror::Facts};
 use althing_capsules::Capsules;
@@ -21,7 +21,7 @@ impl Ids {
 
 impl Facts for Ids {
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
-        // After a move, the new path may have been noted first.
+        // After a move, the id may already point to the new path.
         if let Some(old) = self.ids.remove(path)
             && self.paths.get(&old).is_some_and(|known| **known == *path)
         {

@@ -1,15 +1,15 @@
-//! Entries of the tree: each key and each capsule, with a UUID, a type, metadata and sidecars.
+//! Presents every key and capsule as a tree entry with a UUID, type, metadata and sidecars.
 //!
 //! ```text
 //!   PATH                              the content: a capsule, or plain bytes
 //!   PATH/.vdfs/entry                  id, name, type, metadata and embedding, sealed
-//!   PATH/.vdfs/id/UUID                the id once more, so that the log tells it when the entry is deleted
+//!   PATH/.vdfs/id/UUID                repeats the id, so that deletions in the log include it
 //!   PATH/.vdfs/sidecars/WRITER/NAME   a capsule
 //! ```
 //!
-//! Only the first key must exist. Each change is one transaction of `sys`, which the caller's key signs.
+//! Only the content key is required. Each change is a single `sys` transaction signed by the caller's key.
 //!
-//! Does not know: extensions as guests, HTTP, chunks.
+//! Out of scope: running extensions, HTTP and chunks.
 
 pub mod api;
 mod entry;
@@ -32,24 +32,24 @@ pub use operations::{Changed, EntryPage, Sidecar, Sidecars, Unread, operations};
 pub use tree::Tree;
 pub use walk::folder;
 
-/// Limits of entries. Units come last.
+/// Size and count limits for tree entries.
 pub mod limits {
-    /// A name of an entry, a type, a namespace or a name of a sidecar, in bytes.
+    /// Maximum length of an entry name, type, namespace or sidecar name.
     pub const NAME_BYTES_MAX: usize = 255;
-    /// All metadata of one entry as JSON, in bytes.
+    /// Maximum size of an entry's JSON-encoded metadata.
     pub const METADATA_BYTES_MAX: usize = 64 << 10;
-    /// The name and the texts of metadata that the index keeps of one entry. Each search reads an entry that has more.
+    /// Maximum name and metadata text indexed per entry. Entries with more must be read by every search.
     pub const INDEXED_TEXT_BYTES_MAX: usize = 1 << 10;
-    /// Sidecars of one entry.
+    /// Maximum sidecars per entry.
     pub const SIDECARS_MAX: usize = althing_capsules::attached::KEYS_MAX - 2;
-    /// Entries and folders on one page.
+    /// Maximum entries and folders per page.
     pub const PAGE_ITEMS_MAX: usize = 1_000;
     /// A page ends once its entries have this many bytes as JSON.
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
     /// A page ends after scanning this many keys.
     pub const PAGE_LOOKS_MAX: usize = 10_000;
-    /// Entries that get their embeddings in one transaction. Each takes two conditions and two writes.
+    /// Maximum embeddings stored per transaction. Each needs two conditions and two writes.
     pub const EMBEDDINGS_AT_ONCE_MAX: usize = althing_protocol::limits::TXN_OPS_MAX / 2;
-    /// Results of one semantic search.
+    /// Maximum results per semantic search.
     pub const SIMILAR_ENTRIES_MAX: usize = 100;
 }

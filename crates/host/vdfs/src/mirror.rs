@@ -1,7 +1,7 @@
-//! Facts about all entries of a folder, in the memory of this node.
+//! In-memory indexes over a folder's entries.
 //!
-//! A caller's grants are limited to its folder, so no caller could write an index for the whole realm. The first query
-//! scans the tree, and later queries read the log since then. Facts that are never queried cost nothing.
+//! They are not stored in the realm, since callers' grants are limited to their own folders. Each is built by a scan on
+//! first use and then updated from the log, so unused indexes cost nothing.
 
 use crate::{changed_paths, owner};
 use althing_capsules::Capsules;
@@ -14,9 +14,9 @@ use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 
 const FOLLOWER: Follower = Follower { entries_max: 1_024, bytes_max: 4 << 20 };
 
-/// One kind of facts.
+/// An index derived from tree entries.
 pub(crate) trait Facts: Default + Send + 'static {
-    /// Replaces the facts about `path` by the facts in `view`, where the entry may be gone. Blocks.
+    /// Reindexes `path` from `view`, or removes it if it no longer exists. Blocks.
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
 
     /// Called when a scan reaches `key`, which is `path` itself or is attached to it. Blocks.
@@ -27,7 +27,7 @@ pub(crate) trait Facts: Default + Send + 'static {
 
 #[derive(Clone)]
 pub(crate) struct Mirror<T> {
-    /// The facts are about the entries below this folder. It ends with a slash.
+    /// The indexed folder, with a trailing slash.
     pub(crate) folder: Arc<str>,
     state: Arc<Mutex<State<T>>>,
 }
@@ -35,7 +35,7 @@ pub(crate) struct Mirror<T> {
 #[derive(Default)]
 pub(crate) struct State<T> {
     facts: T,
-    /// The last entry of the log that the facts include. 0 before the first scan.
+    /// The last log index applied, or 0 before the first scan.
     position: u64,
     /// The number of entries in the last scan. If the log has grown by more, rescanning is cheaper.
     scanned: u64,
@@ -46,7 +46,7 @@ impl<T: Facts> Mirror<T> {
         Self { folder: folder.into(), state: Arc::default() }
     }
 
-    /// The facts of a state that is as fresh as `read`. Other queries wait while the guard is held.
+    /// Updates the index to the requested freshness and locks it. Other queries wait while the guard is held.
     pub(crate) async fn facts(
         &self,
         capsules: &Arc<Capsules>,
@@ -56,7 +56,7 @@ impl<T: Facts> Mirror<T> {
         let mut state = Arc::clone(&self.state).lock_owned().await;
         let capsules = Arc::clone(capsules);
         let folder = Arc::clone(&self.folder);
-        // A task, because a client that hangs up must not throw a scan away.
+        // Spawn a task, so that a client disconnect does not discard a scan in progress.
         let advanced = spawn(async move {
             while state.position < goal {
                 *state =

@@ -25,19 +25,19 @@ use uuid::Uuid;
 /// Maximum retries of a change that loses a race with another writer.
 const RACES_MAX: u64 = 32;
 
-/// The entries of a realm. A node has one tree, because a tree keeps ids, names and embeddings in memory.
+/// A realm's tree entries. Create one per node, since it caches ids, names and embeddings in memory.
 pub struct Tree {
     pub(crate) capsules: Arc<Capsules>,
     ids: Mirror<Ids>,
     names: Mirror<Names>,
-    /// Whether the first scan for `names` has ended.
+    /// Whether the name index has been built.
     has_names: AtomicBool,
     pub(crate) vectors: Mirror<Vectors>,
-    /// Only for the most recently queried folder, so that callers cannot exhaust memory.
+    /// Unread index for the most recently queried folder only, so that callers cannot exhaust memory.
     pub(crate) reads: Mutex<Mirror<Reads>>,
 }
 
-/// A path at which the caller has the grants. If the caller named an id, no other entry at the path counts.
+/// A path that the caller is authorised for. If it was resolved from an id, only the entry with that id matches.
 #[derive(Clone)]
 pub(crate) struct Place {
     pub(crate) path: String,
@@ -45,7 +45,7 @@ pub(crate) struct Place {
 }
 
 impl Tree {
-    /// Reads nothing before the first query.
+    /// Creates a tree whose indexes are built lazily.
     pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
         Arc::new(Self {
             capsules: Arc::clone(capsules),
@@ -67,7 +67,7 @@ impl Tree {
         Ok(())
     }
 
-    /// The index of names for a state that is as fresh as `read`, if the index is built.
+    /// Returns the name index at the requested freshness, or `None` if it is not built yet.
     pub(crate) async fn names(&self, read: Freshness) -> Result<Option<Arc<Blocks>>> {
         if !self.has_names.load(Ordering::Relaxed) {
             return Ok(None);
@@ -76,7 +76,7 @@ impl Tree {
         blocking(move || names.snapshot().map(Some)).await
     }
 
-    /// The place of `entry`, which is a UUID or a path. The caller needs `sys/get` and `methods` there.
+    /// Resolves a UUID or path, and checks that the caller has `sys/get` and `methods` on it.
     pub(crate) async fn place(
         &self,
         context: &Context,
@@ -87,13 +87,13 @@ impl Tree {
             return Place::at(context, entry, methods).await;
         };
         let (grants, now_us) = self.capsules.realm().grants()?;
-        // A caller without any grant must not cause the scan of the tree.
+        // Do not let a caller with no grants trigger a full tree scan.
         if !grants.knows(&context.caller.key, now_us) {
             context.allow(&need("get", "/")).await?;
         }
         let path = self.ids.facts(&self.capsules, context.read).await?.path(id);
         let path = path.ok_or_else(|| missing(entry))?;
-        // The usual denial would reveal the path.
+        // Replace the standard `denied` error, which would reveal the path.
         context.allow(&need("get", &path)).await.map_err(|error| match error.kind {
             Kind::Denied => Error::denied(format!(
                 "entry {id}: the caller lacks a grant for sys/get at its path; give the path instead of the UUID"
@@ -103,7 +103,7 @@ impl Tree {
         Ok(Place { id: Some(id), ..Place::at(context, &path, methods).await? })
     }
 
-    /// Calls `reader` with the entry at `place`, off the reactor.
+    /// Loads the entry at `place` and passes it to `reader` on a blocking thread.
     pub(crate) async fn inspect<T: Send + 'static>(
         &self,
         place: &Place,
@@ -141,7 +141,7 @@ impl Tree {
 }
 
 impl Place {
-    /// The place at `path`. The caller needs `sys/get` and `methods` there.
+    /// Parses `path` and checks that the caller has `sys/get` and `methods` on it.
     pub(crate) async fn at(context: &Context, path: &str, methods: &[&str]) -> Result<Self> {
         let path = path::parse(path)?;
         for method in methods.iter().chain(&["get"]) {
@@ -151,7 +151,7 @@ impl Place {
         Ok(Self { path, id: None })
     }
 
-    /// The entry at this place. Blocks.
+    /// Loads the entry, if it exists. Blocks.
     pub(crate) fn load(&self, capsules: &Capsules, view: &View) -> Result<Option<Loaded>> {
         mount::check_may_have_entry(view, &self.path)?;
         let entry = Loaded::at(capsules, view, &self.path)?;
@@ -162,7 +162,7 @@ impl Place {
         missing(&self.path)
     }
 
-    /// This path, if it is free. Else, with `renames`, a free one of `a-2.txt`, `a-3.txt`, ... Blocks.
+    /// Returns this path if unused. Otherwise, if `renames` is set, finds an unused variant such as `a-2.txt`. Blocks.
     pub(crate) fn free(&self, view: &View, renames: bool) -> Result<String> {
         let path = &self.path;
         mount::check_may_have_entry(view, path)?;

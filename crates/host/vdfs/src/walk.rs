@@ -1,4 +1,4 @@
-//! One page of the entries below a folder.
+//! Paginated traversal of a folder's entries.
 
 use crate::{
     Entry, EntryPage,
@@ -17,12 +17,12 @@ use std::sync::Arc;
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
-/// `path` with a slash at each end.
+/// Normalises `path` to have a leading and a trailing slash.
 pub fn folder(path: &str) -> String {
     format!("{}/", path::rooted(path).trim_end_matches('/'))
 }
 
-/// The first key after `key`, which is not an entry. Skips a whole reserved folder in one step.
+/// Returns where to resume after the non-entry `key`, skipping reserved folders in one step.
 fn key_after_hidden(key: Vec<u8>) -> Vec<u8> {
     let attached = str::from_utf8(&key).ok().and_then(attached::split);
     let attached = attached.map(|(path, _)| attached::key(path, ""));
@@ -34,14 +34,14 @@ fn key_after_hidden(key: Vec<u8>) -> Vec<u8> {
 
 #[derive(Default)]
 pub(crate) struct Walk {
-    /// Without a trailing slash, this is the path of the first entry, and a prefix of the others.
+    /// The path prefix to walk. Without a trailing slash, it also matches the entry at that exact path.
     pub(crate) folder: String,
     pub(crate) is_recursive: bool,
     pub(crate) after: Option<String>,
     pub(crate) limit: Option<usize>,
-    /// Folded. An entry that cannot have this text is passed over, and its content is not read.
+    /// Case-folded search text. Entries that cannot match are skipped without reading their content.
     pub(crate) text: String,
-    /// Names the entries that may have the text. Only for a recursive walk of a whole folder.
+    /// Search index for finding candidates. Only used for recursive walks of an entire folder.
     pub(crate) index: Option<Arc<Blocks>>,
 }
 
@@ -108,14 +108,14 @@ impl Walk {
         Some(shown.map(|path| path.map(String::into_bytes)))
     }
 
-    /// Without a head, the path is the only text of an entry.
+    /// Whether the entry could match the search text. Without a header, only its path can.
     fn may_have_text(&self, view: &View, path: &str) -> Result<bool> {
         Ok(self.text.is_empty()
             || fold(path).contains(&self.text)
             || kv::revision(view, &attached::key(path, attached::HEAD))? > 0)
     }
 
-    /// The folder that stands for `path` on the page, if one does.
+    /// Returns the subfolder that `path` is grouped under in a non-recursive listing, if any.
     fn subfolder<'a>(&self, path: &'a str) -> Option<&'a str> {
         let slash = path.strip_prefix(&self.folder)?.find('/').filter(|_| !self.is_recursive)?;
         Some(&path[..=self.folder.len() + slash])

@@ -1,7 +1,7 @@
-//! Paths and their texts as sorted lines, in compressed blocks.
+//! Search index storage: sorted lines of paths and searchable text, in compressed blocks.
 //!
-//! A line is `PATH \t TEXT \n`; no path has a control character. Neighbours share their folder and much of their names,
-//! so LZ4 leaves a few bytes of each. A search unpacks one block at a time, and scans it as one text.
+//! Each line is `PATH \t TEXT \n`; paths never contain control characters. Adjacent paths are similar, so LZ4 reduces
+//! each to a few bytes. Searches decompress and scan one block at a time.
 
 use crate::fold;
 use althing_protocol::{Error, Result};
@@ -12,22 +12,22 @@ use std::{
     sync::Arc,
 };
 
-/// An unpacked block fits into the L1 cache.
+/// Uncompressed block size, chosen to fit in the L1 cache.
 const BLOCK_BYTES: usize = 16 << 10;
 /// Encodes [`Text::Unknown`] in a line.
 const UNKNOWN: u8 = 1;
 
-/// The name and the metadata of an entry.
+/// An entry's searchable name and metadata.
 pub(super) enum Text {
     Folded(String),
-    /// The entry is a candidate in each search.
+    /// The text is not indexed, so the entry is a candidate in every search.
     Unknown,
 }
 
-/// The new text of each path. None if the entry is gone.
+/// Pending index updates by path. `None` marks a deletion.
 pub(super) type Changes = BTreeMap<String, Option<Text>>;
 
-/// The blocks, by their first paths.
+/// Compressed blocks, keyed by first path.
 #[derive(Clone, Default)]
 pub(crate) struct Blocks(BTreeMap<Arc<str>, Arc<[u8]>>);
 
@@ -78,7 +78,7 @@ impl Blocks {
         Ok(())
     }
 
-    /// Makes blocks of equal size, so that a full block does not shed a tiny one with each new line.
+    /// Splits `lines` into equal-sized blocks, so that inserts into a full block do not keep creating tiny ones.
     fn pack(&mut self, mut lines: &[u8]) {
         let block_bytes = lines.len() / lines.len().div_ceil(BLOCK_BYTES).max(1);
         while !lines.is_empty() {
@@ -88,7 +88,7 @@ impl Blocks {
         }
     }
 
-    /// The first path of the block that has `path`, or would get it.
+    /// Returns the key of the block whose range covers `path`.
     fn block_of(&self, path: &str) -> &str {
         let before = self.0.range::<str, _>((Unbounded, Included(path))).next_back();
         before.or(self.0.first_key_value()).map_or("", |(first, _)| first)
@@ -98,7 +98,7 @@ impl Blocks {
 fn write_line(lines: &mut Vec<u8>, path: &str, text: &Text) {
     lines.extend_from_slice(path.as_bytes());
     lines.push(b'\t');
-    // A search folds ASCII as it goes, which is quick. Other letters need a folded copy.
+    // ASCII is cheap to fold at search time. Other characters need a pre-folded copy.
     let folded = fold(path);
     if folded != path.to_ascii_lowercase() {
         lines.extend_from_slice(folded.as_bytes());
@@ -120,7 +120,7 @@ fn unpack(block: &[u8]) -> Result<Vec<u8>> {
     })
 }
 
-/// The paths of the lines that have the text of `finder`, or an unknown text.
+/// Returns the paths whose line matches `finder` or has unindexed text.
 fn paths_with(lines: &[u8], finder: &Finder<'_>) -> impl Iterator<Item = String> {
     let folded = lines.to_ascii_lowercase();
     let hits = finder.find_iter(&folded).chain(memchr_iter(UNKNOWN, lines));
@@ -135,7 +135,7 @@ fn first_path(lines: &[u8]) -> &[u8] {
     &lines[..memchr(b'\t', lines).unwrap_or(lines.len())]
 }
 
-/// Takes the lines up to the one that has the byte at `offset`.
+/// Splits off the leading lines, up to and including the one that contains `offset`.
 fn take_lines<'a>(lines: &mut &'a [u8], offset: usize) -> &'a [u8] {
     let end = lines.get(offset..).and_then(|rest| memchr(b'\n', rest));
     let (taken, rest) = lines.split_at(end.map_or(lines.len(), |end| offset + end + 1));
@@ -150,7 +150,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn blocks_that_split_and_vanish_agree_with_a_plain_set() {
+    fn index_matches_a_reference_set_as_blocks_split_and_empty() {
         let mut random = StdRng::seed_from_u64(1);
         let path = |number: u32| format!("/{}/A rather long name {number:04}", number / 1_000);
         let mut blocks = Blocks::default();

@@ -1,4 +1,4 @@
-//! The text search index. It only yields candidates: the walk checks access to each, and reads it.
+//! The text search index. It only yields candidates, which the caller must authorise and verify.
 
 mod blocks;
 
@@ -43,12 +43,13 @@ impl Names {
 impl Facts for Names {
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
         let Some(content) = kv::get(view, path)? else { return self.set(path, None) };
-        // A head that cannot be read must fail only the searches that reach it.
+        // An unreadable header should fail only the searches that reach it, not the entire index.
         let head = Head::read(capsules, view, path, content.create);
         self.set(path, Some(head.map_or(Text::Unknown, |(head, _)| text_of(&head))))
     }
 
-    /// Most entries have no head, so the scan does no lookups until it finds one. A head sorts after its entry.
+    /// Indexes a scanned key. Most entries have no header, so lookups are deferred until a header key appears, which
+    /// sorts after its entry.
     fn meet(&mut self, capsules: &Capsules, view: &View, path: &str, key: &[u8]) -> Result<()> {
         if key == path.as_bytes() {
             self.set(path, Some(Text::Folded(String::new())))

@@ -1,4 +1,4 @@
-//! The operations on entries. An input names an entry by its UUID or by its path.
+//! Operations on tree entries, which are identified by UUID or path.
 
 pub(crate) mod read;
 pub(crate) mod sidecars;
@@ -24,11 +24,11 @@ pub fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     lists.into_iter().flat_map(|list| list(tree)).collect()
 }
 
-/// An entry.
+/// Identifies a tree entry.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EntryInput {
-    /// Its UUID, or its path.
+    /// The entry's UUID or path.
     pub entry: String,
 }
 
@@ -37,7 +37,7 @@ pub struct EntryInput {
 pub struct Changed {
     /// The UUID.
     pub id: String,
-    /// The path. With `on_conflict`, it may have a number.
+    /// The final path, which may have a numeric suffix added by `on_conflict`.
     pub path: String,
     /// Index of the log entry that made the change.
     pub index: u64,
@@ -53,12 +53,12 @@ fn on_sys(methods: &[&str], field: &str) -> Requirement {
     Requirement::of(Quantifier::All, SYS, methods).at_input(field)
 }
 
-/// Only the state knows the path of a UUID. So each [`Place`](crate::tree::Place) checks the grants when it is made.
+/// Defers the permission check to [`Place`](crate::tree::Place), since resolving a UUID to a path requires the state.
 fn by_place<I>(_: &I) -> Result<Option<RequiredGrant>> {
     Ok(None)
 }
 
-/// Stores the bytes of an input for `path`.
+/// Stores the content supplied with an operation, for `path`.
 async fn receive(
     tree: &Tree,
     context: &Context,

@@ -51,26 +51,26 @@ async fn get(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Ent
         .await
 }
 
-/// Entries and folders, each in the order of their paths.
+/// Entries and folders, each sorted by path.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct EntryPage {
     /// The entries.
     pub entries: Visible<Entry>,
-    /// The folders, each with a slash at its end.
+    /// The folders, each with a trailing slash.
     pub folders: Visible<String>,
     /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
 
-/// A page of a folder.
+/// Options for listing a folder.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ListInput {
     /// The folder. Default: `/`.
     #[serde(default)]
     path: String,
-    /// List the entries of deeper folders too, and no folders.
+    /// List the entries in subfolders instead of the subfolders themselves.
     #[serde(default)]
     recursive: bool,
     /// The `next` value of the previous page.
@@ -90,19 +90,19 @@ async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<Ent
         .await
 }
 
-/// A page of the entries that meet all conditions.
+/// Search criteria. An entry must match all of them.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchInput {
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder to search, including subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
+    /// Text to find in the name, path or metadata strings, ignoring case and Unicode normalisation.
     #[serde(default)]
     pub text: String,
-    /// The type.
+    /// The required entry type.
     pub entry_type: Option<String>,
-    /// Namespaces that the entry has, each with the fields that must be equal.
+    /// Required metadata namespaces, each with field values that must match.
     #[serde(default)]
     pub metadata: Metadata,
     /// The `next` value of the previous page.

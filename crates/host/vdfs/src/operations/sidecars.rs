@@ -1,7 +1,7 @@
 //! Sidecars: capsules that belong to an entry.
 //!
-//! The writer is a part of a sidecar's key, and the seal binds the record to the key. So no writer can pass its bytes
-//! off as the sidecar of another writer.
+//! A sidecar's key includes its writer, and the seal binds the record to the key, so writers cannot impersonate each
+//! other.
 
 use super::{Changed, EntryInput, by_place, on_sys, receive};
 use crate::{
@@ -59,11 +59,11 @@ pub struct Sidecars {
 /// A capsule that belongs to an entry.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Sidecar {
-    /// The name that its writer gave.
+    /// The name chosen by the writer.
     pub name: String,
-    /// `extension:NAME` or `key:HEX`.
+    /// The writer: `extension:NAME` or `key:HEX`.
     pub writer: String,
-    /// Its key in the tree, for `althing kv del`.
+    /// The sidecar's storage key, for use with `althing kv del`.
     pub path: String,
     /// The number of bytes.
     pub size: u64,
@@ -71,7 +71,7 @@ pub struct Sidecar {
     pub modified_us: u64,
 }
 
-/// Blocks.
+/// Lists an entry's sidecars. Blocks.
 fn all(
     capsules: &Capsules,
     view: &View,
@@ -113,7 +113,7 @@ async fn list(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Si
     Ok(Sidecars { sidecars: all.into_iter().map(|(sidecar, _)| sidecar).collect() })
 }
 
-/// A piece of a sidecar.
+/// The byte range to read from a sidecar.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReadInput {
@@ -123,7 +123,7 @@ pub struct ReadInput {
     pub name: String,
     /// `extension:NAME` or `key:HEX`. Default: the caller.
     pub writer: Option<String>,
-    /// The first byte. Default: 0.
+    /// The byte offset to start at. Default: 0.
     #[serde(default)]
     pub offset: u64,
     /// The maximum number of bytes to return, up to 1 MiB, which is the default.
@@ -148,21 +148,21 @@ async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Pie
     tree.capsules.piece(&context, found, offset, length).await
 }
 
-/// A sidecar with its bytes.
+/// The sidecar to write.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WriteInput {
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// Any name.
+    /// The sidecar's name.
     pub name: String,
     /// The bytes, as text.
     pub data: Option<String>,
     /// The bytes, in base64.
     pub data_base64: Option<String>,
-    /// The bytes, as an upload for the path of the entry followed by `/.vdfs`.
+    /// The content, as an upload to the entry's path plus `/.vdfs`.
     pub upload: Option<Upload>,
-    /// Write only while the entry's content has this revision.
+    /// Write only if the entry's content is at this revision.
     pub if_revision: Option<u64>,
 }
 

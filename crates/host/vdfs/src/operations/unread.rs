@@ -1,6 +1,6 @@
 //! Counts the entries that an extension has yet to read.
 //!
-//! An extension notes the hash that it has read in the field `content` of its namespace.
+//! An extension marks an entry as read by storing its hash in the `content` field of its metadata namespace.
 
 use super::on_sys;
 use crate::{
@@ -35,11 +35,11 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     ]
 }
 
-/// A folder and a namespace.
+/// Selects the entries to count.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UnreadInput {
-    /// The folder, with all folders in it. Names that begin with a dot do not count.
+    /// The folder, including subfolders. Names that start with a dot are ignored.
     pub path: String,
     /// The namespace of the metadata.
     pub namespace: String,
@@ -49,15 +49,14 @@ pub struct UnreadInput {
     pub except: BTreeSet<String>,
 }
 
-/// A number of entries.
+/// The count of unread entries.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Unread {
-    /// The unread entries that the caller may list.
+    /// The number of unread entries that the caller may list.
     pub count: u64,
 }
 
-/// The paths of all entries, grouped by the namespaces that have their present hash. So a count skips the entries
-/// that are read.
+/// Entry paths grouped by which namespaces have read their current content, so that counting can skip entire groups.
 #[derive(Clone, Default)]
 pub(crate) struct Reads {
     groups: BTreeMap<Vec<String>, BTreeSet<Arc<str>>>,

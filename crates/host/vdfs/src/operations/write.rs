@@ -58,10 +58,10 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
 #[derive(Clone, Copy, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 enum OnConflict {
-    /// The answer is a `conflict`.
+    /// Fail with a `conflict` error.
     #[default]
     Fail,
-    /// The path gets a number: `new-2.eml`.
+    /// Add a numeric suffix, as in `new-2.eml`.
     Rename,
 }
 
@@ -69,13 +69,13 @@ enum OnConflict {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CreateInput {
-    /// The path. A missing slash in front is added.
+    /// The path. A leading slash is added if missing.
     path: String,
     /// The display name. Default: the last part of the path.
     name: Option<String>,
     /// A type of the caller's choice. Default: `file`.
     entry_type: Option<String>,
-    /// Fields by namespace.
+    /// Metadata fields, grouped by namespace.
     #[serde(default)]
     metadata: Metadata,
     /// The content, as text.
@@ -84,9 +84,9 @@ struct CreateInput {
     data_base64: Option<String>,
     /// The content, as an upload for `path`.
     upload: Option<Upload>,
-    /// The media type. Default: by the file extension.
+    /// The media type. Default: inferred from the file extension.
     content_type: Option<String>,
-    /// Default: `fail`.
+    /// What to do if the path exists. Default: `fail`.
     #[serde(default)]
     on_conflict: OnConflict,
 }
@@ -114,7 +114,7 @@ async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result
     tree.change(&context, prepare).await.map(Changed::from)
 }
 
-/// New fields of one namespace.
+/// An update to one metadata namespace.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UpdateInput {
@@ -127,7 +127,7 @@ pub struct UpdateInput {
     /// Remove all other fields of the namespace.
     #[serde(default)]
     pub replace: bool,
-    /// Write only while the entry's content has this revision.
+    /// Write only if the entry's content is at this revision.
     pub if_revision: Option<u64>,
 }
 
@@ -168,7 +168,7 @@ struct MoveInput {
     entry: String,
     /// The new path.
     to: String,
-    /// Default: `fail`.
+    /// What to do if the destination exists. Default: `fail`.
     #[serde(default)]
     on_conflict: OnConflict,
 }
@@ -188,7 +188,7 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
             Some(_) => tree.capsules.copy(&context, &entry.path, &to, None).await?,
             None => Change::default().put(&to, entry.content.value.clone()),
         };
-        // An id that was derived from the old path must be written down now.
+        // Persist the id, since it may have been derived from the old path.
         let head = entry.head.write(&tree.capsules, &to).await?;
         let change = entry.guard().and(attached).and(content).and(head);
         Ok((change.expect(&to, Some(0)).delete(&entry.path), (entry.head.id, to)))

@@ -1,7 +1,7 @@
-//! The embeddings of entries: keeping them, and finding the nearest ones. This crate computes no embedding.
+//! Stores entry embeddings and runs nearest-neighbour searches. Embeddings are computed elsewhere.
 //!
-//! An embedding is a field of its entry's head. So it is sealed, it is moved and deleted with the entry, and the
-//! entry's grants cover it.
+//! An embedding is stored in its entry's header, so it is encrypted, moved, deleted and access-controlled with the
+//! entry.
 
 mod nearest;
 mod vector;
@@ -22,7 +22,7 @@ use althing_realm::Freshness;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
 
-/// The embedding of an entry, as its head has it.
+/// An embedding as stored in an entry's header.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Embedding {
     vector: Vector,
@@ -40,7 +40,7 @@ pub struct NewEmbedding {
     pub entry: String,
     /// The embedding.
     pub vector: Vector,
-    /// If the entry has another `hash` by now, or is gone, the entry is left out. Without a hash, the entry must exist.
+    /// If set, the entry is skipped if it is missing or its `hash` differs. If unset, the entry must exist.
     pub if_hash: Option<String>,
     /// Identifies the name and metadata that went into the vector. None if a caller chose the text.
     pub source: Option<String>,
@@ -54,8 +54,8 @@ impl Loaded {
 }
 
 impl Tree {
-    /// Up to `limit` entries whose paths begin with `prefix` and that need a new embedding, and the number skipped as
-    /// up to date. `source_of` returns the prefix of an up-to-date source, or None to omit an entry.
+    /// Returns up to `limit` entries under `prefix` that need embedding, and the number already up to date. `source_of`
+    /// returns the prefix that a current embedding's `source` must have, or `None` to skip the entry.
     ///
     /// # Errors
     /// `conflict` for a folder in a mount.
@@ -102,7 +102,7 @@ impl Tree {
     /// Stores the embeddings in one transaction. Returns the number of entries that changed.
     ///
     /// # Errors
-    /// `denied`, `not-found`; `invalid` for more entries than one transaction takes.
+    /// `denied`; `not-found`; `invalid` if the entries do not fit in one transaction.
     pub async fn embed(&self, context: &Context, embeddings: Vec<NewEmbedding>) -> Result<u64> {
         let mut placed = Vec::new();
         for new in embeddings {
@@ -133,12 +133,12 @@ impl Tree {
     }
 }
 
-/// The guard, path and new head of `entry`. None if the embedding is for older content, or changes nothing.
+/// Returns the precondition, path and updated header for `entry`, or `None` if the embedding is stale or unchanged.
 fn with_embedding(entry: Loaded, new: NewEmbedding) -> Option<(Change, String, Head)> {
     let NewEmbedding { vector, if_hash, source, .. } = new;
     let embedding = Embedding { vector, content: entry.hash(), source };
     let is_late = if_hash.is_some_and(|hash| hash != embedding.content);
-    // A caller may have chosen a text while indexing read the content.
+    // Automatic indexing must not overwrite an embedding that a caller set concurrently.
     let is_chosen = entry.embedding().is_some_and(|old| old.source.is_none());
     if is_late || (is_chosen && embedding.source.is_some()) || entry.embedding() == Some(&embedding)
     {

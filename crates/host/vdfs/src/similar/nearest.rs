@@ -1,4 +1,4 @@
-//! The search: an exact scan over the vectors of a folder, in memory.
+//! Exact nearest-neighbour search over a folder's in-memory vectors.
 
 use super::Vector;
 use crate::{
@@ -24,7 +24,7 @@ use std::{
     ops::Bound,
 };
 
-/// Scores have four decimals, because the rounding of vectors blurs the rest.
+/// Scores are rounded to four decimals, since further digits are quantisation noise.
 const SCORE_STEPS: f32 = 10_000.0;
 
 /// The vector of each entry that has one, stored contiguously because a scan is memory-bound.
@@ -32,7 +32,7 @@ const SCORE_STEPS: f32 = 10_000.0;
 pub(crate) struct Vectors {
     rows: Vec<Vector>,
     by_path: BTreeMap<Box<str>, usize>,
-    /// Rows whose entries are gone.
+    /// Free list of reusable rows.
     free: Vec<usize>,
 }
 
@@ -59,30 +59,30 @@ impl Vectors {
         self.by_path.insert(path.into(), row);
     }
 
-    /// The paths below `folder`, the nearest first. Equal scores come in the order of their paths.
+    /// Ranks the paths under `folder` by descending score, breaking ties by path.
     fn ranked(&self, folder: &str, score: impl Fn(&Vector) -> i32) -> impl Iterator<Item = &str> {
-        // A folder ends with a slash, and 0 is the next character. With both bounds, the scan reads no path.
+        // `0` is the character after `/`, so this upper bound avoids a prefix check on each path.
         let end = format!("{}0", folder.strip_suffix('/').unwrap_or(folder));
         let rows = self.by_path.range::<str, _>((Bound::Included(folder), Bound::Excluded(&*end)));
         let scored = rows
             .zip(0_u32..)
             .map(|((path, row), at)| (score(&self.rows[*row]), Reverse(at), &**path));
-        // A heap, because only the grants tell how many rows the caller needs.
+        // Sort lazily with a heap, since permission filtering makes the number of rows needed unpredictable.
         let mut heap: BinaryHeap<_> = scored.collect();
         std::iter::from_fn(move || heap.pop().map(|(_, _, path)| path))
     }
 }
 
-/// The entries that are nearest in meaning.
+/// Semantic search results.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Similar {
     /// The entries that the caller may read, the nearest first.
     pub results: Visible<SimilarEntry>,
-    /// Entries that would be among the results, but whose content changed after they got their embeddings.
+    /// The number of matches omitted because their content changed after being embedded.
     pub outdated: u64,
 }
 
-/// An entry that a search has found.
+/// A semantic search result.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SimilarEntry {
     /// The cosine similarity, from -1 to 1. Unrelated texts are near 0.
@@ -111,7 +111,7 @@ impl Tree {
     /// Up to `limit` entries below the folder `path` that are nearest to `wanted`, without the entry at `except`.
     ///
     /// # Errors
-    /// `invalid` for the limit; `unavailable` when the state cannot be as fresh as the caller wants.
+    /// `invalid` if `limit` is out of range; `unavailable` if the requested freshness cannot be met.
     pub async fn nearest(
         &self,
         context: &Context,

@@ -4,12 +4,12 @@ use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 
-/// The numbers in an embedding.
+/// Number of dimensions in an embedding.
 pub const DIMENSIONS: usize = 384;
-/// Divides [`DIMENSIONS`].
+/// SIMD lanes for the dot product. Must divide [`DIMENSIONS`].
 const LANES: usize = 16;
 
-/// The direction of an embedding. The largest number is 127 or -127. As JSON, the bytes are in base64.
+/// An embedding scaled so that its largest component is 127 or -127. Serialised as base64.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Vector {
@@ -21,7 +21,7 @@ impl Vector {
     /// Quantizes `embedding`, which may have any nonzero magnitude.
     ///
     /// # Errors
-    /// `invalid` for another count of numbers, for a number that is too large, and if all numbers are 0.
+    /// `invalid` if the length is wrong, a component is too large, or all components are 0.
     pub fn new(embedding: &[f32]) -> Result<Self> {
         let largest = embedding.iter().fold(0.0_f32, |largest, number| largest.max(number.abs()));
         if embedding.len() != DIMENSIONS || !largest.is_normal() {
@@ -45,8 +45,8 @@ impl Vector {
     }
 }
 
-/// The hot loop of a search. One side is widened beforehand, and each lane has a sum of its own, so that the compiler
-/// makes short vector code. No sum reaches 2^23.
+/// Computes the dot product, the search's hot loop. One pre-widened operand and per-lane sums let it vectorise well.
+/// Sums stay below 2^23.
 fn dot(one: &[i8; DIMENSIONS], other: &[i16; DIMENSIONS]) -> i32 {
     let mut sums = [0_i32; LANES];
     for (one, other) in one.as_chunks::<LANES>().0.iter().zip(other.as_chunks::<LANES>().0) {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn rounding_hardly_moves_a_score() {
+    fn quantisation_barely_changes_similarity() {
         let dot = |a: &[f32], b: &[f32]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f32>();
         for step in [0.1, 0.101, 0.3, 2.0, -0.1] {
             let a = wave(0.1);
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vector_needs_a_direction() {
+    fn degenerate_vectors_are_rejected() {
         for bad in [vec![1.0; 383], vec![0.0; DIMENSIONS], vec![f32::INFINITY; DIMENSIONS]] {
             assert!(Vector::new(&bad).is_err());
         }

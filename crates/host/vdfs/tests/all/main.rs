@@ -1,4 +1,4 @@
-//! Entries, metadata and sidecars beside `kv`, with a realm in this process.
+//! Tests entries, metadata and sidecars, and their interaction with `kv`, on an in-process realm.
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod search;
@@ -20,7 +20,7 @@ async fn alone() -> TestNode {
     node
 }
 
-/// Puts as many keys into `/m` as one page looks at.
+/// Creates enough keys under `/m` to reach the per-page scan limit.
 async fn fill_a_page(node: &TestNode) {
     for hundred in 0..PAGE_LOOKS_MAX / 100 {
         let puts: Value = (0..100)
@@ -44,7 +44,7 @@ async fn pages(node: &TestNode, operation: &str, mut input: Value) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writers_that_race_for_one_path_or_one_entry_lose_nothing() {
+async fn concurrent_creates_and_updates_are_not_lost() {
     let node = Arc::new(alone().await);
     let created = node.call(CREATE, json!({"path": "r/new.eml", "name": "Bread"})).await;
     assert_eq!(created["path"], "/r/new.eml");
@@ -68,7 +68,7 @@ async fn writers_that_race_for_one_path_or_one_entry_lose_nothing() {
 }
 
 #[tokio::test]
-async fn a_new_key_does_not_inherit_the_sidecars_that_kv_del_left() {
+async fn recreated_key_does_not_inherit_orphaned_sidecars() {
     let node = alone().await;
     node.call(PUT, json!({"key": "/k", "value": "1"})).await;
     let sidecar = json!({"entry": "/k", "name": "s"});
@@ -87,7 +87,7 @@ async fn a_new_key_does_not_inherit_the_sidecars_that_kv_del_left() {
 }
 
 #[tokio::test]
-async fn pages_show_each_entry_once_and_end_after_bounded_work() {
+async fn pagination_returns_each_entry_once_and_respects_the_scan_limit() {
     let node = alone().await;
     for (path, shop) in [
         ("/a", "BÄCKER"),

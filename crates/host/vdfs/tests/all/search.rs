@@ -1,4 +1,4 @@
-//! Compares the indexed search with the plain walk.
+//! Compares indexed search with a full scan.
 
 use crate::{CREATE, PUT, pages};
 use althing_protocol::Kind;
@@ -57,7 +57,7 @@ async fn found(node: &TestNode, tree: &Arc<Tree>, mut input: Value) -> Vec<Strin
 }
 
 #[tokio::test]
-async fn the_index_finds_what_the_plain_walk_finds() {
+async fn indexed_search_matches_a_full_scan() {
     let node = crate::alone().await;
     let mut random = StdRng::seed_from_u64(7);
     let plain = Tree::new(&node.capsules());
@@ -84,7 +84,7 @@ async fn the_index_finds_what_the_plain_walk_finds() {
 }
 
 #[tokio::test]
-async fn a_node_builds_the_index_by_itself_and_then_needs_one_page() {
+async fn index_is_built_in_the_background_and_lets_search_finish_in_one_page() {
     let node = TestHost::new(Vec::new()).with_capsules().node().await;
     let tree = Tree::new(&node.storing_capsules().await);
     crate::fill_a_page(&node).await;

@@ -1,4 +1,4 @@
-//! A compiled command, and one run of it.
+//! Compiles and runs WASI commands.
 
 use crate::{
     Foreign, Host, Kind,
@@ -23,7 +23,7 @@ use wasmtime_wasi::{
 
 /// How often the host is polled while a command sleeps.
 const TICK: Duration = Duration::from_millis(20);
-/// Threads that work on the files of one command.
+/// Maximum file I/O threads per command.
 const FILE_THREADS_MAX: usize = 2;
 
 /// A compiled command. A clone is cheap.
@@ -42,42 +42,42 @@ enum Image {
 /// The settings for one run of a command.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// Its name, and then its arguments.
+    /// The command line, starting with the program name.
     pub words: Vec<String>,
-    /// The only files that it sees.
+    /// Preopened directories. No other files are accessible.
     pub folders: Vec<Folder>,
-    /// All its memories together.
+    /// Maximum total linear memory.
     pub memory_bytes_max: usize,
     /// Fuel for the whole run.
     pub fuel_max: Option<u64>,
 }
 
-/// A folder of this machine that a command may use.
+/// A host directory exposed to a command.
 #[derive(Clone, Debug)]
 pub struct Folder {
-    /// Its path for the command.
+    /// The path inside the sandbox.
     pub name: &'static str,
-    /// Its path on this machine.
+    /// The path on the host.
     pub path: PathBuf,
-    /// Whether the command may change it.
+    /// Whether the command has write access.
     pub is_writable: bool,
 }
 
-/// Why a run has no result. The caller knows what the limits are called, so it writes their messages.
+/// Why a command failed. Limit errors carry no message, since only the caller knows the settings' names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// The command exited with an error, or crashed. The text has an excerpt of its stderr.
     Failed(String),
-    /// It failed after a request beyond [`Run::memory_bytes_max`].
+    /// The command failed after trying to exceed [`Run::memory_bytes_max`].
     Memory,
-    /// It used up [`Run::fuel_max`].
+    /// The command exhausted [`Run::fuel_max`].
     Fuel,
-    /// The [`Host`] ended it, or it exceeded one of the [`limits`](crate::limits), or this machine could not run it.
+    /// The command was stopped by the [`Host`], exceeded one of the [`limits`](crate::limits), or could not be started.
     Ended(Error),
 }
 
 struct State {
-    /// The context of preview 1 holds that of 0.2, so it serves both.
+    /// The preview 1 context wraps a WASI 0.2 context, so it serves both versions.
     wasi: WasiP1Ctx,
     memory: Memory,
 }
@@ -117,16 +117,16 @@ impl Command {
     /// Runs the command in a fresh instance. Blocks until the instance is gone.
     ///
     /// # Errors
-    /// The reason, unless the command's exit code is 0.
+    /// If the command does not exit with code 0.
     pub fn run(&self, run: &Run, host: Arc<Mutex<dyn Host>>) -> Result<(), Failure> {
         let stdio = Stdio::new(host);
         let _ticking = self.clock.start().map_err(Failure::Ended)?;
-        // With a runtime of its own, no thread and no timer of the command outlives the run.
+        // A dedicated runtime ensures that no threads or timers outlive the command.
         let mut runtime = runtime::Builder::new_current_thread();
         let runtime = runtime.enable_time().max_blocking_threads(FILE_THREADS_MAX).build();
         let runtime = runtime.map_err(|error| cannot_start(&error))?;
         let mut store = self.store(run, &stdio).map_err(|error| cannot_start(&error))?;
-        // The host may wait for a channel of tokio, which would never be ready in a task without budget.
+        // Disable tokio's cooperative budget, or a host that blocks on a tokio channel could hang once it runs out.
         let ended = runtime.block_on(unconstrained(async {
             tokio::select! {
                 biased;
@@ -207,7 +207,7 @@ async fn watch(stdio: &Stdio) -> Error {
     }
 }
 
-/// For the engine, even `exit(0)` is an error.
+/// Classifies how the command ended. Wasmtime reports even `exit(0)` as an error.
 fn verdict(error: &wasmtime::Error, memory: &Memory, stdio: &Stdio) -> Result<(), Failure> {
     if let Some(error) = error.downcast_ref::<Error>() {
         return Err(Failure::Ended(error.clone()));

@@ -1,11 +1,11 @@
-//! The kinds of WebAssembly that other toolchains make, known by their imports and exports.
+//! Classifies third-party WebAssembly binaries by their imports and exports.
 
 use std::fmt;
 use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds, Validator};
 
-/// The module from which a program of preview 1 imports its functions.
+/// The import module name for WASI preview 1.
 const PREVIEW_1: &str = "wasi_snapshot_preview1";
-/// All functions of preview 1. Some runtimes have more under the same name, like `sock_open`.
+/// All standard preview 1 functions. Some runtimes add others to the same module, such as `sock_open`.
 const PREVIEW_1_FUNCTIONS: &str = "args_get args_sizes_get clock_res_get clock_time_get environ_get \
     environ_sizes_get fd_advise fd_allocate fd_close fd_datasync fd_fdstat_get fd_fdstat_set_flags \
     fd_fdstat_set_rights fd_filestat_get fd_filestat_set_size fd_filestat_set_times fd_pread \
@@ -13,17 +13,17 @@ const PREVIEW_1_FUNCTIONS: &str = "args_get args_sizes_get clock_res_get clock_t
     fd_write path_create_directory path_filestat_get path_filestat_set_times path_link path_open \
     path_readlink path_remove_directory path_rename path_symlink path_unlink_file poll_oneoff proc_exit \
     proc_raise random_get sched_yield sock_accept sock_recv sock_send sock_shutdown";
-/// The packages of WASI 0.2 that make up the world of a command.
+/// The WASI 0.2 packages in the `wasi:cli/command` world.
 const COMMAND_PACKAGES: [&str; 6] = ["cli", "clocks", "filesystem", "io", "random", "sockets"];
-/// The function at which a module starts.
+/// A command module's entry point.
 pub(crate) const START: &str = "_start";
 
 /// A module or component that was not made for Althing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Foreign {
-    /// What it is.
+    /// The detected kind.
     pub kind: Kind,
-    /// Why it cannot run, with the remedy. None for a command that can.
+    /// Why the binary cannot run and how to fix it, or `None` if it is runnable.
     pub refusal: Option<String>,
 }
 
@@ -38,7 +38,7 @@ pub enum Kind {
     Library,
     /// A component that exports a handler of `wasi:http`.
     HttpHandler,
-    /// A module that needs the JavaScript that its compiler wrote beside it.
+    /// A module that needs its generated JavaScript glue code.
     ForJavaScript,
 }
 
@@ -55,7 +55,7 @@ impl fmt::Display for Kind {
 }
 
 impl Foreign {
-    /// Reads `image`. None if it has the exports of a guest of ours, or is of no known kind.
+    /// Classifies `image`. Returns `None` for Althing guests and unrecognised binaries.
     pub fn read(image: &[u8]) -> Option<Self> {
         let outline = Outline::read(image)?;
         let kind = outline.kind(Parser::is_core_wasm(image))?;
@@ -79,7 +79,7 @@ impl Foreign {
     }
 }
 
-/// The reason why the engine would not compile `image`.
+/// Returns why the engine would reject `image`, or `None` if it is valid.
 fn invalid(image: &[u8]) -> Option<String> {
     let mut validator = Validator::new_with_features(althing_plugins::features());
     let error = validator.validate_all(image).err()?;
@@ -111,7 +111,7 @@ impl Import<'_> {
         }
     }
 
-    /// Whether Go, wasm-bindgen or Emscripten expects its own JavaScript to provide this.
+    /// Whether this import comes from Go, wasm-bindgen or Emscripten JavaScript glue.
     fn is_javascript(&self) -> bool {
         let Self::Function { module, name } = *self else { return false };
         ["go", "gojs", "wbg"].contains(&module)
@@ -142,7 +142,7 @@ struct Outline<'a> {
 }
 
 impl<'a> Outline<'a> {
-    /// Reads as much of a truncated file as there is. None if `image` is not WebAssembly.
+    /// Parses imports and exports, tolerating truncation. Returns `None` if `image` is not WebAssembly.
     fn read(image: &'a [u8]) -> Option<Self> {
         let mut outline = None::<Self>;
         let mut depth = 0_u32;
@@ -201,7 +201,8 @@ impl<'a> Outline<'a> {
         }
     }
 
-    /// Some compilers give each guest a `main`, also a transform of ABI v0 or an extension of the raw ABI.
+    /// Whether the exports are an Althing guest's. Some compilers add a `main` even to ABI v0 transforms and raw-ABI
+    /// extensions.
     fn is_ours(&self) -> bool {
         let has = |name| self.exports.contains(name);
         self.exports.iter().any(|name| name.starts_with("althing:"))
@@ -209,7 +210,7 @@ impl<'a> Outline<'a> {
             || ["plugin_init", "apply", "message-contract"].iter().any(has)
     }
 
-    /// The reason why a command does not fit the host.
+    /// Returns why the command is incompatible with this host, if it is.
     fn misfit(&self) -> Option<String> {
         const REMEDY: &str = "build it for plain WASI 0.2 or preview 1";
         let run = self.exports.iter().find(|name| name.starts_with("wasi:cli/run@"));

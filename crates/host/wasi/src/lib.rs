@@ -1,16 +1,15 @@
-//! Runs standard WASI commands: programs with a `main`, which were built without an SDK of ours.
+//! Runs standard WASI commands: programs with a `main`, built without an Althing SDK.
 //!
 //! ```text
 //!   foreign   detects the kind of a module or component that was not made for Althing
 //!   command   compiles a command, and runs it once
-//!   stdio     connects its three streams to a `Host`
-//!   stderr    bounds one of them, and keeps an excerpt
+//!   stdio     connects the standard streams to a `Host`
+//!   stderr    limits stderr and keeps an excerpt
 //! ```
 //!
-//! WASI itself is that of wasmtime. A command has clocks, randomness and the folders of its [`Run`], and never
-//! a socket.
+//! Uses Wasmtime's WASI implementation. Commands get clocks, randomness and the folders in [`Run`], but no sockets.
 //!
-//! Does not know: jobs, policies, where the bytes come from and go to.
+//! Out of scope: jobs, policies, data sources and storage.
 
 mod command;
 mod foreign;
@@ -22,12 +21,12 @@ pub use command::{Command, Failure, Folder, Run};
 pub use foreign::{Foreign, Kind};
 pub use stdio::Host;
 
-/// Limits of every command, beside those of its [`Run`].
+/// Fixed limits for all commands, in addition to those in [`Run`].
 pub mod limits {
-    /// All that a command writes to stderr, in bytes.
+    /// Maximum total stderr output.
     pub const STDERR_BYTES_MAX: u64 = 16 << 20;
-    /// Open files, streams and timers. Each may cost the machine a file descriptor.
+    /// Maximum open files, streams and timers. Each may use a host file descriptor.
     pub const HANDLES_MAX: usize = 256;
-    /// Memories of a command, and tables, each. Even an empty memory takes address space.
+    /// Maximum number of memories, and of tables. Even an empty memory reserves address space.
     pub const MEMORIES_MAX: u32 = 8;
 }

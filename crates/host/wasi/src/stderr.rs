@@ -3,7 +3,7 @@
 use crate::limits::STDERR_BYTES_MAX;
 use althing_protocol::{Error, Result};
 
-/// Bytes of each end that are kept. A wrong flag and a panic are named first, and most other failures last.
+/// Bytes kept from each end of stderr. Usage errors and panics appear at the start, most other errors at the end.
 const KEPT_BYTES: usize = 200;
 
 #[derive(Default)]
@@ -29,7 +29,7 @@ impl Stderr {
         Ok(())
     }
 
-    /// Both ends of the text, as one line without control characters.
+    /// Returns the head and tail of stderr as one line without control characters.
     pub(crate) fn excerpt(&self) -> String {
         let is_whole = self.bytes == (self.head.len() + self.tail.len()) as u64;
         let gap = if is_whole { "" } else { " [...] " };

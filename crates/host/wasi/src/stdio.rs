@@ -1,4 +1,4 @@
-//! Stdin, stdout and stderr of a command. They block the command's own thread, so they are always ready.
+//! A command's standard streams. I/O blocks the command's thread, so they always poll as ready.
 
 use crate::stderr::Stderr;
 use althing_protocol::{Error, Result};
@@ -15,21 +15,21 @@ use wasmtime_wasi::{
 /// A command may write this many bytes at once.
 const WRITE_BYTES_MAX: usize = 64 << 10;
 
-/// The other end of a command's streams. An error of any method ends the command with that error.
+/// The host side of a command's standard streams. An error from any method aborts the command with that error.
 ///
-/// The methods run on the thread that called [`Command::run`](crate::Command::run), inside a runtime of tokio.
+/// The methods run on the thread that called [`Command::run`](crate::Command::run), inside a tokio runtime.
 pub trait Host: Send + 'static {
-    /// Waits for the next piece of stdin. None is the end.
+    /// Blocks for more stdin data. Returns `None` at EOF.
     fn read(&mut self) -> Result<Option<Bytes>>;
-    /// Takes a piece of stdout.
+    /// Receives stdout data.
     fn write(&mut self, bytes: &[u8]) -> Result<()>;
-    /// Takes a piece of stderr.
+    /// Receives stderr data.
     fn log(&mut self, bytes: &[u8]);
-    /// Decides whether the command may go on. Called many times a second, also while the command sleeps.
+    /// Returns an error to abort the command. Called many times a second, even while the command sleeps.
     fn check(&mut self) -> Result<()>;
 }
 
-/// The state that all handles of the three streams share.
+/// State shared by all stdin, stdout and stderr handles.
 pub(crate) struct Stdio {
     host: Arc<Mutex<dyn Host>>,
     state: Mutex<State>,
@@ -55,7 +55,7 @@ impl Stdio {
         self.state.lock().stderr.excerpt()
     }
 
-    /// Up to `len` bytes of stdin. None is the end.
+    /// Reads up to `len` bytes of stdin. Returns `None` at EOF.
     fn read(&self, len: usize) -> Result<Option<Bytes>> {
         let mut state = self.state.lock();
         while state.unread.is_empty() && !state.has_input_ended && len > 0 {
@@ -105,7 +105,7 @@ impl StdinStream for Stdin {
         Box::new(self.clone())
     }
 
-    /// Only WASI 0.3 asks for this, and it is not linked.
+    /// Stub: only used by WASI 0.3, which is not linked.
     fn async_stream(&self) -> Box<dyn AsyncRead + Send + Sync> {
         Box::new(empty())
     }
@@ -151,7 +151,7 @@ impl StdoutStream for Output {
         Box::new(self.clone())
     }
 
-    /// Only WASI 0.3 asks for this, and it is not linked.
+    /// Stub: only used by WASI 0.3, which is not linked.
     fn async_stream(&self) -> Box<dyn AsyncWrite + Send + Sync> {
         Box::new(empty())
     }

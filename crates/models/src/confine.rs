@@ -1,4 +1,4 @@
-//! The limits that the worker puts on itself. The kernel enforces them.
+//! Kernel-enforced resource limits for the worker process.
 
 use althing_models_wire::{OCR_NICENESS, limits::WORKER_BYTES_MAX};
 use rustix::{
@@ -9,16 +9,16 @@ use std::{env, fs, io, time::Duration};
 
 const NICENESS_MAX: i32 = 19;
 
-/// Must run before any thread starts: on Linux, each thread has its own priority, and inherits it.
+/// Lowers the CPU priority. Call before spawning threads, since Linux priorities are per thread and inherited.
 pub(super) fn yield_to_others() -> io::Result<()> {
     let asked = env::var(OCR_NICENESS).ok().and_then(|text| text.parse().ok());
-    // Only root may raise a priority, and the node itself may have a low one.
+    // Never go below the inherited nice value, since only root may raise priority.
     let niceness = asked.unwrap_or(NICENESS_MAX).max(getpriority_process(None)?);
     Ok(setpriority_process(None, niceness)?)
 }
 
 pub(super) fn confine() -> io::Result<()> {
-    // A core dump would put a private file on the disk.
+    // Disable core dumps, which could write private file contents to disk.
     limit(Resource::Core, 0)?;
     if cfg!(target_os = "linux") {
         limit(Resource::Data, WORKER_BYTES_MAX)?;
@@ -33,7 +33,7 @@ pub(super) fn confine() -> io::Result<()> {
 /// because the machine is busy.
 pub(super) fn allow_cpu(more: Duration) {
     let used = clock_gettime(ClockId::ProcessCPUTime).tv_sec.unsigned_abs() + 1;
-    // If the kernel refuses, the node's deadline still holds.
+    // Ignore failure, since the node's own timeout still applies.
     let _ = limit(Resource::Cpu, used + more.as_secs());
 }
 

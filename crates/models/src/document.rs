@@ -1,4 +1,4 @@
-//! An open file, and the choice between the text layer and the pixels of each page.
+//! Opens documents and chooses between the text layer and OCR for each page.
 
 use crate::{
     layout::{Piece, check_count, sheet},

@@ -15,7 +15,7 @@ pub(super) struct Engine {
 impl Engine {
     pub(super) fn load(model: Vec<u8>, tokenizer: &[u8]) -> Result<Self> {
         let mut tokenizer = Tokenizer::from_bytes(tokenizer).map_err(failed)?;
-        // The tokenizer file would pad and truncate each text to 128 tokens.
+        // Override the tokenizer's config, which pads and truncates to 128 tokens.
         tokenizer.with_padding(None).with_truncation(None).map_err(failed)?;
         let model = ModelOptions::with_all_ops().prepack_weights(true).load(model);
         Ok(Self { model: model.map_err(failed)?, tokenizer })
@@ -28,12 +28,12 @@ impl Engine {
         let mut tokens: Vec<i32> = encoding.get_ids().iter().map(|id| id.cast_signed()).collect();
         let is_cut = tokens.len() > TOKENS_MAX;
         if is_cut {
-            // The last token marks the end.
+            // Preserve the end-of-sequence token.
             tokens.drain(TOKENS_MAX - 1..tokens.len() - 1);
         }
         let states = self.run(tokens)?;
         let width = states.size(2);
-        // The mean of the tokens' states has the direction of their sum.
+        // Mean pooling. Summing is enough, since only the direction matters.
         let mut sum = vec![0.0_f32; width];
         for state in states.into_data().chunks(width.max(1)) {
             sum.iter_mut().zip(state).for_each(|(sum, number)| *sum += number);

@@ -14,7 +14,7 @@ pub(crate) struct Strip {
 }
 
 impl Strip {
-    /// Maps from the strip, with its top left corner as the origin, to the page.
+    /// Returns the transform from line coordinates, with the origin at the top left, to page coordinates.
     pub(crate) fn to_page(self) -> Affine {
         Affine::translate(self.center.to_vec2())
             * Affine::rotate(self.angle)
@@ -59,12 +59,12 @@ pub(crate) fn median(pairs: impl Iterator<Item = (f64, f64)>) -> Option<f64> {
     })
 }
 
-/// The direction of most of the text. Directions that differ by `period` count as one.
+/// Returns the dominant text angle, modulo `period`.
 pub(crate) fn direction(strips: impl Iterator<Item = Strip> + Clone, period: f64) -> f64 {
     let factor = TAU / period;
     let pulls = strips.clone().map(|strip| Vec2::from_angle(strip.angle * factor) * strip.aspect());
     let mean = pulls.fold(Vec2::ZERO, |sum, pull| sum + pull).atan2() / factor;
-    // A stamp across the page moves the mean, but not the median.
+    // Refine with the median, which resists outliers such as a diagonal stamp.
     let offsets = strips.map(|strip| (wrap(strip.angle - mean, period), strip.aspect()));
     mean + median(offsets).unwrap_or(0.0)
 }

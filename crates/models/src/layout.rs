@@ -1,4 +1,4 @@
-//! Turns a page upright and puts its lines into rows, as they were printed.
+//! Deskews a page and groups its text into the printed rows.
 
 use crate::geometry::{Strip, direction, wrap};
 use althing_models_wire::{OcrBox, OcrLine, OcrPage, OcrSource, Sheet, limits::PAGE_LINES_MAX};
@@ -6,7 +6,7 @@ use althing_protocol::{Error, Result};
 use hayro::kurbo::{Affine, Size};
 use std::f64::consts::TAU;
 
-/// Radians. A steeper line is a stamp or a note in the margin, and gets a row of its own.
+/// Maximum slant in radians. Steeper text is treated as a stamp or margin note and gets its own row.
 const SLANT_MAX: f64 = 0.3;
 /// The number of lines above and below a line that are used to estimate the local slope.
 const NEIGHBOURS: usize = 12;
@@ -21,7 +21,7 @@ pub(crate) struct Piece {
     pub(crate) confidence: f64,
 }
 
-/// A piece, and the height at which its row crosses the middle of the text.
+/// A text run and the y coordinate of its row at the horizontal centre of the page's text.
 struct Placed {
     level: f64,
     piece: Piece,
@@ -84,7 +84,7 @@ fn place(mut pieces: Vec<Piece>) -> Vec<Placed> {
     placed
 }
 
-/// The slope at the height `y`. Long and near strips count most.
+/// Estimates the row slope at height `y`, giving most weight to long, nearby lines.
 fn slope(strips: &[Strip], y: f64) -> f64 {
     let weight = |strip: &Strip| {
         let distance = (strip.center.y - y) / (4.0 * strip.size.height);
@@ -132,7 +132,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn a_label_keeps_its_amount_on_turned_and_bent_paper(
+        fn label_and_amount_share_a_row_on_rotated_and_curved_pages(
             turn in 0.0..TAU,
             bend in -0.003..0.003,
             order in Just(Vec::from_iter(0..60_u32)).prop_shuffle(),

@@ -1,16 +1,16 @@
-//! The program `althing-models`: the decoders and the models, which a node runs as child processes.
+//! The `althing-models` binary, which a node spawns to run file decoders and ML models.
 //!
-//! Files are untrusted, and decoders can panic, loop or take all memory. In a process of their own they cannot harm
-//! the node, and their memory comes back when the process ends.
+//! Input files are untrusted, and decoders can panic, hang or exhaust memory. A separate process isolates the node from
+//! that and releases all memory on exit.
 //!
 //! ```text
 //!   serve ─> document ─> pdf/ or pixels/ ─> layout: rows
 //!     ├────> media/: thumbnails, and the dates of pictures and videos
 //!     └────> embeddings
-//!   confine: the limits of the process        samples: invented receipts
+//!   confine: process resource limits          samples: synthetic receipts
 //! ```
 //!
-//! Does not know: realms, capsules, the network.
+//! Out of scope: realms, capsules and networking.
 
 mod confine;
 mod document;

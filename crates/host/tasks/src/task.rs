@@ -154,7 +154,7 @@ impl Task {
             move |result| drop(done.send(result)),
         );
         guest.close();
-        let answer = if attend(attempt, &requests, &lines, &mut serve) {
+        let answer = if serve_host_calls(attempt, &requests, &lines, &mut serve) {
             answer.recv().unwrap_or(Err(Ended::Gone))
         } else {
             drop(guest);
@@ -172,7 +172,7 @@ impl Task {
 }
 
 /// Handles an instance's host calls. Returns whether it exited on its own, closing `requests`.
-fn attend(
+fn serve_host_calls(
     attempt: Attempt<'_>,
     requests: &Receiver<Request>,
     lines: &Lines,

@@ -30,7 +30,7 @@ const CHUNKS_MAX: usize = 3;
 /// Maximum number of cached verification results.
 const CHECKED_MAX: usize = 4_096;
 /// Bit rot does not change file timestamps, so the chunks are read again after this long.
-const CHECK_LASTS: Duration = Duration::from_secs(60 * 60);
+const VERIFICATION_TTL: Duration = Duration::from_secs(60 * 60);
 /// How long to wait before replying to the leader. Fetching continues in the background.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
@@ -95,7 +95,7 @@ impl Stock {
 
     fn is_checked(&self, id: &Hash, stamp: u64) -> bool {
         let checked = self.checked.lock();
-        checked.get(id).is_some_and(|(at, then)| at.elapsed() < CHECK_LASTS && *then == stamp)
+        checked.get(id).is_some_and(|(at, then)| at.elapsed() < VERIFICATION_TTL && *then == stamp)
     }
 }
 

@@ -13,7 +13,7 @@ use std::{
 };
 
 /// Time budget for contract queries per listing page, since a contract could paginate forever.
-const ASKING_MAX: Duration = Duration::from_secs(5);
+const QUERY_TIME_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Default, Deserialize)]
 struct Page {
@@ -86,7 +86,7 @@ impl<'a> Mounted<'a> {
     /// Whether another contract query is needed but the time budget is spent.
     pub(crate) fn is_late(&self) -> bool {
         let must_ask = self.items.is_empty() && !self.is_last_page && !self.mounts.is_empty();
-        must_ask && self.since.is_some_and(|since| since.elapsed() > ASKING_MAX)
+        must_ask && self.since.is_some_and(|since| since.elapsed() > QUERY_TIME_MAX)
     }
 
     fn fetch(&mut self, top: &str, mount: &Mount) -> Result<()> {
@@ -95,7 +95,7 @@ impl<'a> Mounted<'a> {
             return Err(Error::exhausted(format!(
                 "list of {prefix}: found nothing that the caller may list in {} s; list a folder \
                  further down",
-                ASKING_MAX.as_secs()
+                QUERY_TIME_MAX.as_secs()
             )));
         }
         self.since.get_or_insert_with(Instant::now);

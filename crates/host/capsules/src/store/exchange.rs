@@ -89,7 +89,7 @@ impl Store {
     }
 
     async fn serve_keep(&self, line: &mut Line, parts: Vec<Part>) -> Result<()> {
-        let lacking = self.not_whole(parts).await;
+        let lacking = self.missing_or_corrupt(parts).await;
         line.say(&lacking).await?;
         let mut parts = Vec::new();
         let mut sum = 0;
@@ -109,7 +109,7 @@ impl Store {
     }
 
     /// Returns the missing or corrupt parts. Existing files are verified, so that a put never relies on a corrupt one.
-    async fn not_whole(&self, parts: Vec<Part>) -> Vec<Part> {
+    async fn missing_or_corrupt(&self, parts: Vec<Part>) -> Vec<Part> {
         let missing = self.local_chunks.lacking(parts.clone()).await.unwrap_or_default();
         let mut lacking = Vec::new();
         for part in parts {
@@ -122,7 +122,7 @@ impl Store {
     }
 
     async fn keep_new(&self, mut parts: Vec<(Part, Bytes)>) -> Result<()> {
-        let lacking = self.not_whole(parts.iter().map(|(part, _)| *part).collect()).await;
+        let lacking = self.missing_or_corrupt(parts.iter().map(|(part, _)| *part).collect()).await;
         parts.retain(|(part, _)| lacking.contains(part));
         self.keep(parts).await
     }

@@ -17,10 +17,10 @@ use std::{
 use tokio::sync::watch;
 
 #[derive(Clone, Default)]
-pub(crate) struct Ledger(Arc<Mutex<Pages>>);
+pub(crate) struct Ledger(Arc<Mutex<LedgerState>>);
 
 #[derive(Default)]
-struct Pages {
+struct LedgerState {
     by_print: PackedMap<Hash>,
     /// Log index of the last GC. Records from older states may reference deleted chunks.
     collected_at: u64,
@@ -36,7 +36,7 @@ struct Pages {
     applied: Option<watch::Receiver<u64>>,
 }
 
-impl Pages {
+impl LedgerState {
     fn id(&mut self) -> u64 {
         self.next_id += 1;
         self.next_id
@@ -103,7 +103,7 @@ impl Ledger {
     /// Creates a ledger for a node that GC may skip. Deduplication is off, since the node may miss deletions, and each
     /// hold records its starting log index.
     pub(crate) fn often_off(applied: watch::Receiver<u64>) -> Self {
-        Self(Arc::new(Mutex::new(Pages { applied: Some(applied), ..Pages::default() })))
+        Self(Arc::new(Mutex::new(LedgerState { applied: Some(applied), ..LedgerState::default() })))
     }
 
     pub(crate) fn hold(&self, links: &[Link]) -> Arc<Hold> {

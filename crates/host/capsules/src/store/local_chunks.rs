@@ -32,7 +32,7 @@ impl LocalChunks {
 
     /// Stores and flushes `parts`.
     pub(super) async fn put(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
-        self.pardon(parts.iter().map(|(part, _)| *part).collect()).await;
+        self.cancel_deletion(parts.iter().map(|(part, _)| *part).collect()).await;
         match &self.bucket {
             _ if parts.is_empty() => Ok(()),
             Some(bucket) => bucket.put(parts).await,
@@ -63,7 +63,7 @@ impl LocalChunks {
 
     /// Verifies a part, bypassing the page cache. Returns its size if it is intact.
     pub(crate) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
-        self.pardon(vec![part]).await;
+        self.cancel_deletion(vec![part]).await;
         let uncache = move |disk: &Disk| {
             disk.uncache(part);
             Ok(())
@@ -87,7 +87,7 @@ impl LocalChunks {
 
     /// Returns the parts that are missing locally. Does not verify the others.
     pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
-        self.pardon(parts.clone()).await;
+        self.cancel_deletion(parts.clone()).await;
         let absent = |disk: &Disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect());
         let parts: Vec<_> = self.looks.run(blocking_with(&self.disk, absent)).await?;
         let Some(bucket) = &self.bucket else { return Ok(parts) };
@@ -122,7 +122,7 @@ impl LocalChunks {
         self.remove(part).await.map(|()| true)
     }
 
-    async fn pardon(&self, parts: Vec<Part>) {
+    async fn cancel_deletion(&self, parts: Vec<Part>) {
         let mut doomed = self.doomed.lock().await;
         parts.iter().for_each(|part| _ = doomed.remove(part));
     }

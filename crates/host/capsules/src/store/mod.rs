@@ -66,7 +66,7 @@ use crate::{
 use althing_protocol::{Hash, Result};
 use althing_realm::Realm;
 use bytes::Bytes;
-use gather::Trail;
+use gather::LocationHint;
 use parking_lot::Mutex;
 use part::PART_BYTES_MAX;
 use pulse::Pulses;
@@ -109,7 +109,7 @@ pub(crate) struct Store {
     /// Limits concurrent requests from operations to other members.
     questions: Arc<Semaphore>,
     /// Location hint: the members that supplied the previous chunk.
-    trail: Trail,
+    trail: LocationHint,
     pub(crate) pulses: Pulses,
 }
 
@@ -140,7 +140,7 @@ impl Store {
             lanes: Mutex::default(),
             fetches: Arc::new(Semaphore::new(gather::FETCHES_MAX)),
             questions: Arc::new(Semaphore::new(QUESTIONS_MAX)),
-            trail: Trail::default(),
+            trail: LocationHint::default(),
             pulses: Pulses::default(),
         })
     }

@@ -1,6 +1,6 @@
 //! Streams file content from a list of chunk links.
 
-use super::{Disk, Part, Store, gather::Trail};
+use super::{Disk, Part, Store, gather::LocationHint};
 use crate::{
     Body, Layout,
     chunk::{self, Link},
@@ -51,7 +51,7 @@ impl Store {
         let keys = Arc::clone(keys);
         // Use a separate location hint per read, since concurrent reads may have different layouts.
         let trail =
-            likely.map_or_else(|| self.trail.branch(), |it| Trail::along(it, self.realm.me()));
+            likely.map_or_else(|| self.trail.branch(), |it| LocationHint::along(it, self.realm.me()));
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
             let this = Arc::clone(&store);
@@ -68,7 +68,7 @@ impl Store {
     }
 
     /// Fetches and decodes a data chunk. An intact local copy costs only one thread switch.
-    async fn plain(&self, keys: Arc<Keys>, trail: &Trail, link: Link) -> Result<Bytes> {
+    async fn plain(&self, keys: Arc<Keys>, trail: &LocationHint, link: Link) -> Result<Bytes> {
         let unpack = move |stored: Bytes| chunk::unpack(&keys, stored, link.size);
         let unpack_here = unpack.clone();
         let here = blocking_with(&self.local_chunks.disk, move |disk: &Disk| {

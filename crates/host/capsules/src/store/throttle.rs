@@ -12,7 +12,7 @@ use tokio::{
 };
 
 /// The log counts as idle after this long with no entry in flight.
-const LULL: Duration = Duration::from_millis(5);
+const IDLE_AFTER: Duration = Duration::from_millis(5);
 /// Pause length as a multiple of step duration. Gives bulk work a one-third duty cycle under steady load.
 const REST_PER_STEP: u32 = 2;
 /// Cap on the pause, since a step's duration may include waiting for an unresponsive member.
@@ -51,7 +51,7 @@ impl Throttle {
                 && written > *expected
             {
                 *expected = applied.max(*expected);
-                sleep(LULL).await;
+                sleep(IDLE_AFTER).await;
             }
         };
         let rest = async {

@@ -54,7 +54,7 @@ impl Store {
         mut body: Body,
     ) -> Result<Content> {
         let _place = turn(&self.puts, "puts").await?;
-        let mut cutter = Box::<Cutter>::default();
+        let mut cutter = Box::<Chunker>::default();
         cutter.fill(&mut body).await?;
         to.is_sized |= cutter.has_ended;
         let to = Arc::new(to);
@@ -101,7 +101,7 @@ impl Store {
 
 /// Splits a stream by content-defined chunking.
 #[derive(Default)]
-struct Cutter {
+struct Chunker {
     buffer: Vec<u8>,
     /// Received bytes that did not fit in the buffer.
     rest: Bytes,
@@ -109,7 +109,7 @@ struct Cutter {
     has_ended: bool,
 }
 
-impl Cutter {
+impl Chunker {
     async fn fill(&mut self, body: &mut Body) -> Result<()> {
         while self.buffer.len() < BATCH_BYTES && !self.has_ended {
             if self.rest.is_empty() {

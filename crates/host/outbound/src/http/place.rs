@@ -77,13 +77,13 @@ pub(super) fn literal(host: &str) -> Option<IpAddr> {
 /// Returns the grant required for a request. The query string is ignored.
 pub(super) fn need(method: &Method, url: &Url) -> RequiredGrant {
     // A path that may contain traversal requires a grant for the entire host.
-    let path = if may_climb(url.path()) { "/" } else { url.path() };
+    let path = if may_contain_traversal(url.path()) { "/" } else { url.path() };
     RequiredGrant::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
 }
 
 /// Detects path traversal that some servers resolve, such as `..%2f`, `..;` and `%252e%252e`. The URL parser already
 /// handles `..` and `%2e%2e`.
-fn may_climb(path: &str) -> bool {
+fn may_contain_traversal(path: &str) -> bool {
     let once = percent_decode_str(path).decode_utf8_lossy();
     let twice = percent_decode_str(&once).decode_utf8_lossy();
     twice.split(['/', '\\', ';', '?', '#', '\0']).any(|segment| segment.trim() == "..")
@@ -141,7 +141,7 @@ impl Allowed {
         }
         let url = Url::parse(&format!("{scheme}://{rest}")).map_err(|_| malformed())?;
         check(&url)?;
-        if may_climb(url.path()) || (!star.is_empty() && url.domain().is_none()) {
+        if may_contain_traversal(url.path()) || (!star.is_empty() && url.domain().is_none()) {
             return Err(malformed());
         }
         let origin = origin(&url).replacen("://", &format!("://{star}"), 1);

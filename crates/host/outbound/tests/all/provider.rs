@@ -14,7 +14,7 @@ pub(crate) const CONNECT: &str = "action:credentials.connect.v1";
 pub(crate) const RECEIVER: &str = "imaps://127.0.0.1:9";
 
 #[derive(Default)]
-pub(crate) struct Books {
+pub(crate) struct ProviderState {
     /// Sequence number of the latest tokens, `access-N` and `refresh-N`.
     pub(crate) newest: u32,
     /// Lifetime of the next access token.
@@ -28,7 +28,7 @@ pub(crate) struct Books {
 #[derive(Clone)]
 pub(crate) struct Provider {
     address: String,
-    books: Arc<Mutex<Books>>,
+    books: Arc<Mutex<ProviderState>>,
     /// While a test holds the write lock, the provider processes requests but withholds the response.
     pub(crate) gate: Arc<RwLock<()>>,
 }
@@ -47,7 +47,7 @@ impl Provider {
         provider
     }
 
-    pub(crate) fn books(&self) -> MutexGuard<'_, Books> {
+    pub(crate) fn books(&self) -> MutexGuard<'_, ProviderState> {
         self.books.lock().unwrap()
     }
 
@@ -85,7 +85,7 @@ impl Provider {
     }
 }
 
-impl Books {
+impl ProviderState {
     fn answer(&mut self, request: String) -> String {
         let token =
             request.split('&').find_map(|field| field.strip_prefix("refresh_token=refresh-"));

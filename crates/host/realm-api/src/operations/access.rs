@@ -14,7 +14,7 @@ use std::{collections::BTreeSet, sync::Arc};
 const ON_KEYS: [&str; 4] = ["get", "list", "put", "delete"];
 
 /// Permissions that expose the contents of a path without a grant for it: method, path and effect.
-const DETOURS: [(&str, &str, &str); 9] = [
+const INDIRECT_ACCESS: [(&str, &str, &str); 9] = [
     ("grant", "", "can give itself any grant"),
     ("role_add", "", "can give itself any role"),
     ("member_report", "", "is a machine of the realm, and has all data on its disk"),
@@ -112,7 +112,7 @@ fn rights_at(table: &GrantTable, subject: Subject<'_>, path: &[u8], now_us: u64)
                 ON_KEYS.iter().filter(|method| gives(&RequiredGrant::new(SYS, **method).at(place)));
             add(given.map(|method| format!("{SYS}/{method}")).collect(), None);
         }
-        for (method, place, effect) in DETOURS {
+        for (method, place, effect) in INDIRECT_ACCESS {
             if gives(&RequiredGrant::new(SYS, method).at(place)) {
                 add(vec![format!("{SYS}/{method}")], Some(effect));
             }

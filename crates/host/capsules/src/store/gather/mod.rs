@@ -29,9 +29,9 @@ pub(super) const FETCHES_MAX: usize = 8;
 
 /// Location hint for the next fetch: the members that supplied the previous chunk or offered a copy, and their forms.
 #[derive(Clone, Default)]
-pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
+pub(super) struct LocationHint(Arc<Mutex<Vec<Offer>>>);
 
-impl Trail {
+impl LocationHint {
     pub(super) fn along(layout: &Layout, me: u64) -> Self {
         let others =
             layout.forms(false).filter(|(member, form)| *member != me && !form.is_parity());
@@ -60,7 +60,7 @@ impl Store {
 
     /// Fetches a chunk using the hint `trail` and repairs corrupt local parts. Missing parts are not created, as the
     /// layout is unknown here.
-    pub(super) async fn get_along(&self, trail: &Trail, name: Hash) -> Result<Option<Bytes>> {
+    pub(super) async fn get_along(&self, trail: &LocationHint, name: Hash) -> Result<Option<Bytes>> {
         let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
             return Ok(None);
         };
@@ -71,14 +71,14 @@ impl Store {
         Ok(Some(bytes))
     }
 
-    pub(super) async fn gather(&self, trail: &Trail, name: Hash) -> Result<Option<Gathered>> {
+    pub(super) async fn gather(&self, trail: &LocationHint, name: Hash) -> Result<Option<Gathered>> {
         if let Ok(Some(bytes)) = self.local_chunks.read(Part::copy(name)).await {
             return Ok(Some(Gathered { bytes: bytes.into(), damaged: Vec::new() }));
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;
         match Search::new(self, name).run(trail).await {
             // Retry once: a part may have moved between two members while they were being queried.
-            Ok(None) => Search::new(self, name).run(&Trail::default()).await,
+            Ok(None) => Search::new(self, name).run(&LocationHint::default()).await,
             outcome => outcome,
         }
     }
@@ -123,14 +123,14 @@ impl<'a> Search<'a> {
         }
     }
 
-    async fn run(mut self, trail: &Trail) -> Result<Option<Gathered>> {
+    async fn run(mut self, trail: &LocationHint) -> Result<Option<Gathered>> {
         let damaged = self.read_here().await;
         self.offers.clone_from(&trail.0.lock());
         self.offers.retain(|offer| !self.store.pulses.is_suspect(offer.member));
         self.offers.sort_by_cached_key(|offer| self.store.pulses.rank(offer.member, self.name));
         loop {
             if let Some((bytes, stripe)) = self.assemble().await? {
-                self.leave_trail(trail, stripe);
+                self.update_hint(trail, stripe);
                 return Ok(Some(Gathered { bytes, damaged }));
             }
             self.ask_for_more()?;
@@ -192,7 +192,7 @@ impl<'a> Search<'a> {
         Ok(None)
     }
 
-    fn leave_trail(&self, trail: &Trail, stripe: Option<Stripe>) {
+    fn update_hint(&self, trail: &LocationHint, stripe: Option<Stripe>) {
         let offers = self.parts.iter().map(|(&form, &(member, _))| Offer { member, form });
         let mut used = Vec::from_iter(offers);
         used.extend(self.offers.iter().filter(|offer| offer.form == Form::Copy));

@@ -4,7 +4,7 @@
 
 use super::{
     Queue, need_sys,
-    pulse::{Beat, Pulse, WorkerId},
+    pulse::{QueueCounters, Pulse, WorkerId},
 };
 use althing_machine::Fault;
 use althing_operations::{
@@ -54,7 +54,7 @@ struct PollRequest {
 /// Queue counters at the last check that found no updates.
 #[derive(Default)]
 struct CheckedCounts {
-    work: Option<Beat>,
+    work: Option<QueueCounters>,
     interruptions: Option<u64>,
 }
 

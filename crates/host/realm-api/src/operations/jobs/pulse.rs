@@ -11,13 +11,13 @@ const TURN: Duration = Duration::from_millis(100);
 
 /// Queue counters. If they are unchanged, no job has changed state.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) struct Beat {
+pub(super) struct QueueCounters {
     pub(super) queued: u64,
     entered: JobCounts,
     lost: u64,
 }
 
-impl Beat {
+impl QueueCounters {
     /// Returns a counter that increases whenever a running attempt may have been cancelled or lost.
     pub(super) fn interruptions(&self) -> u64 {
         self.entered.cancelled + self.entered.dead + self.lost
@@ -30,14 +30,14 @@ pub(super) type WorkerId = (PublicKey, String);
 #[derive(Default)]
 pub(super) struct Pulse {
     index: u64,
-    beat: Beat,
+    beat: QueueCounters,
     /// The first worker that was woken since the last claim, and the end of its turn.
     turn: Option<(WorkerId, Instant)>,
 }
 
 impl Pulse {
     /// Returns the queue counters, reading them once per log index for all polls.
-    pub(super) async fn beat(&mut self, queue: &Queue) -> Result<Beat> {
+    pub(super) async fn beat(&mut self, queue: &Queue) -> Result<QueueCounters> {
         if queue.index() != self.index {
             let totals = queue.clone().read(|queue| Ok(queue.tables().totals()?)).await?;
             let queued = JobCounts::from(totals.counts.unwrap_or_default()).queued;
@@ -45,7 +45,7 @@ impl Pulse {
             if entered.running != self.beat.entered.running || queued == 0 {
                 self.turn = None;
             }
-            (self.index, self.beat) = (queue.index(), Beat { queued, entered, lost: totals.lost });
+            (self.index, self.beat) = (queue.index(), QueueCounters { queued, entered, lost: totals.lost });
         }
         Ok(self.beat)
     }

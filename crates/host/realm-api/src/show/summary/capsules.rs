@@ -1,6 +1,6 @@
 //! Summaries of transactions that write capsules, sidecars and reserved keys.
 
-use super::{Deed, named};
+use super::{SummaryAction, named};
 use althing_operations::text::decode_base64;
 use serde_json::Value;
 
@@ -23,18 +23,18 @@ enum Write {
 }
 
 /// Summarises a contract call that takes capsules.
-pub(super) fn call(args: &Value) -> Option<Deed> {
+pub(super) fn call(args: &Value) -> Option<SummaryAction> {
     let method = named(&format!("{}/{}", args["program"].as_str()?, args["method"].as_str()?));
     let object = match &args["capsules"].as_array()?[..] {
         [] => method,
         [only] => format!("{method} with the capsule {}", named(only.as_str()?)),
         many => format!("{method} with {} capsules", many.len()),
     };
-    Some(Deed::new("called", "call", object))
+    Some(SummaryAction::new("called", "call", object))
 }
 
 /// Summarises `ops` as a single action. Returns `None` if that would omit a write.
-pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
+pub(super) fn deed(ops: &[Value]) -> Option<SummaryAction> {
     let mut writes = ops.iter().map(write).collect::<Option<Vec<_>>>()?;
     let keys: Vec<_> = writes.iter().map(|(_, key)| *key).collect();
     writes.retain(|(_, part)| !keys.iter().any(|whole| goes_with(part, whole)));
@@ -42,7 +42,7 @@ pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
         [(write, key)] => of_one(write, key),
         [(Write::Capsule, to), (Write::Delete, from)]
         | [(Write::Delete, from), (Write::Capsule, to)] => {
-            Some(Deed::new("moved", "move", format!("{} to {}", named(from), named(to))))
+            Some(SummaryAction::new("moved", "move", format!("{} to {}", named(from), named(to))))
         }
         _ => None,
     }
@@ -74,13 +74,13 @@ fn write(op: &Value) -> Option<(Write, &str)> {
     Some((if is_record { Write::Capsule } else { Write::Value }, op["put"]["key"].as_str()?))
 }
 
-fn of_one(write: Write, key: &str) -> Option<Deed> {
+fn of_one(write: Write, key: &str) -> Option<SummaryAction> {
     Some(match (write, reserved(key)) {
-        (Write::Delete, Some(thing)) => Deed::new("removed", "remove", thing),
-        (_, Some(thing)) => Deed::new("set", "set", thing),
-        (Write::Delete, None) => Deed::new("deleted", "delete", named(key)).many("keys"),
+        (Write::Delete, Some(thing)) => SummaryAction::new("removed", "remove", thing),
+        (_, Some(thing)) => SummaryAction::new("set", "set", thing),
+        (Write::Delete, None) => SummaryAction::new("deleted", "delete", named(key)).many("keys"),
         (Write::Capsule, None) => {
-            Deed::new("put", "put", format!("the file {}", named(key))).many("files")
+            SummaryAction::new("put", "put", format!("the file {}", named(key))).many("files")
         }
         (Write::Value, None) => return None,
     })

@@ -19,7 +19,7 @@ const RUNS_MAX: usize = 3;
 
 /// One action in a summary.
 #[derive(Debug, PartialEq)]
-struct Deed {
+struct SummaryAction {
     /// The verb, as in "deleted".
     past: &'static str,
     /// The verb, as in "failed to delete".
@@ -30,7 +30,7 @@ struct Deed {
     plural: Option<&'static str>,
 }
 
-impl Deed {
+impl SummaryAction {
     fn new(past: &'static str, base: &'static str, object: impl Into<String>) -> Self {
         Self { past, base, object: object.into(), plural: None }
     }
@@ -48,7 +48,7 @@ impl Deed {
 
 /// Consecutive actions of one kind.
 struct Run {
-    first: Deed,
+    first: SummaryAction,
     succeeded: bool,
     count: usize,
     /// Whether all actions in the group have the same object.
@@ -75,7 +75,7 @@ pub(super) fn signed(instructions: &[ShownInstruction]) -> String {
 }
 
 /// Summarises actions, each paired with whether it succeeded.
-fn in_runs(deeds: impl Iterator<Item = (Deed, bool)>) -> String {
+fn in_runs(deeds: impl Iterator<Item = (SummaryAction, bool)>) -> String {
     let mut runs: Vec<Run> = Vec::new();
     for (deed, succeeded) in deeds {
         match runs.last_mut() {
@@ -116,19 +116,19 @@ fn tick(entry: &ShownEntry) -> String {
             return jobs::of_event(event);
         }
         let program = named(event.data_text.as_deref()?);
-        Some(Deed::new("finished", "finish", format!("the upgrade of {program}")))
+        Some(SummaryAction::new("finished", "finish", format!("the upgrade of {program}")))
     });
     let words = in_runs(deeds.map(|deed| (deed, true)));
     if words.is_empty() { "did what was due".to_owned() } else { words }
 }
 
-fn deed(instruction: &ShownInstruction) -> Deed {
+fn deed(instruction: &ShownInstruction) -> SummaryAction {
     let args = instruction.args.as_ref().unwrap_or(&Value::Null);
     let output = instruction.outcome.as_ref().and_then(|outcome| outcome.output.as_ref());
     let output = output.unwrap_or(&Value::Null);
     let told = match instruction.program.as_str() {
         SYS if instruction.method == "semantics" => {
-            Some(Deed::new("raised", "raise", format!("the semantics to {}", args["to"])))
+            Some(SummaryAction::new("raised", "raise", format!("the semantics to {}", args["to"])))
         }
         SYS if instruction.method == CALL => capsules::call(args),
         SYS => of_keys(&instruction.method, args, output)
@@ -142,15 +142,15 @@ fn deed(instruction: &ShownInstruction) -> Deed {
     };
     told.unwrap_or_else(|| {
         let method = format!("{}/{}", instruction.program, instruction.method);
-        Deed::new("called", "call", named(&method))
+        SummaryAction::new("called", "call", named(&method))
     })
 }
 
-fn of_keys(method: &str, args: &Value, output: &Value) -> Option<Deed> {
+fn of_keys(method: &str, args: &Value, output: &Value) -> Option<SummaryAction> {
     Some(match method {
-        "put" => Deed::new("put", "put", text(args, "key")).many("keys"),
-        "delete" => Deed::new("deleted", "delete", text(args, "key")).many("keys"),
-        "compare_and_swap" => Deed::new("changed", "change", text(args, "key")).many("keys"),
+        "put" => SummaryAction::new("put", "put", text(args, "key")).many("keys"),
+        "delete" => SummaryAction::new("deleted", "delete", text(args, "key")).many("keys"),
+        "compare_and_swap" => SummaryAction::new("changed", "change", text(args, "key")).many("keys"),
         "txn" | WRITE => {
             let taken =
                 if output["succeeded"] == Value::Bool(false) { "failure" } else { "success" };
@@ -160,15 +160,15 @@ fn of_keys(method: &str, args: &Value, output: &Value) -> Option<Deed> {
             let writes = |op: &&Value| op.get("get").is_none();
             let count = args[taken].as_array().map_or(0, |ops| ops.iter().filter(writes).count());
             let keys = if count == 1 { "key" } else { "keys" };
-            Deed::new("changed", "change", format!("{count} {keys} in one step"))
+            SummaryAction::new("changed", "change", format!("{count} {keys} in one step"))
         }
-        "session_open" => Deed::new("opened", "open", "a session").many("sessions"),
-        "session_close" => Deed::new("closed", "close", "a session").many("sessions"),
+        "session_open" => SummaryAction::new("opened", "open", "a session").many("sessions"),
+        "session_close" => SummaryAction::new("closed", "close", "a session").many("sessions"),
         _ => return None,
     })
 }
 
-fn of_grants(method: &str, args: &Value) -> Option<Deed> {
+fn of_grants(method: &str, args: &Value) -> Option<SummaryAction> {
     let role = || text(args, "role");
     Some(match method {
         "grant" => {
@@ -184,87 +184,87 @@ fn of_grants(method: &str, args: &Value) -> Option<Deed> {
                 Some((kind, name)) => format!("{kind} {name}"),
                 None => subject,
             };
-            Deed::new("granted", "grant", format!("{program}/{method}{at} to {subject}"))
+            SummaryAction::new("granted", "grant", format!("{program}/{method}{at} to {subject}"))
         }
-        "revoke" => Deed::new("revoked", "revoke", format!("grant {}", args["id"])),
+        "revoke" => SummaryAction::new("revoked", "revoke", format!("grant {}", args["id"])),
         "role_add" | "role_remove" => match (TokenRole::parse(&role()), method) {
             (Some(TokenRole::End(_)), "role_add") => {
-                Deed::new("set", "set", "the expiry of a token")
+                SummaryAction::new("set", "set", "the expiry of a token")
             }
             (Some(TokenRole::End(_)), _) => {
-                Deed::new("dropped", "drop", "the previous expiry of a token")
+                SummaryAction::new("dropped", "drop", "the previous expiry of a token")
             }
             (Some(TokenRole::Name(name)), "role_add") => {
-                Deed::new("made", "make", format!("the token {name}"))
+                SummaryAction::new("made", "make", format!("the token {name}"))
             }
             (Some(TokenRole::Name(name)), _) => {
-                Deed::new("ended", "end", format!("the token {name}"))
+                SummaryAction::new("ended", "end", format!("the token {name}"))
             }
-            (None, "role_add") => Deed::new("gave", "give", format!("a key the role {}", role())),
-            (None, _) => Deed::new("took", "take", format!("the role {} from a key", role())),
+            (None, "role_add") => SummaryAction::new("gave", "give", format!("a key the role {}", role())),
+            (None, _) => SummaryAction::new("took", "take", format!("the role {} from a key", role())),
         },
         _ => return None,
     })
 }
 
-fn of_programs(method: &str, args: &Value) -> Option<Deed> {
+fn of_programs(method: &str, args: &Value) -> Option<SummaryAction> {
     let program = text(args, "program");
     Some(match method {
         "stage" => {
             let version = text(&args["manifest"], "version");
-            Deed::new("staged", "stage", format!("{program} {version}").trim_end())
+            SummaryAction::new("staged", "stage", format!("{program} {version}").trim_end())
         }
-        "activate" => Deed::new("activated", "activate", program),
-        "rollback" => Deed::new("rolled", "roll", format!("{program} back")),
-        "disable" => Deed::new("disabled", "disable", program),
-        "enable" => Deed::new("enabled", "enable", program),
-        "remove" => Deed::new("removed", "remove", program),
-        "program_rules" => Deed::new("changed", "change", format!("who manages {program}")),
+        "activate" => SummaryAction::new("activated", "activate", program),
+        "rollback" => SummaryAction::new("rolled", "roll", format!("{program} back")),
+        "disable" => SummaryAction::new("disabled", "disable", program),
+        "enable" => SummaryAction::new("enabled", "enable", program),
+        "remove" => SummaryAction::new("removed", "remove", program),
+        "program_rules" => SummaryAction::new("changed", "change", format!("who manages {program}")),
         _ => return None,
     })
 }
 
-fn of_members(method: &str, args: &Value, output: &Value) -> Option<Deed> {
+fn of_members(method: &str, args: &Value, output: &Value) -> Option<SummaryAction> {
     let machine = |id: &Value| match id {
         Value::Null => "a machine".to_owned(),
         id => format!("machine {id}"),
     };
     Some(match method {
-        "member_invite" => Deed::new("invited", "invite", "a machine"),
-        "member_uninvite" => Deed::new("revoked", "revoke", "an invitation"),
-        "member_join" => Deed::new("admitted", "admit", machine(&output["id"])),
+        "member_invite" => SummaryAction::new("invited", "invite", "a machine"),
+        "member_uninvite" => SummaryAction::new("revoked", "revoke", "an invitation"),
+        "member_join" => SummaryAction::new("admitted", "admit", machine(&output["id"])),
         "member_set" => match text(args, "role") {
-            role if role.is_empty() => Deed::new("changed", "change", machine(&args["id"])),
-            role => Deed::new("made", "make", format!("{} a {role}", machine(&args["id"]))),
+            role if role.is_empty() => SummaryAction::new("changed", "change", machine(&args["id"])),
+            role => SummaryAction::new("made", "make", format!("{} a {role}", machine(&args["id"]))),
         },
-        "member_report" => Deed::new("reported", "report", "its address"),
-        "member_remove" => Deed::new("removed", "remove", machine(&args["id"])),
-        "member_leave" => Deed::new("left", "leave", "the realm"),
+        "member_report" => SummaryAction::new("reported", "report", "its address"),
+        "member_remove" => SummaryAction::new("removed", "remove", machine(&args["id"])),
+        "member_leave" => SummaryAction::new("left", "leave", "the realm"),
         _ => return None,
     })
 }
 
-fn of_actors(method: &str, args: &Value) -> Option<Deed> {
+fn of_actors(method: &str, args: &Value) -> Option<SummaryAction> {
     let actor = text(args, "actor");
     let topic = || format!("{}/{}", text(args, "program"), text(args, "topic"));
     Some(match method {
-        "spawn" => Deed::new("started", "start", actor).many("actors"),
-        "send" => Deed::new("sent", "send", format!("a message to {actor}")).many("messages"),
-        "request" => Deed::new("sent", "send", format!("a request to {actor}")).many("requests"),
-        "stop" => Deed::new("stopped", "stop", actor).many("actors"),
-        "remove" => Deed::new("removed", "remove", actor).many("actors"),
-        "rollback" => Deed::new("rolled", "roll", format!("{actor} back to step {}", args["to"])),
-        "retry" => Deed::new("sent", "send", format!("dead letter {} again", args["letter"])),
+        "spawn" => SummaryAction::new("started", "start", actor).many("actors"),
+        "send" => SummaryAction::new("sent", "send", format!("a message to {actor}")).many("messages"),
+        "request" => SummaryAction::new("sent", "send", format!("a request to {actor}")).many("requests"),
+        "stop" => SummaryAction::new("stopped", "stop", actor).many("actors"),
+        "remove" => SummaryAction::new("removed", "remove", actor).many("actors"),
+        "rollback" => SummaryAction::new("rolled", "roll", format!("{actor} back to step {}", args["to"])),
+        "retry" => SummaryAction::new("sent", "send", format!("dead letter {} again", args["letter"])),
         "send_at" | "send_every" => {
-            Deed::new("set", "set", format!("timer {} of {actor}", text(args, "timer")))
+            SummaryAction::new("set", "set", format!("timer {} of {actor}", text(args, "timer")))
                 .many("timers")
         }
         "cancel" => {
-            Deed::new("cancelled", "cancel", format!("timer {} of {actor}", text(args, "timer")))
+            SummaryAction::new("cancelled", "cancel", format!("timer {} of {actor}", text(args, "timer")))
         }
-        "subscribe" => Deed::new("subscribed", "subscribe", format!("{actor} to {}", topic())),
+        "subscribe" => SummaryAction::new("subscribed", "subscribe", format!("{actor} to {}", topic())),
         "unsubscribe" => {
-            Deed::new("unsubscribed", "unsubscribe", format!("{actor} from {}", topic()))
+            SummaryAction::new("unsubscribed", "unsubscribe", format!("{actor} from {}", topic()))
         }
         _ => return None,
     })

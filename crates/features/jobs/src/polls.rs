@@ -14,21 +14,21 @@ use althing_protocol::{Result, v1};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
-/// The attempts that take a slot, by the number of their job.
+/// Attempts that occupy a slot, keyed by job id.
 pub(crate) type Running = BTreeMap<u64, Arc<Attempt>>;
 
 const WORK_WAIT_MS: u64 = 15_000;
-/// A new attempt is watched from the next poll on.
+/// Long-poll timeout for watching attempts. A new attempt is only included in the next poll.
 const WATCH_WAIT_MS: u64 = 1_000;
-/// Each result ends a poll, so quick jobs would otherwise cost a poll each.
+/// Delay between polls. Every finished job completes a poll, so short jobs would otherwise cost one poll each.
 const WATCH_PAUSE: Duration = Duration::from_millis(200);
 
-/// Fails if the realm has no jobs yet, or if the worker's token may not ask for them.
+/// Fails if jobs are not yet enabled in the realm, or if the worker's token lacks permission to poll.
 pub(crate) async fn check_access(worker: &Worker) -> Result<()> {
     poll(worker, &question(worker)).await.map(drop)
 }
 
-/// Waits until `claim` would get a job, or until the realm needs the offer again.
+/// Waits until `claim` would get a job, or until the worker must resend its offer.
 pub(crate) async fn work(worker: &Worker, claim: v1::JobClaim, seen: u64) -> Result<Polled> {
     let input = PollInput {
         jobs_max: claim.jobs_max,
@@ -46,7 +46,7 @@ pub(crate) async fn work(worker: &Worker, claim: v1::JobClaim, seen: u64) -> Res
     }
 }
 
-/// Tells attempts that the realm has ended them. If this fails, their next renewal tells them.
+/// Notifies attempts that the realm has terminated. If this fails, the next lease renewal detects the termination.
 pub(crate) async fn watch(worker: Arc<Worker>, mut running: watch::Receiver<Running>) {
     while running.wait_for(|running| !running.is_empty()).await.is_ok() {
         sleep(WATCH_PAUSE).await;
@@ -60,7 +60,7 @@ pub(crate) async fn watch(worker: Arc<Worker>, mut running: watch::Receiver<Runn
     }
 }
 
-/// Whether another worker could take the job that this one holds. An older or silent node counts as a no.
+/// Returns whether another worker could take over `held`. Returns false if the node is too old or does not respond.
 pub(crate) async fn has_other_worker(worker: &Worker, held: v1::JobHeld) -> bool {
     let input = PollInput { job: Some(held.id), seen: held.fence, wait_ms: 0, ..question(worker) };
     let asked = within(worker.link.patience, poll(worker, &input)).await;

@@ -1,4 +1,4 @@
-//! The section `[worker]` of a configuration.
+//! The `[worker]` configuration section.
 
 use crate::{Argument, Labels, command::Template};
 use althing_protocol::{
@@ -10,29 +10,29 @@ use althing_tasks::{Bounds, Grants};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::RangeInclusive, path::PathBuf, time::Duration};
 
-/// Jobs that one worker runs at once.
+/// Maximum number of concurrent jobs per worker.
 pub(crate) const SLOTS_MAX: u32 = 1_024;
 const TIMEOUT_SECONDS: RangeInclusive<u64> = 1..=366 * 24 * 3_600;
-/// A lower number is most likely meant in another unit.
+/// Valid memory limits. Smaller values are most likely a unit mistake.
 const MEMORY_BYTES: RangeInclusive<u64> = 1 << 20..=1 << 50;
 
 /// `[worker]`: the jobs that this machine runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Settings {
-    /// The name in the offer. A configuration may leave it empty, for the name of the machine.
+    /// The name that the worker advertises. If empty in a configuration, the machine's name is used.
     pub name: String,
-    /// Jobs at once; 0 for the number of cores.
+    /// Maximum number of concurrent jobs. 0 means one per core.
     pub slots: u32,
-    /// If the worker is silent for this long, its jobs go back to the queue.
+    /// Jobs are requeued if the worker is unresponsive for this long.
     pub lease_seconds: u64,
     /// Labels that override the machine's labels.
     pub labels: Labels,
-    /// Jobs at once, by selector.
+    /// Maximum number of concurrent jobs per selector.
     pub limits: BTreeMap<String, u32>,
-    /// All files of one result.
+    /// Maximum total size of a job's output files.
     pub output_bytes_max: u64,
-    /// With less free disk, the worker claims nothing and ends its attempts.
+    /// Minimum free disk space. Below this, the worker stops claiming jobs and aborts running attempts.
     pub reserve_bytes: u64,
     /// Whether the worker runs tasks.
     pub tasks: bool,
@@ -61,31 +61,31 @@ impl Default for Settings {
     }
 }
 
-/// `[worker.commands.NAME]`: a program of this machine as a job type.
+/// `[worker.commands.NAME]`: exposes a local program as a job type.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CommandSettings {
     /// The program and its arguments, with placeholders like `{input}`.
     pub run: Vec<String>,
-    /// A line for the catalogue of job types.
+    /// One-line description for the job type catalogue.
     pub description: String,
-    /// The arguments that a job may give.
+    /// The arguments that a job may pass.
     pub arguments: BTreeMap<String, Argument>,
-    /// The file of the result that takes the program's stdout.
+    /// Name of the output file that captures the program's stdout.
     pub stdout: Option<String>,
-    /// Variables beside `PATH`, `HOME`, `TMPDIR` and `LANG`.
+    /// Environment variables to set in addition to `PATH`, `HOME`, `TMPDIR` and `LANG`.
     pub environment: BTreeMap<String, String>,
-    /// Jobs of this type at once.
+    /// Maximum number of concurrent jobs of this type.
     pub jobs_max: Option<u32>,
-    /// The longest run; an hour if absent.
+    /// Timeout for one run. Defaults to an hour.
     pub timeout_seconds: Option<u64>,
-    /// Memory of each process. With a cgroup, also of all processes together.
+    /// Memory limit per process. With a cgroup, it also limits the total for all processes.
     pub memory_bytes_max: Option<u64>,
-    /// Processor time of each process.
+    /// CPU time limit per process.
     pub cpu_seconds_max: Option<u64>,
     /// The limit on processes and threads. Enforced only with a cgroup.
     pub processes_max: Option<u64>,
-    /// Exit codes after which no further attempt can succeed.
+    /// Exit codes that indicate a permanent failure, which is not retried.
     pub permanent_exit_codes: Vec<u8>,
 }
 
@@ -93,11 +93,11 @@ pub struct CommandSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TaskSettings {
-    /// Memory of the guest.
+    /// Memory limit for the guest.
     pub memory_bytes_max: Option<u64>,
-    /// The longest run.
+    /// Timeout for one run.
     pub timeout_seconds: Option<u64>,
-    /// Folders of this machine that the task may read, by name.
+    /// Local folders that the task may read, keyed by name.
     pub folders: BTreeMap<String, PathBuf>,
     /// `HOST:PORT` to which the task may connect, by name.
     pub addresses: BTreeMap<String, String>,
@@ -107,7 +107,7 @@ impl Settings {
     /// Validates the settings.
     ///
     /// # Errors
-    /// `invalid`, naming the key.
+    /// Returns `invalid` with the offending key in the message.
     pub fn check(&self) -> Result<()> {
         within("worker.slots", self.slots, 0..=SLOTS_MAX)?;
         let leases = limits::LEASE_US_MIN / 1_000_000..=limits::LEASE_US_MAX / 1_000_000;
@@ -129,7 +129,7 @@ impl Settings {
         Duration::from_secs(self.lease_seconds)
     }
 
-    /// `limits`, and `jobs_max` of each command.
+    /// Merges `limits` with each command's `jobs_max`.
     pub(crate) fn all_limits(&self) -> BTreeMap<String, u32> {
         let mut all = self.limits.clone();
         for (name, command) in &self.commands {

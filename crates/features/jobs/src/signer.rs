@@ -1,7 +1,7 @@
-//! Signs the worker's instructions, many under one signature, and gets one verdict for each.
+//! Signs and submits the worker's instructions in batches, and returns a result for each.
 //!
-//! After a node is lost, the same envelope goes to the next node, which knows its outcomes. Signing a new claim would
-//! leave the jobs of the first one without a worker.
+//! If a node fails, the same envelope is resent to the next node, which returns the recorded outcomes. Signing a new
+//! claim instead would orphan the jobs from the first claim.
 
 use crate::link::{Link, is_of_node, within};
 use althing_protocol::{Batch, Error, Kind, RealmId, Result, limits, sign, v1};
@@ -15,10 +15,11 @@ use std::{
 /// The output of an instruction, or its failure.
 pub(crate) type Verdict = Result<Vec<u8>>;
 
-/// Leaves room for the rest of the envelope.
+/// Maximum batch size, with headroom for the rest of the envelope.
 const BATCH_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 2;
 
-/// A large envelope gets more time, or a worker on a slow link would resend it forever.
+/// Assumed minimum throughput. Extends the timeout for large envelopes, which a slow link would otherwise resend
+/// forever.
 const SLOW_LINE_BYTES_PER_MS: u64 = 16;
 
 #[derive(Default)]
@@ -46,7 +47,7 @@ impl Signer {
                     verdicts.extend(outcomes.into_iter().map(v1::Outcome::into_output));
                 }
                 Err(refusal) if part.len() == 1 => verdicts.push(Err(refusal)),
-                // The intake refuses a whole envelope for one instruction, and does not name that one.
+                // One bad instruction gets the whole envelope rejected without being identified, so bisect to find it.
                 Err(_) => {
                     let (first, second) = part.split_at(part.len() / 2);
                     parts.extend([second, first]);
@@ -67,7 +68,7 @@ impl Signer {
         }
         let was_open = self.session.is_some();
         match self.send(link, part).await {
-            // Other clients of the key may have pushed the session out, or a restore has undone it.
+            // The session may have been evicted by other clients using this key, or rolled back by a restore.
             Err(error) if was_open && matches!(error.kind, Kind::NotFound | Kind::Conflict) => {
                 self.session = None;
                 self.send(link, part).await

@@ -24,14 +24,14 @@ use tokio::{
     sync::{self, OnceCell},
 };
 
-/// Compiled packages in memory.
+/// Maximum number of compiled packages cached in memory.
 const LOADED_MAX: usize = 8;
 
 #[derive(Default)]
 pub(crate) struct Tasks {
-    /// A worker that gets no task needs no engine.
+    /// Created lazily, since a worker may never run a task.
     engine: OnceCell<Arc<sync::Mutex<Engine>>>,
-    /// The package that was used last comes first.
+    /// Cache of compiled packages, most recently used first.
     loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Code>>)>>,
 }
 
@@ -50,7 +50,7 @@ type Package = (String, u64);
 
 impl Tasks {
     pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product, Failure> {
-        // The owner's configuration decides, whatever offer the realm has under this name.
+        // Enforce the local configuration, even if the realm holds a different offer under this worker's name.
         if !attempt.worker.settings.tasks {
             let refusal = "worker: does not run tasks; give each worker its own name";
             return Err(Failure::Passing(refusal.into()));
@@ -66,7 +66,7 @@ impl Tasks {
         let stop = Arc::new(Stop::default());
         let halt = attempt.halt.clone();
         let told = Arc::clone(&stop);
-        // Each attempt ends with a halt, so this ends too.
+        // `halt` is always cancelled when the attempt finishes, so this task does not leak.
         spawn(halt.cancelled_owned().map(move |()| told.tell()));
         let attempt = Arc::clone(attempt);
         let run = move || {
@@ -85,7 +85,7 @@ impl Tasks {
         blocking(run).await?
     }
 
-    /// Attempts that need the same package share one download and one compilation.
+    /// Returns the cache slot for `package`, so that attempts share one download and compilation.
     fn place_of(&self, package: Package) -> Arc<OnceCell<Code>> {
         let mut loaded = self.loaded.lock();
         let known = loaded.iter().position(|(known, _)| *known == package);
@@ -110,10 +110,10 @@ impl Tasks {
         make_private(&attempt.dir)?;
         let file = attempt.dir.join("package");
         attempt.download(path, &file).await?;
-        // A compilation outlives a cancelled attempt. With one at a time, compilations cannot pile up.
+        // Cancelling an attempt does not stop its compilation, so run one at a time to keep them from piling up.
         let engine = engine.lock_owned().await;
         let load = move || {
-            // A transform may produce more bytes than the capsule has.
+            // Bound the read, because a transform's output may be larger than the stored capsule.
             let most = limits::IMAGE_BYTES_MAX as u64 + 1;
             let mut bytes = Vec::new();
             let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
@@ -151,7 +151,7 @@ impl Host for Bridge<'_> {
         let path = self.attempt.spec.inputs.get(input).ok_or_else(missing)?;
         let file = self.path("in", input)?;
         if !file.exists() {
-            // After a failure, the task may ask again, and must not get half a file.
+            // Download to a temporary file, so that a retry after a failure never sees partial data.
             let part = file.with_extension("part");
             Handle::current().block_on(self.attempt.download(path, &part))?;
             std::fs::rename(part, &file).map_err(disk_error)?;

@@ -1,4 +1,4 @@
-//! A worker before it runs, and the parts that its attempts share.
+//! Worker setup, and the state shared between attempts.
 
 use crate::{
     Settings, command::Commands, link::Link, settings::SLOTS_MAX, task::Tasks, worker_loop,
@@ -11,10 +11,10 @@ use std::{collections::BTreeMap, fmt, path::Path, thread};
 use tokio::sync::watch::{self, Receiver};
 use tokio_util::sync::CancellationToken;
 
-/// Values of labels, by name.
+/// Maps label names to values.
 pub type Labels = BTreeMap<String, String>;
 
-/// Whether a worker takes jobs.
+/// Whether a worker is accepting jobs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkerState {
     /// No node has answered yet.
@@ -26,7 +26,7 @@ pub enum WorkerState {
 }
 
 impl WorkerState {
-    /// The state of a worker whose `key` lacks the role. Includes the command that adds all its grants.
+    /// Returns the state for a `key` that lacks the worker role. The error includes the command to add the role.
     pub fn without_role(key: &PublicKey) -> Self {
         Self::Waits(Error::denied(format!(
             "its key lacks grants. Run this once, on the machine that created the realm:\n  \
@@ -57,12 +57,12 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// A worker that keeps its files in `dir`, signs with `key`, and asks `endpoints` in their order.
+    /// Creates a worker that stores its files in `dir`, signs with `key`, and tries `endpoints` in order.
     ///
     /// If `settings` has commands, the program's `main` must begin with [`serve_if_helper`](crate::serve_if_helper).
     ///
     /// # Errors
-    /// `invalid` for the settings; `conflict` when another worker has `dir`.
+    /// Returns `invalid` for bad settings, or `conflict` if another worker has locked `dir`.
     pub fn new(
         mut settings: Settings,
         dir: &Path,
@@ -85,7 +85,7 @@ impl Worker {
         })
     }
 
-    /// Lines for the owner: the job types of the worker, and the limits that hold on this machine.
+    /// Returns a human-readable summary of the worker's job types and the limits enforced on this machine.
     pub fn describe(&self) -> Vec<String> {
         let Settings { slots, lease_seconds, tasks, .. } = self.settings;
         let tasks = if tasks { "yes" } else { "no" };
@@ -93,12 +93,12 @@ impl Worker {
         [first].into_iter().chain(self.commands.notes.clone()).collect()
     }
 
-    /// The key that signs.
+    /// Returns the worker's public signing key.
     pub fn key(&self) -> PublicKey {
         self.link.key.public()
     }
 
-    /// Reports each change of the worker's state once. The channel closes when the worker has stopped.
+    /// Subscribes to the worker's state. Each change is reported once, and the channel closes when the worker stops.
     pub fn standing(&self) -> Receiver<WorkerState> {
         self.standing.subscribe()
     }

@@ -1,7 +1,7 @@
-//! The loop of a worker. Each turn sends the waiting reports and one claim, under one signature.
+//! The worker's main loop. Each iteration sends pending reports and one claim in a single signed envelope.
 //!
-//! One envelope is under way at a time. So batches grow with the load, and a result frees its slot for the claim
-//! in the same envelope.
+//! Only one envelope is in flight at a time, so batches grow with load. A result frees its slot for the claim in the
+//! same envelope.
 
 use crate::{
     Labels, Worker, WorkerState,
@@ -30,7 +30,7 @@ struct WorkerLoop {
     worker: Arc<Worker>,
     stop: CancellationToken,
     signer: Signer,
-    /// Each attempt waits for its verdicts, so the slots bound this channel.
+    /// Effectively bounded by the slot count, because each attempt waits for the response to its reports.
     inbox: mpsc::UnboundedReceiver<Report>,
     post: mpsc::UnboundedSender<Report>,
     attempts: JoinSet<()>,
@@ -40,12 +40,12 @@ struct WorkerLoop {
     is_accepted: bool,
     /// The value of the label `failing` in the last offer.
     failing_type: Option<String>,
-    /// Whether the next turn claims without a poll.
+    /// Whether the next iteration should claim jobs without polling first.
     expects_work: bool,
     poll: Option<(v1::JobClaim, AbortOnDropHandle<Result<Polled>>)>,
-    /// Claims in a row that got no job.
+    /// Number of consecutive claims that returned no job.
     misses: u32,
-    /// Refusals since the last claim that may have cost an entry of the log.
+    /// Number of rejections since the last successful claim. Counts only those that may have used a log entry.
     refusals: u32,
 }
 
@@ -106,7 +106,7 @@ impl WorkerLoop {
         self.withdraw().await;
     }
 
-    /// Lets `althing job show` say at once that this worker is away.
+    /// Withdraws the offer, so that `althing job show` immediately reports this worker as offline.
     async fn withdraw(&mut self) {
         if std::mem::take(&mut self.is_accepted) {
             self.send_offer(0).await;
@@ -132,7 +132,7 @@ impl WorkerLoop {
         self.signer.submit(link, &[jobs::offer(&offer)]).await
     }
 
-    /// Returns when a turn may have something to send.
+    /// Waits until there may be something to send.
     async fn wait(&mut self) -> Option<Report> {
         while self.attempts.try_join_next().is_some() {}
         let is_stopping = self.stop.is_cancelled();
@@ -174,7 +174,7 @@ impl WorkerLoop {
         let seen = self.signer.seen;
         let misses = self.misses;
         let poll = spawn(async move {
-            // A worker that loses each race for a job must not fill the log with claims.
+            // Back off, so that a worker that keeps losing races for jobs does not flood the log with claims.
             if misses > 1 {
                 sleep(Duration::from_millis(1 << misses.min(9))).await;
             }
@@ -199,7 +199,8 @@ impl WorkerLoop {
 
     /// Stops claiming until the realm accepts the next offer.
     async fn pause(&mut self, error: &Error) {
-        // A denial that names no grant is about the token. The role would bring a revoked token back.
+        // Suggest the role only for a missing grant. Other denials concern the token, and the role would reinstate a
+        // revoked one.
         self.worker.stand(match error.cause {
             Some(cause) if cause.is_lack_of_grant() => {
                 WorkerState::without_role(&self.worker.link.key.public())
@@ -213,7 +214,7 @@ impl WorkerLoop {
         self.worker.link.move_on().await;
     }
 
-    /// The claim for the free slots, if the worker may claim now.
+    /// Builds a claim for the free slots, or returns `None` if the worker cannot claim now.
     fn claim(&self) -> Option<v1::JobClaim> {
         let (settings, running) = (&self.worker.settings, self.running.borrow());
         let free = settings.slots.saturating_sub(running.len() as u32);
@@ -240,7 +241,7 @@ impl WorkerLoop {
     }
 
     async fn turn(&mut self, first: Option<Report>) {
-        // Attempts that are about to report join this envelope.
+        // Yield so that reports that are almost ready can be batched into this envelope.
         yield_now().await;
         let mut instructions = Vec::new();
         let mut askers = Vec::new();
@@ -264,7 +265,7 @@ impl WorkerLoop {
         let sent = uptime::now();
         let mut verdicts = self.signer.submit(&self.worker.link, &instructions).await.into_iter();
         for (asker, verdict) in askers.into_iter().zip(&mut verdicts) {
-            // An attempt that has ended no longer waits for its renewal.
+            // The receiver is dropped if the attempt finished while its renewal was in flight.
             let _ = asker.send(verdict);
         }
         if let Some((claim, verdict)) = claim.zip(verdicts.next())
@@ -275,7 +276,7 @@ impl WorkerLoop {
         }
     }
 
-    /// Starts the jobs of a claim. Their leases began no earlier than `sent`.
+    /// Starts the claimed jobs. `sent` is a lower bound on when their leases began.
     fn begin(&mut self, claim: &v1::JobClaim, verdict: Verdict, sent: Duration) -> Result<()> {
         let v1::JobsClaimed { jobs } = v1::JobsClaimed::decode(verdict?.as_slice())
             .map_err(|error| Error::internal(format!("output of a claim: {error}")))?;

@@ -9,9 +9,9 @@ use std::{
 };
 use walkdir::WalkDir;
 
-/// The folder of an attempt whose files become the result.
+/// Name of an attempt's output folder.
 pub(crate) const OUT: &str = "out";
-/// Files and folders in [`OUT`] that the worker looks at.
+/// Maximum number of files and folders scanned in [`OUT`].
 pub(crate) const OUT_ENTRIES_MAX: usize = 4_096;
 /// The name prefix of attempt directories and cgroups. Startup cleanup removes nothing else.
 const PREFIX: &str = "althing-attempt-";
@@ -50,7 +50,7 @@ impl Workspace {
         self.check_room_for(0)
     }
 
-    /// The node may share the disk, and a job must not use up the space for its log.
+    /// Checks that `bytes` fit above the free space reserve. The node may share the disk, and needs space for its log.
     pub(crate) fn check_room_for(&self, bytes: u64) -> Result<()> {
         let disk = rustix::fs::fstatvfs(&self.handle).map_err(disk_error)?;
         let needed = bytes.saturating_add(self.reserve_bytes);
@@ -74,7 +74,7 @@ pub(crate) fn make_private(dir: &Path) -> Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(disk_error)
 }
 
-/// Removes a tree that may be gone already. Follows no link.
+/// Removes a directory tree if it exists, without following symlinks.
 pub(crate) fn remove(dir: &Path) -> Result<()> {
     match fs::remove_dir_all(dir) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -84,7 +84,7 @@ pub(crate) fn remove(dir: &Path) -> Result<()> {
     }
 }
 
-/// An archive may bring folders that even their owner cannot change.
+/// Makes all folders under `dir` writable. Extracted archives may contain read-only ones.
 fn unlock(dir: &Path) -> io::Result<()> {
     let mut open = vec![dir.to_owned()];
     while let Some(path) = open.pop() {
@@ -96,14 +96,14 @@ fn unlock(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The bytes of the files in a tree that may change meanwhile.
+/// Returns the total size of the files under `dir`. Tolerates concurrent changes.
 pub(crate) fn size_of(dir: &Path) -> u64 {
     let entries = WalkDir::new(dir).follow_root_links(false).into_iter().take(OUT_ENTRIES_MAX);
     let files = entries.filter_map(|entry| entry.ok()?.metadata().ok()).filter(|m| m.is_file());
     files.map(|file| file.len()).fold(0, u64::saturating_add)
 }
 
-/// The kind says that no other node helps, but that another attempt may.
+/// Converts an I/O error to `exhausted`, since switching nodes cannot help but retrying the job might.
 pub(crate) fn disk_error(error: impl Into<io::Error>) -> Error {
     let error = error.into();
     match error.kind() {

@@ -1,4 +1,4 @@
-//! The arguments of a job for a WASI command, and the command line that they make.
+//! Builds a WASI command line from a job's arguments.
 
 use super::{IN, OUT};
 use crate::command::{file_name, stem};
@@ -6,7 +6,7 @@ use althing_protocol::{Error, Result, v1};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The schema of the arguments that the jobs of each WASI command take.
+/// Returns the schema for job arguments, shared by all WASI commands.
 pub fn wasi_arguments() -> Value {
     json!({
         "type": "object",
@@ -32,12 +32,12 @@ struct Arguments {
     stdout: Option<String>,
 }
 
-/// The arguments of one job, with their placeholders filled.
+/// A job's arguments with placeholders expanded.
 #[derive(Debug, PartialEq)]
 pub(super) struct Line {
-    /// The name of the command, and then its arguments.
+    /// The command name followed by its arguments.
     pub(super) words: Vec<String>,
-    /// The name of the file for stdout, if the job gives one.
+    /// File name for captured stdout, if the job specifies one.
     pub(super) stdout: Option<String>,
 }
 
@@ -66,7 +66,7 @@ impl Line {
     }
 }
 
-/// Other braces stay as they are: they may be part of a pattern or of JSON.
+/// Expands placeholders. Other braces are preserved, since they may belong to a pattern or JSON.
 fn fill(mut rest: &str, inputs: &[String]) -> Result<String> {
     let mut filled = String::new();
     while let Some((before, after)) = rest.split_once('{') {
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn placeholders_are_filled_once_and_other_braces_stay() {
+    fn placeholders_expand_once_and_other_braces_are_preserved() {
         let args = ["-o{out}/{stem}.txt", "{input}", "a{2,3}", "{{name}}", "{"];
         let made = line(json!({ "args": args, "stdout": "{name}.log" }), &["/a/{out}.md"]).unwrap();
         let words = ["tool", "-o/out/{out}.txt", "/in/a/{out}.md", "a{2,3}", "{{out}.md}", "{"];
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_arguments_are_named() {
+    fn errors_identify_the_invalid_argument() {
         for (arguments, words) in [
             (json!({ "args": ["{name}"] }), "needs one input, and the job has 0"),
             (json!({ "size": 1 }), "unknown field `size`"),

@@ -1,4 +1,5 @@
-//! A WASI command as a task: inputs in one folder and on stdin, results in another folder or on stdout.
+//! Runs a WASI command as a task. It reads inputs from a folder or stdin, and writes results to another folder or
+//! stdout.
 //!
 //! ```text
 //!   line      the job's arguments, as a command line
@@ -30,7 +31,7 @@ use std::{
 };
 use streams::Streams;
 
-/// Below this folder, a command finds each input at its path in the realm.
+/// Guest folder that holds the inputs, each under its realm path.
 const IN: &str = "/in";
 /// The folder whose files become the result.
 const OUT: &str = "/out";
@@ -75,7 +76,7 @@ pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Prod
     .await
 }
 
-/// Returns the local file of each input.
+/// Downloads the inputs and returns their local paths.
 async fn download(attempt: &Attempt, folder: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in &attempt.spec.inputs {
@@ -134,7 +135,7 @@ fn place_stdout(
     Ok(String::new())
 }
 
-/// As much of the end of `file` as fits into the answer of a job.
+/// Reads the tail of `file`, up to the size limit for a job's answer.
 fn end_of(file: &Path) -> Result<String> {
     let mut reader = BufReader::new(File::open(file).map_err(disk_error)?);
     let mut tail = Tail::default();

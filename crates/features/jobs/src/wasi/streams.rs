@@ -1,4 +1,4 @@
-//! The worker's end of a running WASI command.
+//! Host-side standard streams for a running WASI command.
 
 use crate::{
     attempt::Attempt,
@@ -18,12 +18,12 @@ use std::{
 use walkdir::WalkDir;
 
 const READ_BYTES: u64 = 64 << 10;
-/// How often the files in the folder of results are counted.
+/// Interval between file counts in the output folder.
 const COUNT_EVERY: Duration = Duration::from_millis(250);
 
 pub(super) struct Streams {
     attempt: Arc<Attempt>,
-    /// Stdin is all inputs, one after the other.
+    /// Remaining input files, which are concatenated to form stdin.
     inputs: vec::IntoIter<PathBuf>,
     reading: Option<File>,
     stdout: BufWriter<File>,
@@ -59,7 +59,7 @@ impl Streams {
         self.stdout.flush().map_err(disk_error)
     }
 
-    /// The attempt watches only the bytes of the folder, and empty files could fill a disk too.
+    /// Enforces the output file count limit. The size limit is not enough, because empty files can also fill a disk.
     fn count_files(&mut self) -> Result<()> {
         if WalkDir::new(&self.out).into_iter().nth(OUT_ENTRIES_MAX).is_some() {
             return Err(too_many(&format!("{OUT_ENTRIES_MAX} files and folders")));

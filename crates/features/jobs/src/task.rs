@@ -56,7 +56,7 @@ impl Tasks {
             return Err(Failure::Passing(refusal.into()));
         }
         let path = jobs::package_path(&attempt.spec.job_type);
-        let place = self.place_of((path.clone(), attempt.job.package_revision));
+        let place = self.cache_slot((path.clone(), attempt.job.package_revision));
         let loading = place.get_or_try_init(|| self.load(attempt, &path)).boxed();
         let task = match attempt.unless_halted(loading).await?.clone() {
             Code::Task(task) => task,
@@ -86,7 +86,7 @@ impl Tasks {
     }
 
     /// Returns the cache slot for `package`, so that attempts share one download and compilation.
-    fn place_of(&self, package: Package) -> Arc<OnceCell<Code>> {
+    fn cache_slot(&self, package: Package) -> Arc<OnceCell<Code>> {
         let mut loaded = self.loaded.lock();
         let known = loaded.iter().position(|(known, _)| *known == package);
         let place = known.and_then(|at| loaded.remove(at)).map_or_else(Arc::default, |one| one.1);

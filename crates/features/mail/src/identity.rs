@@ -22,7 +22,7 @@ impl Identity {
         // Headers beyond the size limit are hashed as body content instead of being parsed.
         let head_bytes = message.len() - head::split(message).1.len();
         let (head, body) = message.split_at(head_bytes.min(HEAD_BYTES_MAX));
-        let head = head::with_few_marks(head.into(), MAIL_MARKS_MAX);
+        let head = head::limit_special_chars(head.into(), MAIL_MARKS_MAX);
         // A parser panic must not prevent this message or the rest of its batch from being stored.
         let parsed = std::panic::catch_unwind(|| MessageParser::default().parse_headers(&head));
         let parsed = parsed.ok().flatten();

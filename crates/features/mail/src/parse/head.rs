@@ -88,11 +88,11 @@ pub(crate) fn split(part: &[u8]) -> (&[u8], &[u8]) {
 fn lines_of(head: &[u8], marks_max: usize) -> Vec<u8> {
     let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
     lines.truncate(lines.trim_end().len());
-    with_few_marks((with_whole_letters(&lines) + "\n\n").into(), marks_max)
+    limit_special_chars((merge_encoded_words(&lines) + "\n\n").into(), marks_max)
 }
 
 /// Replaces `?` and `*` beyond the limit with `_`, because the parser may rescan the whole header for each one.
-pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
+pub(crate) fn limit_special_chars(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
     for header in head.chunk_by_mut(|byte, next| *byte != b'\n' || b" \t".contains(next)) {
         let marks = header.iter_mut().filter(|byte| b"?*".contains(byte));
         marks.skip(marks_max).for_each(|byte| *byte = b'_');
@@ -101,7 +101,7 @@ pub(crate) fn with_few_marks(mut head: Vec<u8>, marks_max: usize) -> Vec<u8> {
 }
 
 /// Some senders split a character across two encoded words. The parser decodes each word separately, so merge them.
-fn with_whole_letters(lines: &str) -> String {
+fn merge_encoded_words(lines: &str) -> String {
     // The beginning of the last encoded word, like `=?utf-8?q?`.
     let mut all = String::new();
     let mut form = "=?";

@@ -40,7 +40,7 @@ pub(super) struct File {
 impl Message {
     /// Parses as much as possible. The error explains why `bytes` are not a mail.
     pub(super) fn read(bytes: Vec<u8>) -> Result<Self, String> {
-        let bytes = as_sent(bytes)?;
+        let bytes = normalise(bytes)?;
         let mail = without_preface(&bytes);
         let head = Head::read(head::split(mail).0).ok_or(
             "is not an email: it does not begin with headers like From: and Subject:; give an .eml file",
@@ -58,7 +58,7 @@ impl Message {
 }
 
 /// Undoes the changes that editors and shells make to a file.
-fn as_sent(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
+fn normalise(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
     if bytes.is_empty() {
         return Err("is empty; give an .eml file".into());
     }

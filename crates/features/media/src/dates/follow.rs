@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 /// Number of files whose dates are written in one log entry.
 const BATCH_FILES: usize = 64;
 /// Maximum number of candidate photos checked when a JSON file is uploaded after its photo.
-const NAMESAKES_MAX: usize = 16;
+const CANDIDATES_MAX: usize = 16;
 const IDLE_PAUSE: Duration = Duration::from_secs(1);
 const DECODER_PAUSE: Duration = Duration::from_secs(5);
 /// Initial delay before rescanning to retry unreadable files. Doubles with each rescan.
@@ -91,7 +91,7 @@ impl Reader<'_> {
         let all = self.media.capsules.inspect(Freshness::Local, move |capsules, _| {
             let mut all = BTreeSet::new();
             for prefix in paths.iter().filter_map(|path| takeout::photo_prefix(path)) {
-                let next = capsules.paths_from(prefix, NAMESAKES_MAX);
+                let next = capsules.paths_from(prefix, CANDIDATES_MAX);
                 all.extend(next.into_iter().take_while(|path| path.starts_with(prefix)));
             }
             all.extend(paths);

@@ -72,7 +72,7 @@ pub(crate) async fn open(
     events.set_network_options(network);
     let mut receiver = Receiver { events: Box::new(events), is_stuck: false };
     // The first event is the broker's CONNACK.
-    let answer = in_time(receiver.event()).await?;
+    let answer = with_timeout(receiver.event()).await?;
     let is_resumed = matches!(answer, Event::Incoming(Packet::ConnAck(it)) if it.session_present);
     Ok(Link { sender: Sender(client), receiver, is_resumed })
 }
@@ -108,7 +108,7 @@ impl Sender {
     pub(crate) async fn send(&self, messages: &[Message], retain: bool) -> Result<(), Trouble> {
         let options = PublishOptions::at_least_once().retain(retain);
         for window in messages.chunks(WINDOW_MESSAGES) {
-            in_time(async {
+            with_timeout(async {
                 let mut notices = Vec::new();
                 for Message { topic, payload } in window {
                     let sent = self.0.publish_tracked(topic, payload.as_str(), options).await;
@@ -127,14 +127,14 @@ impl Sender {
     pub(crate) async fn acknowledge(&self, packets: &[u16]) -> Result<(), Trouble> {
         for packet in packets {
             let ack = ManualAck::PubAck(PubAck::new(*packet));
-            in_time(async { self.0.manual_ack(ack).await.map_err(broken) }).await?;
+            with_timeout(async { self.0.manual_ack(ack).await.map_err(broken) }).await?;
         }
         Ok(())
     }
 
     /// Subscribes to `filter` and returns whether the broker accepted.
     pub(crate) async fn subscribe(&self, filter: &str, qos: QoS) -> Result<bool, Trouble> {
-        in_time(async {
+        with_timeout(async {
             let notice = self.0.subscribe_tracked(filter, qos).await.map_err(broken)?;
             match notice.wait_completion_async().await {
                 Err(SubscribeNoticeError::V4SubAckFailure(_)) => Ok(false),
@@ -145,7 +145,7 @@ impl Sender {
     }
 
     pub(crate) async fn unsubscribe(&self, filter: &str) -> Result<(), Trouble> {
-        in_time(async {
+        with_timeout(async {
             let notice = self.0.unsubscribe_tracked(filter).await.map_err(broken)?;
             notice.wait_completion_async().await.map_err(broken)
         })
@@ -181,12 +181,12 @@ impl Receiver {
                     _
                 )))
             );
-            in_words(&error)
+            describe_error(&error)
         })
     }
 }
 
-async fn in_time<T>(step: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {
+async fn with_timeout<T>(step: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {
     timeout(ANSWER_WAIT, step).await.map_err(|_| silent())?
 }
 
@@ -213,7 +213,7 @@ fn broken(error: impl std::fmt::Display) -> Trouble {
     Trouble::passing(format!("The connection has failed: {error}."), REMEDY)
 }
 
-fn in_words(error: &ConnectionError) -> Trouble {
+fn describe_error(error: &ConnectionError) -> Trouble {
     use ConnectReturnCode::{BadUserNamePassword, NotAuthorized};
     use ConnectionError::{
         ConnectionRefused, FlushTimeout, Io, MqttState, NetworkTimeout, NotConnAck,

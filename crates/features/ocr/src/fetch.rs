@@ -36,7 +36,7 @@ impl Origin {
         } else if Path::new(folder).is_file() {
             Err(Error::invalid(format!(
                 "{from}: is not one of the model's files; {}",
-                by_hand(model)
+                manual_download_hint(model)
             )))
         } else {
             Ok(Self::Folder(folder.into()))
@@ -65,7 +65,7 @@ impl Origin {
         let place = self.place(model, file);
         let failure = |error: &dyn std::error::Error| {
             let cause = iter::successors(Some(error), |&error| error.source()).last();
-            format!("{place}: {}; {}", cause.unwrap_or(error), by_hand(model))
+            format!("{place}: {}; {}", cause.unwrap_or(error), manual_download_hint(model))
         };
         let bytes = match self {
             Self::Folder(_) => {
@@ -108,7 +108,7 @@ async fn download(url: &str, size: u64, progress: impl Fn(u64)) -> reqwest::Resu
     Ok(bytes)
 }
 
-fn by_hand(model: &Model) -> String {
+fn manual_download_hint(model: &Model) -> String {
     let urls = model.files.each_ref().map(|file| model.url(file)).join(" and ");
     format!(
         "put {urls} into one folder, and run `althing models install {} --from FOLDER`",

@@ -21,7 +21,7 @@ impl HistoryOutput {
     pub(crate) fn of(stretches: &[Stretch], step_us: u64, end_us: u64) -> Self {
         let Some(newest) = stretches.last() else { return Self::default() };
         let unit = newest.head.unit.clone();
-        let mut pen = Pen { chart: Self { unit, ..Self::default() }, step_us, drawn: None };
+        let mut pen = ChartBuilder { chart: Self { unit, ..Self::default() }, step_us, drawn: None };
         for stretch in stretches {
             let Some(conversion) = Conversion::between(&stretch.head.unit, &pen.chart.unit) else {
                 continue;
@@ -50,7 +50,7 @@ fn converted(row: &Row, conversion: Conversion) -> Row {
     Row { mean: of(row.mean), min: of(row.min), max: of(row.max), ..*row }
 }
 
-struct Pen {
+struct ChartBuilder {
     chart: HistoryOutput,
     step_us: u64,
     drawn: Option<Bucket>,
@@ -64,7 +64,7 @@ struct Bucket {
     interval_us: u64,
 }
 
-impl Pen {
+impl ChartBuilder {
     fn draw(&mut self, row: &Row, of: &Stretch) {
         self.gap_until(row.time_us);
         let step_us = self.step_us;

@@ -47,7 +47,7 @@ impl Plan {
     /// Fails if the client requires encryption but the destination would not encrypt. Runs before reading the body.
     pub(crate) async fn check(&self, call: &Call, place: &Place) -> Answer<()> {
         if self.must_encrypt && !call.capsules.encrypts(&call.context, &place.path).await? {
-            return Err(in_the_clear(place));
+            return Err(unencrypted_error(place));
         }
         Ok(())
     }
@@ -65,7 +65,7 @@ impl Plan {
         let (change, is_encrypted) = change.annotate(self.notes.encode())?;
         // The policy may have changed since the check.
         if self.must_encrypt && !is_encrypted {
-            return Err(in_the_clear(place));
+            return Err(unencrypted_error(place));
         }
         let put = dto::PutObjectOutput {
             e_tag: Some(dto::ETag::Strong(etag)),
@@ -79,7 +79,7 @@ impl Plan {
     }
 }
 
-fn in_the_clear(place: &Place) -> Refusal {
+fn unencrypted_error(place: &Place) -> Refusal {
     let reason = "its policy does not encrypt; change the policy, or do not ask for AES256";
     Refusal::new(Code::InvalidRequest, format!("capsule {}: {reason}", place.path))
 }

@@ -67,7 +67,7 @@ impl Spoke {
 
     pub(crate) async fn run(mut self) {
         loop {
-            let Err(error) = self.converse().await;
+            let Err(error) = self.push_loop().await;
             let is_away = matches!(error.kind, Kind::Unavailable | Kind::Internal);
             self.set_link_state(
                 if is_away { LinkState::Away } else { LinkState::Refused },
@@ -80,7 +80,7 @@ impl Spoke {
     }
 
     /// Pushes until an error occurs. The first push is empty, so that readings only go to an authenticated hub.
-    async fn converse(&mut self) -> Result<Infallible> {
+    async fn push_loop(&mut self) -> Result<Infallible> {
         let hub = self.options.greet().await?;
         let mut mark = self.push(&hub, None, &[]).await?;
         let mut outbox = self.outbox(mark.as_ref()).await?;

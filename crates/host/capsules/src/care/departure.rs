@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 /// How long one request waits for the drain to finish.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// Work that has made no progress for this long is stuck.
-const STANDSTILL: Duration = Duration::from_secs(5);
+const STUCK_AFTER: Duration = Duration::from_secs(5);
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 impl Capsules {
@@ -36,7 +36,7 @@ impl Capsules {
                 changed = Instant::now();
             }
             let is_done = work == [0; 4];
-            let stands_still = changed.elapsed() >= STANDSTILL;
+            let stands_still = changed.elapsed() >= STUCK_AFTER;
             let is_busy = health.left_bytes + health.to_check + health.to_decide > 0;
             let is_stuck = stands_still && (!is_busy || obstacle(member, &drained).is_some());
             // If repair is stuck, one good copy is enough, unless the only obstacle is a lack of space.

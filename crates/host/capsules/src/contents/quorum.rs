@@ -67,7 +67,7 @@ impl Leader {
         let until = Instant::now() + QUORUM_WAIT;
         let mut members = voters.clone();
         members.extend(self.supplier.fellows.others());
-        let ask = |member| self.insist(member, until).map(move |answer| (member, answer));
+        let ask = |member| self.poll_until_ready(member, until).map(move |answer| (member, answer));
         let mut answers: FuturesUnordered<_> = members.into_iter().map(ask).collect();
         let needed = voters.len() / 2 + 1;
         let mut ready = 0;
@@ -95,7 +95,7 @@ impl Leader {
     }
 
     /// Polls `member` until it is ready, fails permanently, or the deadline passes.
-    async fn insist(&self, member: u64, until: Instant) -> Result<()> {
+    async fn poll_until_ready(&self, member: u64, until: Instant) -> Result<()> {
         let mut last = still_fetches();
         let ask_on = async {
             loop {

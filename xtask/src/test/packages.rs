@@ -1,4 +1,4 @@
-//! The steps for the guests and the SDKs.
+//! Test steps for the guests and SDKs.
 
 use super::{not_run::MissingGuests, tested, untested};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
 use std::{fs, process::Command};
 
 /// The guests that the quick tests run. A test builds a missing guest itself, but does not rebuild an outdated one.
-const OF_QUICK_TESTS: [&str; 15] = [
+const QUICK_TEST_GUESTS: [&str; 15] = [
     "guests/alarm",
     "guests/counter",
     "guests/counter-js",
@@ -31,14 +31,13 @@ const OF_QUICK_TESTS: [&str; 15] = [
 pub(super) fn build_for_quick_tests() -> Result<Tested> {
     let althing = debug_althing()?;
     let missing = MissingGuests::from_environment();
-    for project in OF_QUICK_TESTS.iter().filter(|project| !missing.contains(project)) {
+    for project in QUICK_TEST_GUESTS.iter().filter(|project| !missing.contains(project)) {
         guests::build_one(&althing, project)?;
     }
     Ok(Tested::default())
 }
 
-/// The guests are libraries as well: their tests run without a node, on this machine. Then the
-/// components of actors play their scenarios.
+/// Runs the guests' unit tests natively without a node, then runs the actor scenarios against the built components.
 pub(super) fn test() -> Result<Tested> {
     let althing = debug_althing()?;
     let mut sum =
@@ -57,7 +56,8 @@ pub(super) fn test() -> Result<Tested> {
     Ok(sum)
 }
 
-/// The SDK for Rust is a crate of the workspace. The others use the tools that built the sample counters.
+/// Tests the Python and JavaScript SDKs with the tools that built the sample counters. The Rust SDK is tested with the
+/// workspace.
 pub(super) fn test_sdks() -> Result<Tested> {
     let sdk = root().join("sdk");
     let mut python = Command::new("python3");

@@ -1,7 +1,7 @@
 //! `althing init`.
 
 use super::{
-    key::recovery::{Paper, Wish},
+    key::recovery::{PaperKey, Wish},
     settings::Settings,
     up,
 };
@@ -10,7 +10,7 @@ use althing_node::InitOptions;
 use althing_protocol::{PublicKey, SEMANTICS, SEMANTICS_FIRST};
 use std::path::Path;
 
-/// Name that the founder's key gets in the keystore.
+/// Keystore name of the founder's key.
 const FOUNDER: &str = "founder";
 const NO_WORDS: &str = "the new realm has no recovery key, because there is no terminal to show \
                         its words on; `althing key recovery` creates one";
@@ -55,7 +55,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let settings = args.settings.pairs();
     let options = InitOptions { dir: data, name, founder, settings };
     let paper = args.recovery.key(context)?;
-    let recovery = paper.as_ref().map(Paper::public);
+    let recovery = paper.as_ref().map(PaperKey::public);
     let made = althing_node::init_at(&options, args.semantics, recovery.as_ref())?;
     let mut document = json!({
         "realm": made.realm.to_string(), "name": args.name, "data": made.dir,
@@ -72,18 +72,18 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     paper.add_to(&mut document)?;
     let sheet = paper.sheet()?;
     let shown = context.out.show(&document, || format!("{text}\n\n{}", *sheet));
-    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
+    shown.map_err(|stop| PaperKey::unseen(stop, WORDS_LOST))
 }
 
-/// Makes the realm for the first `up`. On a terminal, the realm gets a recovery key.
+/// Creates the realm on the first `althing up`. Also creates a recovery key if run on a terminal.
 pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Settings) -> Outcome {
     let dir = data.to_owned();
     let name = name.to_owned();
     let settings = settings.pairs();
     let options = InitOptions { dir, name, founder: founder()?, settings };
-    let paper = Paper::for_terminal(context)?;
-    althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
-    // After a typo in --data, an empty realm looks as if all files were lost.
+    let paper = PaperKey::for_terminal(context)?;
+    althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(PaperKey::public).as_ref())?;
+    // Warn, because after a typo in --data the empty realm would look like data loss.
     tracing::warn!(
         "made a NEW, empty realm in {}, because that folder held none; if you meant an existing realm, \
          nothing is lost: stop this node, and name that realm's folder with --data",
@@ -94,10 +94,10 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
         return Ok(());
     };
     let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
-    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
+    shown.map_err(|stop| PaperKey::unseen(stop, WORDS_LOST))
 }
 
-/// The user's founder key, created if missing.
+/// Returns the user's founder key, creating it if needed.
 pub(crate) fn founder() -> Result<PublicKey> {
     let keys = Context::keystore()?;
     match keys.create(FOUNDER) {

@@ -43,7 +43,7 @@ enum Command {
     List,
     Install(Install),
     Build(Build),
-    /// Put the built samples, plugins, transforms, extensions and tasks into a binary of althing
+    /// Bundle the built samples, plugins, transforms, extensions and tasks into an althing binary
     #[command(after_help = "\
 `cargo xtask dist` runs this command. The binary then installs its packages without build tools.
 Strip the binary first: `strip` removes a bundle.
@@ -56,7 +56,7 @@ Examples:
         /// The directory in which `cargo xtask guests` has built the packages
         #[arg(long, value_name = "DIR", default_value = "target")]
         from: PathBuf,
-        /// The interpreter for Python, as that binary has compiled it
+        /// The Python interpreter, precompiled by that binary
         #[arg(long, value_name = "FILE")]
         image: Option<PathBuf>,
     },
@@ -145,11 +145,11 @@ async fn install(remote: &Remote, args: Install) -> Outcome {
     for package in chosen(shipped::all()?, &args.names, args.all)? {
         let name = package.name;
         if let Some(version) = active.get(name).filter(|_| !args.replace) {
-            remote.out.say(stays(name, version))?;
+            remote.out.say(skipped_note(name, version))?;
             left.push(name);
             continue;
         }
-        let done = bring(remote, &package).await;
+        let done = deploy_sample(remote, &package).await;
         let done =
             if args.all { super::semantics::unless_too_new(name, done)? } else { Some(done?) };
         let Some(done) = done else {
@@ -189,7 +189,7 @@ async fn build(context: &Context, args: Build) -> Outcome {
     context.out.show(&json!({ "built": built }), String::new)
 }
 
-/// Copies the manifest beside `component` into the folder `out`. A transform from a single file has none.
+/// Copies the manifest next to `component` into `out`, if there is one. Single-file transforms have none.
 fn copy_manifest(component: &Path, out: &Path) -> Result<()> {
     let manifest = component.with_extension("toml");
     let Some(text) = unless_missing(&manifest, fs::read(&manifest))? else { return Ok(()) };
@@ -225,8 +225,8 @@ fn names(packages: &[Shipped]) -> Vec<&'static str> {
     packages.iter().map(|package| package.name).collect()
 }
 
-/// A program of the realm may be the user's own, whatever its name.
-fn stays(name: &str, version: &str) -> String {
+/// Formats the note for a sample that was skipped because a program of that name exists and may be the user's own.
+fn skipped_note(name: &str, version: &str) -> String {
     let version = if version.is_empty() { "no version" } else { version };
     format!(
         "{name}: the realm has a program {name} already ({version}), which stays as it is; \
@@ -234,28 +234,28 @@ fn stays(name: &str, version: &str) -> String {
     )
 }
 
-/// The samples whose names no program of the realm has.
+/// Lists the samples for which no program of the same name is deployed.
 pub(super) async fn missing(remote: &Remote) -> Result<Vec<&'static str>> {
     let active = active(remote).await?;
     Ok(names(&shipped::all()?).into_iter().filter(|name| !active.contains_key(*name)).collect())
 }
 
-/// Deploys the sample `name`, unless a program of the realm has this name.
+/// Deploys the sample `name`, unless a program of that name exists.
 pub(super) async fn install_if_missing(remote: &Remote, name: &str) -> Result<()> {
     if !active(remote).await?.contains_key(name) {
-        bring(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
+        deploy_sample(remote, &chosen(shipped::all()?, &[name.to_owned()], false)?[0]).await?;
     }
     Ok(())
 }
 
-/// Deploys a sample. Without a bundle, builds the sample in the directory of the user's tools.
-async fn bring(remote: &Remote, package: &Shipped) -> Result<Deployed> {
+/// Deploys a sample, building it in the user's tools directory if there is no bundle.
+async fn deploy_sample(remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let component = shipped_package(remote.out, "guests", package.name).await?;
     let package = Package::unsigned(&component, None, None)?;
     deploy_package(remote, &package).await
 }
 
-/// The realm's active programs and their versions.
+/// Maps each active program to its version.
 async fn active(remote: &Remote) -> Result<BTreeMap<String, String>> {
     let programs = remote.send(PROGRAM_LIST, &Nothing {}).await?;
     let named = |row: Program| {

@@ -4,14 +4,14 @@ use althing_harness::{Running, User, until};
 use serde_json::Value;
 use std::fs;
 
-/// A node that other machines could reach, if there were any.
-const REACHED: [&str; 6] =
+/// Flags that make a node accept remote connections.
+const REMOTE_FLAGS: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 
-/// A process that should end by itself. If a test fails before, the process is killed.
-struct Ending(std::process::Child);
+/// A child process that is expected to exit on its own. Killed on drop in case the test fails first.
+struct KillOnDrop(std::process::Child);
 
-impl Drop for Ending {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         drop(self.0.kill().and_then(|()| self.0.wait()));
     }
@@ -25,11 +25,11 @@ fn start(machine: &User, args: &[&str]) -> Running {
 
 fn founder(settings: &[&str]) -> (User, Running) {
     let machine = User::new();
-    let node = start(&machine, &[&["up"], &REACHED[..], settings].concat());
+    let node = start(&machine, &[&["up"], &REMOTE_FLAGS[..], settings].concat());
     (machine, node)
 }
 
-/// What a person copies to the hub.
+/// Creates an observer invitation and returns the printed output.
 fn invite(member: &User) -> String {
     member.says(&["invite", "--role", "observer"])
 }
@@ -61,7 +61,7 @@ fn an_observer_keeps_reading_when_the_leader_dies() {
     let members = [2, 3].map(|_| {
         let machine = User::new();
         let token = one.json(&["invite"])["token"].as_str().unwrap().to_owned();
-        let node = start(&machine, &[&["join", &token], &REACHED[..]].concat());
+        let node = start(&machine, &[&["join", &token], &REMOTE_FLAGS[..]].concat());
         (machine, node)
     });
     let [(_two, node_two), _three] = members;
@@ -110,13 +110,13 @@ fn an_observer_starts_from_the_state_if_the_log_was_truncated() {
     });
     let (hub, node) = hub(&invite(&one));
     assert_eq!(get(&hub, "/large"), large);
-    // It has fetched the program, too.
+    // The observer has also fetched the program.
     let value = |machine: &User| machine.says(&["query", "counter", "value"]);
     assert_eq!(value(&hub), value(&one));
     one.says(&["call", "counter", "increment", "{\"by\": 1}"]);
     assert_eq!(value(&hub), value(&one));
 
-    // It goes on where it stopped, without the token.
+    // After a restart, the observer resumes without being given the token again.
     node.interrupt();
     one.says(&["kv", "put", "/later", "1"]);
     let _node = start(&hub, &["up", "--listen", "127.0.0.1:0"]);
@@ -183,7 +183,7 @@ fn an_observer_stops_when_the_log_forks() {
     let mut hub_node = {
         let mut observe =
             hub.command(&["observe", &invitation, "--listen", "127.0.0.1:0", "--json"]);
-        Ending(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
+        KillOnDrop(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
     };
     until("it reads along", || (hub.run(&["kv", "get", "/b"]).out.trim_end() == "2").then_some(()));
     node.interrupt();
@@ -193,7 +193,7 @@ fn an_observer_stops_when_the_log_forks() {
     for n in 0..20 {
         one.says(&["kv", "put", "/b", &n.to_string()]);
     }
-    // The process ends within a second after it has found out, so it may be too late to ask for its status.
+    // The observer exits within a second of detecting the fork, so its status cannot be queried reliably.
     assert_eq!(until("it ends", || hub_node.0.try_wait().unwrap()).code(), Some(9));
     let said = fs::read_to_string(hub.path("said")).unwrap();
     assert!(said.contains("realm: stopped: what this node read"), "{said}");

@@ -104,12 +104,12 @@ fn check_everything(user: &User) {
 }
 
 #[test]
-fn its_data_opens_whole() {
+fn old_release_data_opens_intact() {
     check_everything(&unpacked());
 }
 
 #[test]
-fn its_backup_restores() {
+fn old_release_backup_restores() {
     let user = unpacked();
     fs::remove_dir_all(user.path("data")).unwrap();
     let [backup, words] = ["backup/", "words.txt"].map(|name| user.path(name));

@@ -3,8 +3,8 @@
 use althing_harness::{Running, User, until};
 use serde_json::Value;
 
-/// A node that other machines could reach, if there were any.
-const REACHED: [&str; 6] =
+/// Flags that make a node listen for other machines.
+const LISTEN_FLAGS: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 const NAMES: [&str; 3] = ["zero-a", "pi4", "zero-b"];
 
@@ -15,7 +15,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
         None => machine.says(&["init"]),
         Some(founder) => {
             let token = founder.json(&["invite"])["token"].as_str().unwrap().to_owned();
-            machine.says(&[&["join", &token, "--exit"], &REACHED[..]].concat())
+            machine.says(&[&["join", &token, "--exit"], &LISTEN_FLAGS[..]].concat())
         }
     };
     machine.give_sensor();
@@ -24,12 +24,12 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
          [polling]\ninterval_seconds = 1\n[timings]\nhandover_seconds = 1\n"
     );
     machine.write("data/config/host.toml", &config);
-    let mut node = machine.start(&[&["up"], &REACHED[..]].concat());
+    let mut node = machine.start(&[&["up"], &LISTEN_FLAGS[..]].concat());
     node.line();
     (machine, node)
 }
 
-/// The time of the newest temperature that the hub has of the machine `name`.
+/// Returns the timestamp of the hub's latest temperature from machine `name`.
 fn measured_us(hub: &User, name: &str) -> Option<u64> {
     let series = format!("{name}/bme280/temperature");
     let ran = hub.run(&["readings", "get", &series, "--read", "local", "--json"]);
@@ -38,7 +38,7 @@ fn measured_us(hub: &User, name: &str) -> Option<u64> {
 }
 
 #[test]
-fn the_hub_shows_all_sensors_and_goes_on_when_the_leader_by_priority_dies() {
+fn hub_shows_all_sensors_and_survives_losing_the_preferred_leader() {
     let (first, _first_node) = voter(NAMES[0], None);
     let (_pi4, pi4_node) = voter(NAMES[1], Some(&first));
     let _third = voter(NAMES[2], Some(&first));

@@ -1,7 +1,7 @@
-//! Follows the series of one automation.
+//! Reads the series that an automation watches.
 //!
-//! The leader looks twice a second, and a new leader may start seconds late. So the newest reading is not enough: a
-//! leak may have dried and a button may have been pressed twice. The history has the values in between.
+//! The leader polls twice a second, and failover can take seconds, so the latest reading alone could miss a brief leak
+//! or a double press. Intermediate values are read from the history.
 
 use crate::automation::Automation;
 use crate::evidence::{Sample, Samples};
@@ -16,10 +16,10 @@ use std::collections::BTreeMap;
 
 /// If more presses than this are waiting, the oldest are skipped. A faulty button must not queue hours of actions.
 const PRESSES_MAX: usize = 16;
-/// A stored time that is further ahead came from a wrong clock.
+/// Stored timestamps further in the future than this are treated as clock errors.
 const AHEAD_MS_MAX: u64 = 60_000;
 
-/// The realm at one poll.
+/// The realm state used for one poll.
 pub(crate) struct Scene<'a> {
     pub(crate) view: &'a View,
     pub(crate) wiring: &'a Wiring,
@@ -27,30 +27,30 @@ pub(crate) struct Scene<'a> {
     pub(crate) now: Now,
 }
 
-/// By series.
+/// An automation's sensor state, by series.
 #[derive(Default)]
 pub(crate) struct Sensors(Inputs<BTreeMap<String, Sensor>>);
 
-/// What the series of an automation have to say.
+/// One poll's samples for an automation.
 #[derive(Default)]
-pub(crate) struct Sights {
+pub(crate) struct PolledSamples {
     pub(crate) samples: Samples,
-    /// Once these samples are dealt with, so are all values of each series up to its time.
+    /// Per-series cursors to store once these samples are processed.
     pub(crate) seen_us: BTreeMap<String, u64>,
 }
 
 impl Sensors {
-    /// Observes the newest values of the conditions, and those of the trigger that have to be dealt with next. Blocks.
-    pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> Sights {
+    /// Samples the latest condition values and the next unprocessed trigger values. Blocking.
+    pub(crate) fn observe(&mut self, scene: &Scene<'_>, automation: &Automation) -> PolledSamples {
         let rule = &automation.rule;
         let Inputs { trigger, condition } = &mut self.0;
         let watched = rule.all_series();
         trigger.retain(|series, _| watched.contains(&series));
         condition.retain(|series, _| watched.contains(&series));
-        let mut sights = Sights::default();
+        let mut sights = PolledSamples::default();
         for series in rule.trigger_series() {
             let sight = trigger.entry(series.clone()).or_default().look(scene, automation, series);
-            let Sight { sample, seen_us } = sight.unwrap_or(Sight::pending(Observation::Unknown));
+            let PolledSample { sample, seen_us } = sight.unwrap_or(PolledSample::pending(Observation::Unknown));
             sights.samples.trigger.push(sample);
             sights.seen_us.extend(seen_us.map(|us| (series.clone(), us)));
         }
@@ -63,7 +63,7 @@ impl Sensors {
         sights
     }
 
-    pub(crate) fn mark_seen(&mut self, sights: &Sights) {
+    pub(crate) fn mark_seen(&mut self, sights: &PolledSamples) {
         for (series, sensor) in &mut self.0.trigger {
             sensor.seen_us = sights.seen_us.get(series).copied().or(sensor.seen_us);
         }
@@ -73,17 +73,18 @@ impl Sensors {
 #[derive(Default)]
 struct Sensor {
     observer: SeriesObserver,
-    /// As `Memory::seen_us`. It also moves with the values that change nothing, and those are not worth a write.
+    /// In-memory version of `Memory::seen_us`. It also advances past values with no effect, which are not worth a
+    /// write.
     seen_us: Option<u64>,
 }
 
-struct Sight {
+struct PolledSample {
     sample: Sample,
     seen_us: Option<u64>,
 }
 
-impl Sight {
-    /// Leaves the unseen values for a later poll.
+impl PolledSample {
+    /// Creates a sample that leaves unprocessed values for a later poll.
     fn pending(observation: Observation) -> Self {
         Self { sample: observation.into(), seen_us: None }
     }
@@ -94,7 +95,7 @@ fn newest(scene: &Scene<'_>, series: &str) -> Result<Option<Reading>> {
 }
 
 impl Sensor {
-    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<Sight> {
+    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<PolledSample> {
         let reading = newest(scene, series)?;
         let newest_us = reading.as_ref().map_or(0, |reading| reading.time_us);
         let is_credible = |us: &u64| us / 1_000 <= scene.now.log_ms + AHEAD_MS_MAX;
@@ -106,7 +107,7 @@ impl Sensor {
             _ => Vec::new(),
         };
         let sample = self.sample(scene, automation, series, reading.as_ref())?;
-        let up_to_date = |sample| Sight { sample, seen_us: Some(seen_us.max(newest_us)) };
+        let up_to_date = |sample| PolledSample { sample, seen_us: Some(seen_us.max(newest_us)) };
 
         if scene.wiring.kind_of(series) == Some(InputKind::Button) {
             let old_us =
@@ -129,7 +130,7 @@ impl Sensor {
             let is_undated = sample.is_undated || reading.time_us < newest_us;
             let sample = Sample { observation: Observation::Value(value), is_undated };
             let reacts = automation.would_react_to(series, value, is_safe_when_on);
-            reacts.then_some(Sight { sample, seen_us: Some(reading.time_us) })
+            reacts.then_some(PolledSample { sample, seen_us: Some(reading.time_us) })
         });
         Ok(brief.unwrap_or(up_to_date(sample)))
     }
@@ -151,9 +152,9 @@ impl Sensor {
         let observation = match scene.wiring.kind_of(series) {
             _ if is_cut_off => Observation::Silent,
             Some(InputKind::Measurement) if is_guarded && reading.is_none() => Observation::Silent,
-            // A device that sends only changes may have had nothing to say yet.
+            // A device that only reports changes may not have reported yet.
             Some(_) if reading.is_none() => Observation::Unknown,
-            // A heater must not wait to see whether the lack of values lasts.
+            // Skip the grace period for safety-critical devices such as heaters.
             _ if is_guarded && observed == Observation::Unknown => Observation::Silent,
             _ => observed,
         };
@@ -161,16 +162,16 @@ impl Sensor {
     }
 }
 
-/// One press at a time: the next one waits until the last has had its actions, or those keep failing.
-fn press(automation: &Automation, next: Option<&Reading>) -> Option<Sight> {
+/// Returns the next button press, once the previous one's actions have finished or keep failing.
+fn press(automation: &Automation, next: Option<&Reading>) -> Option<PolledSample> {
     let state = &automation.state;
     if state.is_pending && state.failure.is_none() {
-        return Some(Sight::pending(Observation::Unknown));
+        return Some(PolledSample::pending(Observation::Unknown));
     }
     let next = next?;
-    // For a rule that stays on, another press only starts that time again.
+    // With `stay_seconds`, another press only restarts the timer.
     if state.is_on && automation.rule.stay_seconds.is_none() {
-        return Some(Sight::pending(Observation::Released));
+        return Some(PolledSample::pending(Observation::Released));
     }
-    Some(Sight { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
+    Some(PolledSample { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
 }

@@ -5,17 +5,17 @@ use althing_protocol::{Kind, Result};
 use serde_json::json;
 use std::time::Duration;
 
-/// The pause before each further try.
-const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
+/// Delay before each retry.
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
 impl Backups {
-    /// Sends nothing for a backup with gaps.
+    /// Calls the heartbeat webhook, unless the backup is incomplete.
     pub(crate) async fn send_heartbeat(&self, backup: &Backup) -> Result<()> {
         if self.webhook.is_empty() || backup.gaps > 0 {
             return Ok(());
         }
         let body = json!({ "backup": backup.id, "time_us": backup.header.time_us });
-        let mut pauses = PAUSES.into_iter();
+        let mut pauses = RETRY_DELAYS.into_iter();
         while let Err(error) = self.outbound.post(&self.webhook, &backup.id, &body).await {
             let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
                 return Err(error.at("the backup succeeded, but backup.heartbeat failed"));

@@ -44,15 +44,15 @@ impl Plan {
         })
     }
 
-    /// Rejects a place that would store the bytes unencrypted against the client's wish. Runs before the first byte.
+    /// Fails if the client requires encryption but the destination would not encrypt. Runs before reading the body.
     pub(crate) async fn check(&self, call: &Call, place: &Place) -> Answer<()> {
         if self.must_encrypt && !call.capsules.encrypts(&call.context, &place.path).await? {
-            return Err(in_the_clear(place));
+            return Err(unencrypted_error(place));
         }
         Ok(())
     }
 
-    /// Commits `change` with the notes. Returns the response to a put of the bytes that have `etag`.
+    /// Commits `change` with the tags and checksum, and builds the `PutObject` response for `etag`.
     pub(crate) async fn commit(
         &self,
         call: &Call,
@@ -65,7 +65,7 @@ impl Plan {
         let (change, is_encrypted) = change.annotate(self.notes.encode())?;
         // The policy may have changed since the check.
         if self.must_encrypt && !is_encrypted {
-            return Err(in_the_clear(place));
+            return Err(unencrypted_error(place));
         }
         let put = dto::PutObjectOutput {
             e_tag: Some(dto::ETag::Strong(etag)),
@@ -79,7 +79,7 @@ impl Plan {
     }
 }
 
-fn in_the_clear(place: &Place) -> Refusal {
+fn unencrypted_error(place: &Place) -> Refusal {
     let reason = "its policy does not encrypt; change the policy, or do not ask for AES256";
     Refusal::new(Code::InvalidRequest, format!("capsule {}: {reason}", place.path))
 }
@@ -97,7 +97,7 @@ pub(crate) async fn put(call: Call, input: dto::PutObjectInput) -> Answer<dto::P
     plan.commit(&call, &write, change, digests.etag()).await
 }
 
-/// Stores `body`, and seals it if all claims about it hold. Unless `attributes` have an ETag, the MD5 is the ETag.
+/// Stores `body`, and seals it after verifying its length and checksums. The ETag defaults to the MD5.
 pub(crate) async fn store(
     call: &Call,
     place: &Place,

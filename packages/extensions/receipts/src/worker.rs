@@ -14,8 +14,8 @@ use std::collections::BTreeSet;
 const FOLDER: &str = "/receipts/";
 /// Outside the folder, so that syncing the folder does not pick up the report.
 const REPORT: &str = "/reports/receipts/totals.json";
-/// Notes, and files that systems and unfinished downloads leave in folders.
-const OTHER_ENDINGS: [&str; 9] =
+/// File extensions to skip: notes, system files and partial downloads.
+const SKIPPED_EXTENSIONS: [&str; 9] =
     ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
 /// After this many attempts, a file no longer blocks the others.
 const TRIES_MAX: u32 = 3;
@@ -26,7 +26,7 @@ pub struct Receipts {
     ledger: Ledger,
     /// The whole folder has been loaded into the ledger.
     is_listed: bool,
-    /// The end of the last page loaded into the ledger.
+    /// Listing cursor: the last path loaded into the ledger.
     after: Option<String>,
     /// Paths to update before the event is done.
     queue: BTreeSet<String>,
@@ -39,7 +39,7 @@ pub struct Receipts {
 }
 
 impl Extension for Receipts {
-    /// In a reload, the old instance still writes. So the listing waits for the first event.
+    /// Defers listing until the first event, because the old instance is still writing during a reload.
     fn init(client: &Client) -> Result<Self> {
         Ok(Self { settings: Settings::parse(&client.config().settings)?, ..Self::default() })
     }
@@ -96,7 +96,7 @@ impl Receipts {
                 // An extension gets no events for its own writes.
                 self.queue.extend(unpacked.into_iter().filter(|path| is_receipt(path)));
             }
-            // The file has changed meanwhile, or it has no room for more metadata or sidecars.
+            // The file changed concurrently, or has reached its metadata or sidecar limit.
             Err(error)
                 if matches!(error.kind(), Kind::Conflict | Kind::NotFound | Kind::Invalid) =>
             {
@@ -135,5 +135,5 @@ fn is_receipt(path: &str) -> bool {
     let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
     // S3 clients create an empty object with a trailing slash for each folder.
     let is_file = path.starts_with(FOLDER) && !path.ends_with('/');
-    is_file && !path.contains("/.") && !OTHER_ENDINGS.contains(&ending.as_str())
+    is_file && !path.contains("/.") && !SKIPPED_EXTENSIONS.contains(&ending.as_str())
 }

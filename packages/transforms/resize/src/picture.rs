@@ -15,7 +15,8 @@ use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
 use std::{error::Error, fmt::Display, io::Cursor};
 
 impl Resize {
-    /// The image in `file`, upright and within the box. It keeps its pixels if new ones would take more bytes.
+    /// Rotates the image upright and scales it to fit the bounds. Keeps the original pixels if re-encoding would
+    /// enlarge the file.
     pub(crate) fn fit(&self, format: Format, mut file: Vec<u8>) -> Result<Vec<u8>> {
         let bytes_max = file.len();
         let end = if format == Format::Jpeg {
@@ -42,7 +43,7 @@ impl Resize {
         let pixels = u64::from(width) * u64::from(height);
         ensure!(pixels <= PIXELS_MAX, "{width} x {height} pixels are too many");
 
-        let notes = Notes::read(&mut *decoder).map_err(damaged)?;
+        let notes = Metadata::read(&mut *decoder).map_err(damaged)?;
         let mut pixels = Pixels::decode(decoder, &file, small).map_err(damaged)?;
         if small != pixels.size {
             pixels = pixels.scaled(small)?;
@@ -67,16 +68,16 @@ fn damaged(error: impl Display) -> String {
 }
 
 /// Image metadata. The encoders omit empty fields.
-struct Notes {
-    /// The profile, without which the colours of most phones look pale.
+struct Metadata {
+    /// ICC colour profile. Most phone photos look washed out without it.
     profile: Vec<u8>,
     exif: Vec<u8>,
 }
 
-impl Notes {
+impl Metadata {
     fn read(decoder: &mut dyn ImageDecoder) -> ImageResult<Self> {
         let mut exif = decoder.exif_metadata()?.and_then(|notes| exif::rewrite(&notes, true));
-        // The photo will be upright.
+        // Clear the orientation tag, since the pixels will be rotated upright.
         let _ = exif.as_deref_mut().map(Orientation::remove_from_exif_chunk);
         Ok(Self {
             profile: pictures::profile(decoder)?.unwrap_or_default(),

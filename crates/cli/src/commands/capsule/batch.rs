@@ -1,4 +1,4 @@
-//! Work on several capsules at once, with one progress bar and one summary.
+//! Processes capsules concurrently, with a shared progress bar and summary.
 
 use crate::{exit, prelude::*};
 use futures::{StreamExt as _, stream};
@@ -6,15 +6,15 @@ use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{cell::Cell, time::Duration};
 
-/// Capsules processed concurrently. Their records share log flushes.
-const AT_ONCE: usize = 8;
+/// Number of capsules processed concurrently, so that their records share log flushes.
+const CONCURRENCY: usize = 8;
 
 /// The totals of a batch.
 #[derive(Debug, Default, Serialize)]
 struct Summary {
     capsules: u64,
     bytes: u64,
-    /// The last entry that changed the realm.
+    /// Log index of the last change.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u64>,
     /// The message of each failure.
@@ -33,7 +33,7 @@ pub(crate) struct Batch {
 }
 
 impl Batch {
-    /// A batch of `bytes` in all, if that number is known.
+    /// Creates a batch. `bytes` is the total size, if known.
     pub(crate) fn new(out: Output, bytes: Option<u64>) -> Self {
         let template = match bytes {
             Some(_) => "{wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {eta}  {msg}",
@@ -52,7 +52,7 @@ impl Batch {
         Progress { bar: self.bar.clone(), bytes: Cell::new(0) }
     }
 
-    /// Does `work` for all jobs, and prints a summary that begins with `verb`. One failure does not stop the others.
+    /// Runs `work` on every job, continuing after failures, and prints a summary starting with `verb`.
     pub(crate) async fn run<J>(
         self,
         verb: &str,
@@ -64,10 +64,10 @@ impl Batch {
             let progress = self.progress();
             work(job, &progress).await.inspect(|done| progress.set(done.bytes))
         };
-        let mut results = stream::iter(jobs).map(&each).buffer_unordered(AT_ONCE);
+        let mut results = stream::iter(jobs).map(&each).buffer_unordered(CONCURRENCY);
         let mut summary = Summary::default();
         let mut first = None;
-        while !summary.is_hopeless() {
+        while !summary.should_abort() {
             match results.next().await {
                 Some(Ok(done)) => {
                     summary.capsules += 1;
@@ -98,14 +98,14 @@ impl Batch {
 }
 
 impl Summary {
-    /// If many capsules fail with the same message, the node is the cause, and the rest would fail too.
-    fn is_hopeless(&self) -> bool {
-        let last = self.failures.last_chunk::<AT_ONCE>();
+    /// Whether to abort: repeated identical errors indicate a node problem, so the remaining jobs would fail too.
+    fn should_abort(&self) -> bool {
+        let last = self.failures.last_chunk::<CONCURRENCY>();
         last.is_some_and(|last| last.iter().all(|message| *message == last[0]))
     }
 }
 
-/// The share of one capsule in a progress bar.
+/// One capsule's contribution to the shared progress bar.
 pub(crate) struct Progress {
     bar: ProgressBar,
     bytes: Cell<u64>,
@@ -124,7 +124,7 @@ impl Progress {
     }
 }
 
-/// `error` with the capsule's `path` in front, unless the error has the path, or is about the node.
+/// Prefixes `error` with `path`, unless it already mentions the path or is a node-level error.
 pub(crate) fn naming(path: &str, error: Error) -> Error {
     if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.mentions(path) {
         return error;

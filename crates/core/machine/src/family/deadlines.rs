@@ -41,7 +41,8 @@ impl Deadlines {
         editor.delete(self.space, &key(at_us, name))
     }
 
-    /// Reads only the floor. If that deadline was cleared, one tick does nothing but raise the floor.
+    /// Returns when the next deadline is due, using only the stored lower bound. If that deadline was cleared, the next
+    /// tick merely raises the bound.
     pub(crate) fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
         Ok(match rows::get::<Vec<u8>>(view, self.meta, FLOOR)? {
             Some(floor) => Due::at(rows::number(&floor, 0)?, now_us),
@@ -50,7 +51,7 @@ impl Deadlines {
     }
 
     /// The name of the earliest deadline, if that deadline is due. The deadline stays until it is cleared.
-    pub(crate) fn ringing(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
+    pub(crate) fn first_due(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
         let Some(floor) = editor.get::<Vec<u8>>(self.meta, FLOOR)? else { return Ok(None) };
         if rows::number(&floor, 0)? > editor.now_us {
             return Ok(None);

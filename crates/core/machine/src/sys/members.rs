@@ -1,4 +1,4 @@
-//! Inviting, joining, changing and leaving.
+//! Membership methods: invite, join, update and leave.
 
 use super::grants;
 use crate::{
@@ -20,7 +20,7 @@ pub(super) fn check_invite(args: &v1::MemberInvite) -> Result<()> {
     v1::MemberRole::check(args.role).map(drop)
 }
 
-/// The signature proves possession of the invitation's secret.
+/// Validates a join request. Its signature proves possession of the invitation's secret.
 pub(super) fn check_join(realm: &RealmId, args: &v1::MemberJoin) -> Result<()> {
     PublicKey::try_from(args.key.as_slice())?;
     check_report(&args.address, &args.labels)?;
@@ -97,12 +97,11 @@ pub(super) fn uninvite(call: &mut Call<'_>, invite: &[u8]) -> Result<Vec<u8>, Fa
     Ok(Vec::new())
 }
 
-/// Makes a machine a member. An invitation admits one machine. That machine may repeat the call with the same
-/// invitation, in case the answer was lost.
+/// Adds a member. Each invitation admits one machine, which may repeat the call in case the response was lost.
 pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
-    let role = match ask(call.scope, &all, &args, call.context.timestamp_us)? {
-        Applicant::Known(known) => return say(call, known.clone(), args.address, args.labels),
+    let role = match check_applicant(call.scope, &all, &args, call.context.timestamp_us)? {
+        Applicant::Known(known) => return update(call, known.clone(), args.address, args.labels),
         Applicant::Invited(role) => role,
     };
     check_member_room(&all)?;
@@ -128,11 +127,11 @@ pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Memb
 }
 
 impl Machine {
-    /// Checks a join with a valid signature before a node proposes it, so an uninvited machine causes no entry. The
-    /// inner error refuses the join. An invitation that expired after the last entry still passes.
+    /// Checks a validly signed join before it is proposed, so that uninvited machines cannot create log entries. The
+    /// inner error rejects the join. An invitation that expired after the last entry is still accepted.
     pub fn check_join(&self, view: &View, join: &v1::MemberJoin) -> Result<Result<()>, Halt> {
         let all = members::list(view)?;
-        Fault::outcome(ask(view, &all, join, view.applied().timestamp_us).map(drop))
+        Fault::outcome(check_applicant(view, &all, join, view.applied().timestamp_us).map(drop))
     }
 }
 
@@ -144,8 +143,8 @@ enum Applicant<'a> {
     Invited(v1::MemberRole),
 }
 
-/// Whether the machine of `args` may join the members in `all`, at the time `now_us`.
-fn ask<'a>(
+/// Checks whether the applicant in `args` may join at `now_us`. `all` lists the existing members.
+fn check_applicant<'a>(
     state: &impl Read,
     all: &'a [v1::Member],
     args: &v1::MemberJoin,
@@ -167,7 +166,7 @@ fn ask<'a>(
     accept(state, &args.invite, now_us).map(Applicant::Invited)
 }
 
-/// The role that an open invitation gives.
+/// Validates an invitation and returns the role it offers.
 fn accept(state: &impl Read, invite: &[u8], now_us: u64) -> Result<v1::MemberRole, Fault> {
     let Some(bytes) = state.read(&invite_key(invite))? else {
         return Err(not_invited(invite).into());
@@ -220,11 +219,11 @@ pub(super) fn set(call: &mut Call<'_>, args: v1::MemberSet) -> Result<v1::Member
 
 pub(super) fn report(call: &mut Call<'_>, args: v1::MemberReport) -> Result<v1::Member, Fault> {
     let member = author(call)?;
-    say(call, member, args.address, args.labels)
+    update(call, member, args.address, args.labels)
 }
 
 /// Updates a member's address and labels. Writes and emits nothing if both are unchanged.
-fn say(
+fn update(
     call: &mut Call<'_>,
     mut member: v1::Member,
     address: String,
@@ -257,7 +256,7 @@ fn save(call: &mut Call<'_>, member: &v1::Member, topic: &str) -> Result<(), Fau
     Ok(call.emit(topic, member.id.to_string().as_bytes())?)
 }
 
-/// The grants that members need are given to this role.
+/// Builds the member's assignment to the node role, which holds the grants that members need.
 fn node_role(member: &v1::Member) -> v1::RoleMember {
     v1::RoleMember { role: NODE_ROLE.into(), key: member.key.clone() }
 }

@@ -15,7 +15,7 @@ use std::{sync::Arc, time::Duration};
 
 const TOO_LONG: &str = "send a shorter text, or raise the context: OLLAMA_CONTEXT_LENGTH in Ollama";
 
-/// The server that the node's owner has set.
+/// The configured language model server.
 pub(crate) struct Endpoint {
     pub(crate) url: Url,
     /// Whether the server is on another machine.
@@ -25,7 +25,7 @@ pub(crate) struct Endpoint {
     pub(crate) timeout: Duration,
 }
 
-/// The requests for one text.
+/// A chat session about one input text.
 pub(super) struct Chat<'a> {
     outbound: &'a Arc<Outbound>,
     endpoint: &'a Endpoint,
@@ -34,7 +34,7 @@ pub(super) struct Chat<'a> {
 }
 
 impl Endpoint {
-    /// Scheme, host and port. The rest of an address may be a secret.
+    /// Returns only scheme, host and port, since the rest of the URL may be secret.
     pub(super) fn origin(&self) -> String {
         self.url.origin().ascii_serialization()
     }
@@ -72,7 +72,8 @@ impl<'a> Chat<'a> {
         replied.map_err(|error| error.at(format!("endpoint {}", self.endpoint.origin())))
     }
 
-    /// Ollama drops the part of a prompt that exceeds its context. Only its count of `tokens` shows that.
+    /// Detects whether the prompt was truncated. Ollama does that silently, so the reported `tokens` count is the only
+    /// evidence.
     async fn is_cut(&self, messages: &[Value], tokens: u64) -> Result<bool> {
         let texts = messages.iter().filter_map(|message| message["content"].as_str());
         // Each word takes a token at least.
@@ -98,7 +99,7 @@ impl<'a> Chat<'a> {
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(name) = credential {
             let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
-            let (name, value) = secret.map_err(blame_setup)?.header().ok_or_else(|| {
+            let (name, value) = secret.map_err(to_config_error)?.header().ok_or_else(|| {
                 Error::conflict("ai.credential is not valid in an HTTP header; store it again")
             })?;
             request.headers.insert(name, value);
@@ -108,8 +109,8 @@ impl<'a> Chat<'a> {
     }
 }
 
-/// `denied` or `not-found` would tell the caller that the caller lacks something.
-fn blame_setup(error: Error) -> Error {
+/// Reports endpoint errors as configuration conflicts, since `denied` or `not-found` would wrongly blame the caller.
+fn to_config_error(error: Error) -> Error {
     if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
 }
 
@@ -138,7 +139,7 @@ fn content(response: &Response) -> Result<(String, u64)> {
     if body["choices"][0]["finish_reason"] == "length" {
         return Err(Error::invalid(format!("truncated the answer; ask for less, {TOO_LONG}")));
     }
-    // A model that refuses has no content.
+    // `content` is absent if the model refused the request.
     let content = message["content"].as_str().unwrap_or_default().to_owned();
     Ok((content, body["usage"]["prompt_tokens"].as_u64().unwrap_or(0)))
 }

@@ -1,4 +1,4 @@
-//! A machine with plugins.
+//! A test harness that runs plugins on a simulated machine.
 #![allow(unreachable_pub, clippy::unwrap_used)]
 
 use althing_board::simulated::Simulated;
@@ -16,8 +16,8 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Compiling an interpreter is slow with a cold cache.
-const PATIENCE: Duration = Duration::from_secs(240);
+/// Generous timeout, since compiling the interpreter is slow with a cold cache.
+const TIMEOUT: Duration = Duration::from_secs(240);
 
 pub struct Machine {
     pub drivers: Arc<Drivers>,
@@ -56,7 +56,7 @@ pub fn checkout() -> PathBuf {
 
 pub const INTERVAL: Duration = Duration::from_millis(200);
 
-/// A program that adds `step` to its saved number at each poll, after it has run `first` once.
+/// Returns a Python plugin that runs `first` at startup, then adds `step` to a saved counter on each poll.
 pub fn counter(step: u32, first: &str) -> String {
     format!(
         "import time\nfrom althing.plugin import Reading, gpio, leds\nstate = {{'n': 0}}\ndef poll():\n    \
@@ -78,8 +78,8 @@ pub fn says(value: &Value, words: &str) -> bool {
 }
 
 impl Machine {
-    /// A machine with these `files` in its plugins folder. `host.toml` has the plugin sections, without `plugins.`.
-    /// That file and `permission.toml` are stored elsewhere.
+    /// Creates a machine with `files` in its plugins folder. `host.toml` (plugin sections without the `plugins.`
+    /// prefix) and `permission.toml` go elsewhere.
     pub fn with(files: &[(&str, &str)], interval: Duration) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let interpreter = althing_testing::built("plugins/python");
@@ -90,7 +90,7 @@ impl Machine {
         Self::start(dir, interval)
     }
 
-    /// Ends the plugins, and starts them again on the same machine.
+    /// Restarts the plugins with the same files.
     pub fn restart(self) -> Self {
         self.drivers.stop();
         Self::start(self.dir, self.interval)
@@ -129,17 +129,17 @@ impl Machine {
     pub fn wait(&self, what: &str, holds: impl Fn() -> bool) {
         let begun = Instant::now();
         while !holds() {
-            assert!(begun.elapsed() < PATIENCE, "{what}: {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "{what}: {:#}", self.devices());
             std::thread::sleep(Duration::from_millis(20));
         }
     }
 
-    /// Waits until `field` of the plugin `name` has these `words`.
+    /// Waits until `field` in the plugin's status contains `words`.
     pub fn hear(&self, name: &str, field: &str, words: &str) {
         self.wait(words, || self.plugin(name)[field].to_string().contains(words));
     }
 
-    /// Waits for the next value of a series, after all that were recorded until now.
+    /// Discards queued readings, then waits for the next value of a series.
     pub fn fresh(&self, plugin: &str, name: &str) -> f64 {
         self.cycles.try_iter().for_each(drop);
         self.next(plugin, name)
@@ -155,11 +155,11 @@ impl Machine {
     pub fn cycle(&self) -> Vec<Measurement> {
         let begun = Instant::now();
         loop {
-            let cycle = self.cycles.recv_timeout(PATIENCE).unwrap();
+            let cycle = self.cycles.recv_timeout(TIMEOUT).unwrap();
             if !cycle.is_empty() {
                 return cycle;
             }
-            assert!(begun.elapsed() < PATIENCE, "nothing is measured: {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "nothing is measured: {:#}", self.devices());
         }
     }
 
@@ -171,7 +171,7 @@ impl Machine {
             if fits(&cycle) {
                 return cycle;
             }
-            assert!(begun.elapsed() < PATIENCE, "{what}: {cycle:?} {:#}", self.devices());
+            assert!(begun.elapsed() < TIMEOUT, "{what}: {cycle:?} {:#}", self.devices());
         }
     }
 

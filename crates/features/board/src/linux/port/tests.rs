@@ -41,7 +41,7 @@ fn calls_do_not_pile_up_after_a_hung_transfer() {
 }
 
 #[test]
-fn callers_get_their_turns_in_the_order_of_their_calls() {
+fn callers_are_served_in_fifo_order() {
     let port = &Log::new(Path::new("bus"));
     let (release, end) = mpsc::channel();
     thread::scope(|scope| {
@@ -65,7 +65,7 @@ fn waiting_for_a_long_transfer_times_out() {
         until(port, |queue| queue.running.is_some());
         let begun = Instant::now();
         assert!(note(port, 0).unwrap_err().to_string().contains("keep it busy"));
-        assert!(begun.elapsed() >= TURN_MAX);
+        assert!(begun.elapsed() >= QUEUE_TIMEOUT);
         drop(release);
     });
 }

@@ -1,4 +1,4 @@
-//! The state that the polls of one node share, so that many idle workers cost as little as one.
+//! State shared by all job polls on a node, so that many idle workers cost no more than one.
 
 use super::Queue;
 use althing_operations::jobs::JobCounts;
@@ -6,19 +6,19 @@ use althing_protocol::{PublicKey, Result};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The other polls wait this long for the claim of a worker that was woken.
+/// How long a woken worker has to claim a job before others are woken.
 const TURN: Duration = Duration::from_millis(100);
 
-/// The counts of the queue. While they stay the same, no job has changed its state.
+/// Queue counters. If they are unchanged, no job has changed state.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) struct Beat {
+pub(super) struct QueueCounters {
     pub(super) queued: u64,
     entered: JobCounts,
     lost: u64,
 }
 
-impl Beat {
-    /// Grows whenever an attempt may have ended without its worker.
+impl QueueCounters {
+    /// Returns a counter that increases whenever a running attempt may have been cancelled or lost.
     pub(super) fn interruptions(&self) -> u64 {
         self.entered.cancelled + self.entered.dead + self.lost
     }
@@ -30,14 +30,14 @@ pub(super) type WorkerId = (PublicKey, String);
 #[derive(Default)]
 pub(super) struct Pulse {
     index: u64,
-    beat: Beat,
+    beat: QueueCounters,
     /// The first worker that was woken since the last claim, and the end of its turn.
     turn: Option<(WorkerId, Instant)>,
 }
 
 impl Pulse {
-    /// The first poll that sees an entry reads the counts for all polls.
-    pub(super) async fn beat(&mut self, queue: &Queue) -> Result<Beat> {
+    /// Returns the queue counters, reading them once per log index for all polls.
+    pub(super) async fn beat(&mut self, queue: &Queue) -> Result<QueueCounters> {
         if queue.index() != self.index {
             let totals = queue.clone().read(|queue| Ok(queue.tables().totals()?)).await?;
             let queued = JobCounts::from(totals.counts.unwrap_or_default()).queued;
@@ -45,18 +45,19 @@ impl Pulse {
             if entered.running != self.beat.entered.running || queued == 0 {
                 self.turn = None;
             }
-            (self.index, self.beat) = (queue.index(), Beat { queued, entered, lost: totals.lost });
+            (self.index, self.beat) = (queue.index(), QueueCounters { queued, entered, lost: totals.lost });
         }
         Ok(self.beat)
     }
 
-    /// If another worker has the turn, the end of that turn.
+    /// If another worker was woken first, returns when its turn to claim a job ends.
     pub(super) fn defers(&self, worker: &WorkerId) -> Option<Instant> {
         let (woken, ends) = self.turn.as_ref()?;
         (woken != worker && *ends > Instant::now()).then_some(*ends)
     }
 
-    /// Only a claim makes room for a new turn. So a worker that never claims starves no other worker.
+    /// Starts `worker`'s turn unless one has started since the last claim, so a worker that never claims cannot starve
+    /// others.
     pub(super) fn woke(&mut self, worker: &WorkerId) {
         self.turn.get_or_insert_with(|| (worker.clone(), Instant::now() + TURN));
     }

@@ -340,7 +340,8 @@ pub(crate) fn realm_options(
     let local = callers.and_then(|keys| keys.show(crate::callers::LOCAL)).ok();
     let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;
     let keys = [(labels::LOCAL, local), (labels::WORKER_KEY, worker.map(|key| key.public()))];
-    let labels = labels::all(&settings.node.configured_labels(), &keys, https, settings.capsules.keep);
+    let labels =
+        labels::all(&settings.node.configured_labels(), &keys, https, settings.capsules.keep);
     let identity = Identity {
         key: data_dir::node_key(dir)?,
         listen: settings.peers.listen.0,

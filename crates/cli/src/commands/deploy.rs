@@ -254,7 +254,9 @@ async fn bring(
 /// Stages `package`, unless `staged` is this package with the same publisher.
 async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Result<()> {
     let signer = package.signature.as_ref().map(|signature| &signature.publisher);
-    if staged.is_some_and(|info| matches_package(info, package) && info.publisher.as_ref() == signer) {
+    if staged
+        .is_some_and(|info| matches_package(info, package) && info.publisher.as_ref() == signer)
+    {
         return Ok(());
     }
     let input = StageInput {

@@ -71,7 +71,12 @@ pub(super) async fn follow(
 }
 
 /// Derives the activation progress from `status`. Fails if the version was discarded.
-fn activation_of(status: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Result<Activation> {
+fn activation_of(
+    status: &ShownUpgrade,
+    program: &str,
+    image: &str,
+    begun: u64,
+) -> Result<Activation> {
     if let Some(upgrade) = status.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
         let migrated = upgrade.migrated;
         let actors = status.actors;

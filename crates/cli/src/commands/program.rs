@@ -174,7 +174,12 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
 }
 
 /// Prints a program's output as formatted JSON or as raw bytes.
-fn print_output(out: Output, document: &Value, output: Option<Value>, base64: Option<String>) -> Outcome {
+fn print_output(
+    out: Output,
+    document: &Value,
+    output: Option<Value>,
+    base64: Option<String>,
+) -> Outcome {
     match &output {
         None if !out.json() => {
             out.bytes(&decode_base64("output_base64", &base64.unwrap_or_default())?)

@@ -90,8 +90,7 @@ async fn valve_cannot_be_opened_by_another_rule_or_api_during_a_leak() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn heater_is_corrected_on_rule_start_device_restart_and_override_expiry()
-{
+async fn heater_is_corrected_on_rule_start_device_restart_and_override_expiry() {
     let mut home = Home::with(&["room"]).await;
     home.plug.switch(&home.house.broker, true).await;
     home.send("room", "25").await;

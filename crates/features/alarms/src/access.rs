@@ -1,6 +1,6 @@
 //! Who may set alarms, and the grant that reserves their actors for the nodes.
 
-use crate::actors::{PROGRAM, ACTOR_PREFIX};
+use crate::actors::{ACTOR_PREFIX, PROGRAM};
 use althing_protocol::{ACTOR, NODE_ROLE, PublicKey, RequiredGrant, v1};
 use althing_realm::Realm;
 
@@ -31,8 +31,10 @@ pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     if !grants.roles(node).any(|role| role == NODE_ROLE) {
         return Vec::new();
     }
-    let mut required: Vec<_> =
-        RESERVED.split('|').map(|method| RequiredGrant::new(ACTOR, method).at(ACTOR_PREFIX)).collect();
+    let mut required: Vec<_> = RESERVED
+        .split('|')
+        .map(|method| RequiredGrant::new(ACTOR, method).at(ACTOR_PREFIX))
+        .collect();
     required.push(RequiredGrant::new(PROGRAM, "spawn").at(ACTOR_PREFIX));
     let is_in_place = |grant: &RequiredGrant| {
         grants.is_reserved(grant, now_us) && grants.allow(node, grant, now_us).is_ok()
@@ -40,5 +42,7 @@ pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
     if required.iter().all(is_in_place) {
         return Vec::new();
     }
-    vec![format!("althing grant role:{NODE_ROLE} '*/{RESERVED}' --prefix {ACTOR_PREFIX} --exclusive")]
+    vec![format!(
+        "althing grant role:{NODE_ROLE} '*/{RESERVED}' --prefix {ACTOR_PREFIX} --exclusive"
+    )]
 }

@@ -50,7 +50,8 @@ impl Sensors {
         let mut sights = PolledSamples::default();
         for series in rule.trigger_series() {
             let sight = trigger.entry(series.clone()).or_default().look(scene, automation, series);
-            let PolledSample { sample, seen_us } = sight.unwrap_or(PolledSample::pending(Observation::Unknown));
+            let PolledSample { sample, seen_us } =
+                sight.unwrap_or(PolledSample::pending(Observation::Unknown));
             sights.samples.trigger.push(sample);
             sights.seen_us.extend(seen_us.map(|us| (series.clone(), us)));
         }
@@ -95,7 +96,12 @@ fn newest(scene: &Scene<'_>, series: &str) -> Result<Option<Reading>> {
 }
 
 impl Sensor {
-    fn look(&mut self, scene: &Scene<'_>, automation: &Automation, series: &str) -> Result<PolledSample> {
+    fn look(
+        &mut self,
+        scene: &Scene<'_>,
+        automation: &Automation,
+        series: &str,
+    ) -> Result<PolledSample> {
         let reading = newest(scene, series)?;
         let newest_us = reading.as_ref().map_or(0, |reading| reading.time_us);
         let is_credible = |us: &u64| us / 1_000 <= scene.now.log_ms + AHEAD_MS_MAX;
@@ -173,5 +179,8 @@ fn press(automation: &Automation, next: Option<&Reading>) -> Option<PolledSample
     if state.is_on && automation.rule.stay_seconds.is_none() {
         return Some(PolledSample::pending(Observation::Released));
     }
-    Some(PolledSample { sample: Observation::Pressed(next.value?).into(), seen_us: Some(next.time_us) })
+    Some(PolledSample {
+        sample: Observation::Pressed(next.value?).into(),
+        seen_us: Some(next.time_us),
+    })
 }

@@ -6,7 +6,7 @@ use crate::decision::{LastActions, Situation};
 use crate::device::{Controller, Device, Reports};
 use crate::rule::When;
 use crate::runner::Runners;
-use crate::sensor::{Scene, Sensors, PolledSamples};
+use crate::sensor::{PolledSamples, Scene, Sensors};
 use crate::wiring::{House, Wiring};
 use althing_alarms::ProblemSubscription;
 use althing_alarms::series::Now;

@@ -186,7 +186,9 @@ impl Instance {
         });
         let said = self.said_since(begun_us);
         match done {
-            Err(Ended::Failed(reason)) => Err(Ended::Failed(last_logged_error(&said).unwrap_or(reason))),
+            Err(Ended::Failed(reason)) => {
+                Err(Ended::Failed(last_logged_error(&said).unwrap_or(reason)))
+            }
             _ if said.len() == LINES_MAX => Err(Ended::Failed(format!(
                 "flooded its log with {LINES_MAX} lines or more in one call"
             ))),

@@ -21,7 +21,8 @@ impl HistoryOutput {
     pub(crate) fn of(stretches: &[Stretch], step_us: u64, end_us: u64) -> Self {
         let Some(newest) = stretches.last() else { return Self::default() };
         let unit = newest.head.unit.clone();
-        let mut pen = ChartBuilder { chart: Self { unit, ..Self::default() }, step_us, drawn: None };
+        let mut pen =
+            ChartBuilder { chart: Self { unit, ..Self::default() }, step_us, drawn: None };
         for stretch in stretches {
             let Some(conversion) = Conversion::between(&stretch.head.unit, &pen.chart.unit) else {
                 continue;

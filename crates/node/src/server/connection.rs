@@ -1,6 +1,6 @@
 //! Sets up a connection, detecting TLS or plaintext from its first byte.
 
-use crate::reach::{Certified, Tls, ConnectionInfo};
+use crate::reach::{Certified, ConnectionInfo, Tls};
 use rustls::server::Acceptor;
 use std::io;
 use std::net::SocketAddr;

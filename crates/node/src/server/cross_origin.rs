@@ -15,7 +15,11 @@ const PERMISSIONS: [(HeaderName, &str); 4] = [
 ];
 
 /// Returns the request's `Origin` if it belongs to a member.
-pub(super) fn member(headers: &HeaderMap, directory: &Directory, way: &ConnectionInfo) -> Option<HeaderValue> {
+pub(super) fn member(
+    headers: &HeaderMap,
+    directory: &Directory,
+    way: &ConnectionInfo,
+) -> Option<HeaderValue> {
     let mut origins = headers.get_all(header::ORIGIN).iter();
     let origin = origins.next().filter(|_| way.is_encrypted && origins.next().is_none())?;
     let (host, port) = split(origin.to_str().ok()?.strip_prefix("https://")?, 443)?;

@@ -6,7 +6,7 @@
 use super::refusal::Refusal;
 use super::{board, cross_origin, identity, own_pages, page, push};
 use crate::host::Host;
-use crate::reach::{Reach, ConnectionInfo, split};
+use crate::reach::{ConnectionInfo, Reach, split};
 use althing_address::{Directory, Names};
 use althing_operations::Caller;
 use althing_protocol::{Error, Result};
@@ -112,7 +112,11 @@ fn admit(
 
 /// Returns the HTTPS redirect target for a browser visit over plain HTTP. Other clients, and requests with a token, get
 /// an explanatory error instead.
-fn encrypted_address(request: &Request, names: Option<&Names>, way: &ConnectionInfo) -> Option<String> {
+fn encrypted_address(
+    request: &Request,
+    names: Option<&Names>,
+    way: &ConnectionInfo,
+) -> Option<String> {
     let headers = request.headers();
     let uri = request.uri();
     let host = headers.get(header::HOST)?.to_str().ok()?;

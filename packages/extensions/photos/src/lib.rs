@@ -10,7 +10,8 @@ use serde_json::json;
 const SIDECAR: &str = "thumbnail.jpg";
 const TYPES: [&str; 5] = ["image/heic", "image/heif", "image/jpeg", "image/png", "image/webp"];
 /// Picture file extensions, needed because some clients upload everything as `application/octet-stream`.
-const FILE_EXTENSIONS: [&str; 9] = ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
+const FILE_EXTENSIONS: [&str; 9] =
+    ["heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "webp"];
 
 struct Photos {
     /// Resync cursor: the last path processed.

@@ -91,7 +91,8 @@ fn forget_unflushed(chunks: &Path, notes: &Path) {
 async fn acknowledged_files_survive_failed_flushes_and_a_power_cut() {
     let notes = tempfile::tempdir().unwrap();
     let mut machine = Machine::new(&[]);
-    let library = preload::library(notes.path(), FLUSH_RECORDER, &format!("NOTES={:?}", notes.path()));
+    let library =
+        preload::library(notes.path(), FLUSH_RECORDER, &format!("NOTES={:?}", notes.path()));
     machine.set_variable("LD_PRELOAD", &library);
     machine.start().await;
     let http = machine.http();

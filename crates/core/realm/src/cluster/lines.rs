@@ -84,8 +84,11 @@ impl Lines {
         }
         let id = former.id;
         Some(
-            Error::denied(format!("key {key}: is no longer member {id}; {}", describe_recovery(&own)))
-                .because(Cause::OtherHistory),
+            Error::denied(format!(
+                "key {key}: is no longer member {id}; {}",
+                describe_recovery(&own)
+            ))
+            .because(Cause::OtherHistory),
         )
     }
 

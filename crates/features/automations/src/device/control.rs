@@ -164,7 +164,10 @@ impl Controller {
                 || new.returned_us != old.returned_us
                 || new.relapses_ms != old.relapses_ms
             {
-                effort = Reconciliation { differs_since: effort.differs_since, ..Reconciliation::new(position) };
+                effort = Reconciliation {
+                    differs_since: effort.differs_since,
+                    ..Reconciliation::new(position)
+                };
             }
             if new.owed(now_ms).is_some()
                 && effort.is_due()

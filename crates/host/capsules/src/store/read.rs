@@ -50,8 +50,8 @@ impl Store {
         let store = Arc::clone(self);
         let keys = Arc::clone(keys);
         // Use a separate location hint per read, since concurrent reads may have different layouts.
-        let trail =
-            likely.map_or_else(|| self.trail.branch(), |it| LocationHint::along(it, self.realm.me()));
+        let trail = likely
+            .map_or_else(|| self.trail.branch(), |it| LocationHint::along(it, self.realm.me()));
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
             let this = Arc::clone(&store);

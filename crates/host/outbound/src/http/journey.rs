@@ -129,7 +129,8 @@ fn redirect(request: &mut Request, status: StatusCode, next: Url) {
     // The credential is one of the headers. It is dropped for good, even if a later hop returns to the origin.
     if next.origin() != request.url.origin() {
         let all = request.headers.iter();
-        let kept = all.filter(|(name, value)| CROSS_ORIGIN_HEADERS.contains(name) && !value.is_sensitive());
+        let kept = all
+            .filter(|(name, value)| CROSS_ORIGIN_HEADERS.contains(name) && !value.is_sensitive());
         request.headers = kept.map(|(name, value)| (name.clone(), value.clone())).collect();
     }
     request.url = next;

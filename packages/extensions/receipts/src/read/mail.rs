@@ -31,7 +31,9 @@ pub(crate) fn read(scan: &Scan, envelope: &Envelope, settings: &Settings) -> Rec
         return Receipt { is_letter: true, ..Receipt::default() };
     }
     let start = envelope.subject.split_once(':').map(|(start, _)| start.trim().to_lowercase());
-    if receipt.total.is_some() && start.is_none_or(|start| !FORWARD_PREFIXES.contains(&start.as_str())) {
+    if receipt.total.is_some()
+        && start.is_none_or(|start| !FORWARD_PREFIXES.contains(&start.as_str()))
+    {
         take_sender(envelope.sender, &mut receipt);
         take_day(envelope.day, &mut receipt);
         receipt.category = category::find(&receipt, &rows::of(scan));

@@ -60,7 +60,11 @@ impl Store {
 
     /// Fetches a chunk using the hint `trail` and repairs corrupt local parts. Missing parts are not created, as the
     /// layout is unknown here.
-    pub(super) async fn get_along(&self, trail: &LocationHint, name: Hash) -> Result<Option<Bytes>> {
+    pub(super) async fn get_along(
+        &self,
+        trail: &LocationHint,
+        name: Hash,
+    ) -> Result<Option<Bytes>> {
         let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
             return Ok(None);
         };
@@ -71,7 +75,11 @@ impl Store {
         Ok(Some(bytes))
     }
 
-    pub(super) async fn gather(&self, trail: &LocationHint, name: Hash) -> Result<Option<Gathered>> {
+    pub(super) async fn gather(
+        &self,
+        trail: &LocationHint,
+        name: Hash,
+    ) -> Result<Option<Gathered>> {
         if let Ok(Some(bytes)) = self.local_chunks.read(Part::copy(name)).await {
             return Ok(Some(Gathered { bytes: bytes.into(), damaged: Vec::new() }));
         }

@@ -4,7 +4,7 @@
 
 use super::{
     Queue, need_sys,
-    pulse::{QueueCounters, Pulse, WorkerId},
+    pulse::{Pulse, QueueCounters, WorkerId},
 };
 use althing_machine::Fault;
 use althing_operations::{

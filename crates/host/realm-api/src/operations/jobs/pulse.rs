@@ -45,7 +45,8 @@ impl Pulse {
             if entered.running != self.beat.entered.running || queued == 0 {
                 self.turn = None;
             }
-            (self.index, self.beat) = (queue.index(), QueueCounters { queued, entered, lost: totals.lost });
+            (self.index, self.beat) =
+                (queue.index(), QueueCounters { queued, entered, lost: totals.lost });
         }
         Ok(self.beat)
     }

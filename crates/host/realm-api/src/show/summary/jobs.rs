@@ -6,13 +6,15 @@ use althing_protocol::leases::KEY_DELETED;
 use serde_json::Value;
 
 pub(super) fn of_jobs(method: &str, args: &Value, output: &Value) -> Option<SummaryAction> {
-    let on_job = |past, base| SummaryAction::new(past, base, format!("job {}", args["id"])).many("jobs");
+    let on_job =
+        |past, base| SummaryAction::new(past, base, format!("job {}", args["id"])).many("jobs");
     let the = |thing: &str| format!("the {thing} {}", text(args, "name"));
     Some(match method {
         "jobs.request" => {
             let job = output.get("id").map_or_else(|| "a job".to_owned(), |id| format!("job {id}"));
             let past = if output["existed"] == true { "asked again for" } else { "asked for" };
-            SummaryAction::new(past, "ask for", format!("{job} ({})", text(args, "type"))).many("jobs")
+            SummaryAction::new(past, "ask for", format!("{job} ({})", text(args, "type")))
+                .many("jobs")
         }
         "jobs.offer" if args["slots"] == 0 => SummaryAction::new("stopped", "stop", the("worker")),
         "jobs.offer" => SummaryAction::new("offered", "offer", the("worker")),
@@ -35,7 +37,9 @@ pub(super) fn of_jobs(method: &str, args: &Value, output: &Value) -> Option<Summ
         "jobs.retry" => on_job("retried", "retry"),
         "jobs.configure" => SummaryAction::new("changed", "change", "the rules of the queue"),
         "jobs.schedule" => SummaryAction::new("set", "set", the("schedule")).many("schedules"),
-        "jobs.unschedule" => SummaryAction::new("removed", "remove", the("schedule")).many("schedules"),
+        "jobs.unschedule" => {
+            SummaryAction::new("removed", "remove", the("schedule")).many("schedules")
+        }
         _ => return None,
     })
 }
@@ -62,14 +66,16 @@ pub(super) fn of_leases(method: &str, args: &Value, output: &Value) -> Option<Su
 /// Summarises a `sys` event emitted by a tick.
 pub(super) fn of_event(event: &ShownEvent) -> Option<SummaryAction> {
     let data = event.data.as_ref().unwrap_or(&Value::Null);
-    let on_job = |past, base| SummaryAction::new(past, base, format!("job {}", data["id"])).many("jobs");
+    let on_job =
+        |past, base| SummaryAction::new(past, base, format!("job {}", data["id"])).many("jobs");
     Some(match event.topic.as_str() {
         "jobs.queued" => on_job("queued", "queue"),
         "jobs.delayed" | "jobs.blocked" => on_job("put off", "put off"),
         "jobs.dead" => on_job("gave up on", "give up on"),
         "jobs.cancelled" => on_job("cancelled", "cancel"),
         "leases.ended" => {
-            SummaryAction::new("ended", "end", format!("the lease {}", text(data, "name"))).many("leases")
+            SummaryAction::new("ended", "end", format!("the lease {}", text(data, "name")))
+                .many("leases")
         }
         KEY_DELETED => {
             let key = event.data_text.as_deref().and_then(|data| data.split_once(' '));

@@ -150,7 +150,9 @@ fn of_keys(method: &str, args: &Value, output: &Value) -> Option<SummaryAction> 
     Some(match method {
         "put" => SummaryAction::new("put", "put", text(args, "key")).many("keys"),
         "delete" => SummaryAction::new("deleted", "delete", text(args, "key")).many("keys"),
-        "compare_and_swap" => SummaryAction::new("changed", "change", text(args, "key")).many("keys"),
+        "compare_and_swap" => {
+            SummaryAction::new("changed", "change", text(args, "key")).many("keys")
+        }
         "txn" | WRITE => {
             let taken =
                 if output["succeeded"] == Value::Bool(false) { "failure" } else { "success" };
@@ -200,8 +202,12 @@ fn of_grants(method: &str, args: &Value) -> Option<SummaryAction> {
             (Some(TokenRole::Name(name)), _) => {
                 SummaryAction::new("ended", "end", format!("the token {name}"))
             }
-            (None, "role_add") => SummaryAction::new("gave", "give", format!("a key the role {}", role())),
-            (None, _) => SummaryAction::new("took", "take", format!("the role {} from a key", role())),
+            (None, "role_add") => {
+                SummaryAction::new("gave", "give", format!("a key the role {}", role()))
+            }
+            (None, _) => {
+                SummaryAction::new("took", "take", format!("the role {} from a key", role()))
+            }
         },
         _ => return None,
     })
@@ -219,7 +225,9 @@ fn of_programs(method: &str, args: &Value) -> Option<SummaryAction> {
         "disable" => SummaryAction::new("disabled", "disable", program),
         "enable" => SummaryAction::new("enabled", "enable", program),
         "remove" => SummaryAction::new("removed", "remove", program),
-        "program_rules" => SummaryAction::new("changed", "change", format!("who manages {program}")),
+        "program_rules" => {
+            SummaryAction::new("changed", "change", format!("who manages {program}"))
+        }
         _ => return None,
     })
 }
@@ -234,8 +242,12 @@ fn of_members(method: &str, args: &Value, output: &Value) -> Option<SummaryActio
         "member_uninvite" => SummaryAction::new("revoked", "revoke", "an invitation"),
         "member_join" => SummaryAction::new("admitted", "admit", machine(&output["id"])),
         "member_set" => match text(args, "role") {
-            role if role.is_empty() => SummaryAction::new("changed", "change", machine(&args["id"])),
-            role => SummaryAction::new("made", "make", format!("{} a {role}", machine(&args["id"]))),
+            role if role.is_empty() => {
+                SummaryAction::new("changed", "change", machine(&args["id"]))
+            }
+            role => {
+                SummaryAction::new("made", "make", format!("{} a {role}", machine(&args["id"])))
+            }
         },
         "member_report" => SummaryAction::new("reported", "report", "its address"),
         "member_remove" => SummaryAction::new("removed", "remove", machine(&args["id"])),
@@ -249,20 +261,32 @@ fn of_actors(method: &str, args: &Value) -> Option<SummaryAction> {
     let topic = || format!("{}/{}", text(args, "program"), text(args, "topic"));
     Some(match method {
         "spawn" => SummaryAction::new("started", "start", actor).many("actors"),
-        "send" => SummaryAction::new("sent", "send", format!("a message to {actor}")).many("messages"),
-        "request" => SummaryAction::new("sent", "send", format!("a request to {actor}")).many("requests"),
+        "send" => {
+            SummaryAction::new("sent", "send", format!("a message to {actor}")).many("messages")
+        }
+        "request" => {
+            SummaryAction::new("sent", "send", format!("a request to {actor}")).many("requests")
+        }
         "stop" => SummaryAction::new("stopped", "stop", actor).many("actors"),
         "remove" => SummaryAction::new("removed", "remove", actor).many("actors"),
-        "rollback" => SummaryAction::new("rolled", "roll", format!("{actor} back to step {}", args["to"])),
-        "retry" => SummaryAction::new("sent", "send", format!("dead letter {} again", args["letter"])),
+        "rollback" => {
+            SummaryAction::new("rolled", "roll", format!("{actor} back to step {}", args["to"]))
+        }
+        "retry" => {
+            SummaryAction::new("sent", "send", format!("dead letter {} again", args["letter"]))
+        }
         "send_at" | "send_every" => {
             SummaryAction::new("set", "set", format!("timer {} of {actor}", text(args, "timer")))
                 .many("timers")
         }
-        "cancel" => {
-            SummaryAction::new("cancelled", "cancel", format!("timer {} of {actor}", text(args, "timer")))
+        "cancel" => SummaryAction::new(
+            "cancelled",
+            "cancel",
+            format!("timer {} of {actor}", text(args, "timer")),
+        ),
+        "subscribe" => {
+            SummaryAction::new("subscribed", "subscribe", format!("{actor} to {}", topic()))
         }
-        "subscribe" => SummaryAction::new("subscribed", "subscribe", format!("{actor} to {}", topic())),
         "unsubscribe" => {
             SummaryAction::new("unsubscribed", "unsubscribe", format!("{actor} from {}", topic()))
         }

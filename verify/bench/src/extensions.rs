@@ -157,7 +157,8 @@ async fn idle(bench: &Bench, house: &House) -> Result<Row> {
 
 impl House {
     async fn call(&self, operation: &str, input: Value) -> Result<Value> {
-        Ok(self.client.call(operation, input, Freshness::Linearizable).await?)
+        let output = self.client.call(operation, input, Freshness::Linearizable).await;
+        output.with_context(|| operation.to_owned())
     }
 
     /// Installs the probe with these steps for its `init`. Returns the staging time.

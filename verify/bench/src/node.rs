@@ -1,7 +1,7 @@
 //! A node under test: the real `althing` binary, in a directory that the benchmark owns.
 
 use crate::process::Process;
-use althing_client::{Client, Endpoint};
+use althing_client::{Client, Endpoint, Options};
 use althing_operations::Freshness;
 use althing_protocol::SecretKey;
 use anyhow::{Context, Result, ensure};
@@ -14,8 +14,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Timeout for a node's first response after startup.
-const START_TIMEOUT: Duration = Duration::from_secs(300);
+/// Timeout for startup and for each call. It is long, so that a busy machine produces a slow figure, not a failure.
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A loopback address with an OS-assigned port.
 pub(crate) const ANY_LOOPBACK_PORT: &str = "127.0.0.1:0";
@@ -63,7 +63,7 @@ impl Launch {
         let mut process = Process::start(&mut command, &self.data.with_extension("output"))?;
         while !address.exists() {
             process.check()?;
-            let late = begun.elapsed() > START_TIMEOUT;
+            let late = begun.elapsed() > TIMEOUT;
             ensure!(!late, "the node of {} is slow", self.data.display());
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
@@ -126,7 +126,8 @@ impl Node {
 
     /// Opens a new connection, which signs requests if it has a key.
     pub(crate) async fn client(&self, key: Option<SecretKey>) -> Result<Client> {
-        Client::connect(&self.endpoint, key).await.context("connecting to the node")
+        let options = Options { answer_timeout: TIMEOUT, ..Options::default() };
+        Client::connect_with(&self.endpoint, key, options).await.context("connecting to the node")
     }
 
     /// Grants a key all permissions.

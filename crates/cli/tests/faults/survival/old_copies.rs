@@ -429,13 +429,13 @@ async fn image_just_before(write: &str) -> Cluster {
         cluster.machines[place].start().await;
     }
     says(&cluster.machines[1], "kv put /other side");
-    cluster.machines[0].start().await;
     cluster
 }
 
 /// Runs the salvage that `status` suggests. If a node-generated entry followed the write, its commit is on disk and a
 /// split is reported instead.
 async fn salvage_as_told(cluster: &mut Cluster) -> &'static str {
+    cluster.machines[0].start().await;
     if until_status_says(&cluster.machines[2], "althing salvage").await.contains(SPLIT) {
         salvage(cluster, 0).await;
         return "/last";
@@ -461,4 +461,24 @@ async fn a_file_written_between_an_image_and_a_power_cut_is_kept() {
     let mut cluster = image_just_before("file put NOTE /last").await;
     let path = salvage_as_told(&mut cluster).await;
     assert_eq!(says(cluster.running(), &format!("file get {path}")), "acknowledged");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_write_survives_a_second_power_cut_while_catching_up() {
+    let mut cluster = image_just_before("kv put /last acknowledged").await;
+    // With this in the way, the node truncates its log but cannot set the write aside yet.
+    let obstacle = cluster.machines[0].data().join("realm/log/replaced");
+    fs::create_dir(&obstacle).unwrap();
+    cluster.machines[0].start().await;
+    let user = &cluster.machines[0].user;
+    until("the node has caught up or split", async || {
+        user.run(&["status"]).out.contains(SPLIT)
+            || user.run(&["kv", "get", "/other"]).out.contains("side")
+    })
+    .await;
+    cut_power(&mut cluster.machines[..1]);
+    fs::remove_dir(obstacle).unwrap();
+
+    let path = salvage_as_told(&mut cluster).await;
+    assert_eq!(says(cluster.running(), &format!("kv get {path}")), "acknowledged");
 }

@@ -8,6 +8,7 @@
 use super::{
     Fork,
     past::{Mark, Past},
+    replaced::Tail,
     spans::Span,
 };
 use crate::disk::write_whole;
@@ -44,6 +45,9 @@ pub(super) struct Memory {
     /// Each member's last reported restart history. Lets two members detect that an offline third was rolled back.
     #[prost(btree_map = "uint64, message", tag = "6")]
     pub(super) pasts: BTreeMap<u64, Past>,
+    /// Writes from before a restart, until they are committed or replaced.
+    #[prost(message, repeated, tag = "7")]
+    pub(super) tails: Vec<Tail>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]

@@ -130,8 +130,6 @@ pub(crate) struct History {
     committed_at_start: AtomicU64,
     /// Time of the last poll, in hours since the Unix epoch.
     hour: AtomicU64,
-    /// Writes not known to be committed at startup. Cleared once all are committed or overwritten.
-    tail: Mutex<Option<Arc<Tail>>>,
     has_replaced_writes: AtomicBool,
 }
 
@@ -229,7 +227,7 @@ pub(crate) async fn begin_run(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     let undecided = committed.max(core.progress.applied()) + 1..reached + 1;
     let log = log.clone();
     let tail = blocking_with(core, move |core| Tail::read(core, &log, undecided)).await?;
-    *core.cluster.history.tail.lock() = tail.map(Arc::new);
+    core.cluster.history.memory.update(|memory| memory.tails.extend(tail));
     let begin = move |core: &Core| {
         core.cluster.history.memory.commit(|memory| memory.past.begin_run(nonce, reached))
     };

@@ -11,6 +11,7 @@
 use super::{
     chain::Records,
     compare::{Question, ask, with_chain},
+    memory::Memory,
     past::Mark,
 };
 use crate::{
@@ -21,7 +22,7 @@ use althing_machine::IntakeDecision;
 use althing_protocol::{Batch, Error, Result, file_error, if_exists, v1};
 use prost::Message;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     ops::Range,
     path::{Path, PathBuf},
@@ -82,11 +83,24 @@ impl ReplacedWrites {
     }
 }
 
-/// Client writes that were in the log at startup but not known to be committed.
+/// Client writes that were in the log at one startup, but not known to be committed. They are copied to disk before
+/// Raft can truncate them, because the node may stop again before it learns their fate.
+#[derive(Clone, PartialEq, Message)]
 pub(super) struct Tail {
-    writes: BTreeMap<Id, v1::Envelope>,
-    /// The other members' last known progress at startup.
+    /// In log order.
+    #[prost(message, repeated, tag = "1")]
+    writes: Vec<PendingWrite>,
+    /// The other members' progress, as this node remembered it at that startup.
+    #[prost(btree_map = "uint64, message", tag = "2")]
     marks: BTreeMap<u64, Mark>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct PendingWrite {
+    #[prost(message, required, tag = "1")]
+    id: Id,
+    #[prost(message, required, tag = "2")]
+    envelope: v1::Envelope,
 }
 
 impl Tail {
@@ -99,28 +113,31 @@ impl Tail {
         let directory = core.cluster.links.directory();
         let is_of_client =
             |batch: Batch| batch.session != 0 && directory.id(&batch.author).is_none();
-        let mut writes = BTreeMap::new();
+        let Memory { marks, tails, .. } = core.cluster.history.memory.get().clone();
+        let saved: BTreeSet<_> =
+            tails.iter().flat_map(|tail| &tail.writes).map(|write| write.id).collect();
+        let mut writes = Vec::new();
         while !entries.is_empty() {
             let page = log.page(entries.clone())?;
             entries.start = page.last().map_or(entries.end, |last| last.id.index + 1);
             for Record { id, body } in page {
                 if let Some(envelope) = envelope_of(body)
+                    && !saved.contains(&id)
                     && Batch::decode(&envelope).is_ok_and(is_of_client)
                 {
-                    writes.insert(id, envelope);
+                    writes.push(PendingWrite { id, envelope });
                 }
             }
         }
-        let marks = core.cluster.history.memory.get().marks.clone();
         Ok((!writes.is_empty()).then_some(Self { writes, marks }))
     }
 
     /// Whether each write has been committed or replaced by now.
     fn is_decided(&self, core: &Core) -> bool {
         let view = core.store.view();
-        self.writes
-            .keys()
-            .all(|id| view.applied().index >= id.index || view.applied().term > id.term)
+        self.writes.iter().all(|PendingWrite { id, .. }| {
+            view.applied().index >= id.index || view.applied().term > id.term
+        })
     }
 
     /// Returns whether another voter may have lost data. If none has restarted, an overwritten write was never
@@ -147,12 +164,13 @@ fn envelope_of(body: Body) -> Option<v1::Envelope> {
 /// Saves overwritten writes, and detects when the operator has resolved them. Runs after each poll.
 pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
     let history = &core.cluster.history;
-    let tail = history.tail.lock().clone();
-    if let Some(tail) = tail.filter(|tail| tail.is_decided(core)) {
+    let tails = history.memory.get().tails.clone();
+    for tail in tails.iter().filter(|tail| tail.is_decided(core)) {
         if tail.may_be_forgotten(core) {
-            set_aside(core, &tail).await?;
+            set_aside(core, tail).await?;
         }
-        *history.tail.lock() = None;
+        history.memory.update(|memory| memory.tails.retain(|other| other != tail));
+        super::save(core).await;
     }
     if history.has_replaced_writes.load(Ordering::Relaxed) {
         let exist = |core: &Core| Ok(ReplacedWrites::of(&core.options.dir).exist());
@@ -164,7 +182,7 @@ pub(super) async fn review(core: &Arc<Core>) -> Result<()> {
 async fn set_aside(core: &Arc<Core>, tail: &Tail) -> Result<()> {
     let mut replaced = Vec::new();
     // Raft only overwrites a suffix of the log.
-    for (id, envelope) in tail.writes.iter().rev() {
+    for PendingWrite { id, envelope } in tail.writes.iter().rev() {
         if !is_replaced(core, *id).await? {
             break;
         }
@@ -202,7 +220,8 @@ async fn is_replaced(core: &Arc<Core>, id: Id) -> Result<bool> {
         let answer = ask(core, member, Question { index: id.index, ..Question::default() }).await;
         point = answer.ok().and_then(|answer| answer.point).filter(|it| it.id.index == id.index);
     }
-    Ok(point.is_some_and(|point| point.id != id))
+    // If no member remembers the entry, keeping the write is the safe choice.
+    Ok(point.is_none_or(|point| point.id != id))
 }
 
 /// Returns whether the client retried the write and it has an outcome. Blocks.

@@ -53,7 +53,7 @@ pub(super) fn rest(quorum: Quorum, facts: &Facts, machines: &[Machine], may_fail
         return "The realm still lacks the writes from the other side of a split.".to_owned();
     }
     if machines.len() == 1 {
-        return "One machine has everything. With three, one may fail, and nothing is lost."
+        return "This machine knows of no other members. With three machines, one may fail, and nothing is lost."
             .to_owned();
     }
     let agree = agreement(facts, voters);

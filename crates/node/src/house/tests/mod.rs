@@ -82,7 +82,10 @@ fn told(change: impl FnOnce(&mut Facts), voters: u64) -> Vec<String> {
 #[test]
 fn healthy_cluster_has_no_problems() {
     for (voters, rest) in [
-        (1, "One machine has everything. With three, one may fail, and nothing is lost."),
+        (
+            1,
+            "This machine knows of no other members. With three machines, one may fail, and nothing is lost.",
+        ),
         (2, "2 machines agree. Both are needed."),
         (3, "3 machines agree. One of them may fail, and nothing is lost."),
         (5, "5 machines agree. Two of them may fail, and nothing is lost."),

@@ -77,10 +77,12 @@ impl NodeFeatures {
         let ai = all.try_add(|node| Ai::new(node, &capsules, &outbound, &tree, &settings.ai))?;
         all.add(|node| althing_media::Media::new(node, &tree, ai.runner()));
         all.offer(realm, althing_readings::operations);
-        all.add(|node| Arc::new(TitleStore(node)));
+        all.add(|node| {
+            Arc::new(TitleStore { node, automation_grant: althing_automations::edit_grant })
+        });
         let drivers = Plugins::add(&mut all, dir, settings, realm, &secret).await?;
         let spokes = all.try_add(|node| spokes::start(node, dir, settings, drivers.as_ref()))?;
-        let mqtt = all.add(|node| Mqtt::new(node, &capsules));
+        let mqtt = all.add(|node| Mqtt::new(node, &outbound));
         all.add(|node| Mail::new(node, &capsules, &outbound));
         let alarms = all.add(|node| Alarms::new(node, &outbound, &mqtt));
         all.add(|node| althing_automations::Automations::new(node, &capsules, &alarms, &mqtt));
@@ -127,7 +129,7 @@ pub(crate) fn founding_grants(
     recovery: Option<&PublicKey>,
 ) -> Vec<v1::Grant> {
     let mut grants = althing_readings::grants();
-    grants.extend(althing_capsules::grants(owners));
+    grants.extend(althing_context::access::grants(owners));
     grants.extend(althing_spokes::grants());
     grants.extend(althing_context::lease::grants());
     grants.extend(althing_alarms::grants());

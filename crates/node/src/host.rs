@@ -101,7 +101,7 @@ impl Host {
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, features.drivers.as_ref()));
         let listed = Arc::default();
-        operations.extend(althing_mcp::operations(&features.capsules, &listed));
+        operations.extend(althing_mcp::operations(&realm, &listed));
         let registry = catalog::registry(operations)?;
         listed.get_or_init(|| althing_mcp::Listed::from(&registry));
         Ok(Arc::new(Self {

@@ -219,7 +219,8 @@ impl Node {
     /// Returns the commands that add the grants an older realm lacks for capsules and for this node's plugin readings.
     /// Empty if none are missing.
     pub fn missing_grants(&self) -> Vec<String> {
-        let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.host.node);
+        let mut commands =
+            althing_context::access::missing_grants(&self.host.realm, &self.host.node);
         if self.host.features.drivers.is_some() || self.host.features.spokes.hub().is_some() {
             commands.extend(althing_readings::missing_grants(&self.host.realm, &self.host.node));
             commands.extend(althing_spokes::missing_grants(&self.host.realm, &self.host.node));

@@ -1,7 +1,6 @@
 //! Operations on titles: user-assigned display names for devices, series, automations and people.
 
 use crate::{api, names};
-use althing_context::records::check_name;
 use althing_context::titles::{self, TITLES_MAX, TitleKind};
 use althing_context::{Feature, NodeContext, words::quoted};
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement, text, with};
@@ -40,7 +39,13 @@ pub struct TitleInput {
     pub keep: bool,
 }
 
-pub(crate) struct TitleStore(pub(crate) NodeContext);
+/// Validates an id, and returns the grant that is required to change the thing it refers to.
+pub(crate) type EditGrant = fn(&str) -> Result<RequiredGrant>;
+
+pub(crate) struct TitleStore {
+    pub(crate) node: NodeContext,
+    pub(crate) automation_grant: EditGrant,
+}
 
 impl Feature for TitleStore {
     fn name(&self) -> &'static str {
@@ -48,6 +53,7 @@ impl Feature for TitleStore {
     }
 
     fn operations(self: Arc<Self>) -> Vec<Operation> {
+        let automation_grant = self.automation_grant;
         vec![
             Operation::needing(
                 api::TITLE_LIST,
@@ -60,7 +66,7 @@ impl Feature for TitleStore {
                 "Names a device or a series. Also names an automation, which requires sys/automation instead, or a \
                  person, which requires sys/role_add. The id does not change.",
                 Requirement::new(SYS, "put").at_name("/readings/", "ID"),
-                required_grant,
+              move |input: &TitleInput| required_grant(input, automation_grant),
                 with(&self, set),
             )
             .example(json!({"kind": "series", "id": "mqtt-in/freezer", "title": "Gefriertruhe"})),
@@ -69,7 +75,10 @@ impl Feature for TitleStore {
 }
 
 /// Setting a title needs the same grant as changing the thing itself.
-fn required_grant(TitleInput { kind, id, .. }: &TitleInput) -> Result<RequiredGrant> {
+fn required_grant(
+    TitleInput { kind, id, .. }: &TitleInput,
+    automation_grant: EditGrant,
+) -> Result<RequiredGrant> {
     match kind {
         TitleKind::Series => {
             if !(2..=3).contains(&id.split('/').count()) || !id.split('/').all(is_name) {
@@ -80,10 +89,7 @@ fn required_grant(TitleInput { kind, id, .. }: &TitleInput) -> Result<RequiredGr
             }
             Ok(RequiredGrant::new(SYS, "put").at(althing_readings::need(id).path))
         }
-        TitleKind::Automation => {
-            check_name("automation", id)?;
-            Ok(althing_automations::managing(id))
-        }
+        TitleKind::Automation => automation_grant(id),
         TitleKind::Person => {
             text::public_key("id", id)?;
             Ok(RequiredGrant::new(SYS, "role_add"))
@@ -92,14 +98,14 @@ fn required_grant(TitleInput { kind, id, .. }: &TitleInput) -> Result<RequiredGr
 }
 
 async fn list(store: Arc<TitleStore>, context: Context, _: Nothing) -> Result<Titles> {
-    let check = ReadCheck::of(&store.0.realm, &context, althing_readings::need(""))?;
+    let check = ReadCheck::of(&store.node.realm, &context, althing_readings::need(""))?;
     let read = move |view: &View| {
         let mut series = TitleKind::Series.list(view)?;
         series.retain(|id, _| check.present(althing_readings::need(id).path).is_some());
         let automations = TitleKind::Automation.list(view)?;
         Ok(Titles { series, automations, people: TitleKind::Person.list(view)? })
     };
-    store.0.read(context.read, read).await
+    store.node.read(context.read, read).await
 }
 
 async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<Nothing> {
@@ -107,7 +113,7 @@ async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<No
     let id = id.to_ascii_lowercase();
     let title = title.trim();
     titles::check(title)?;
-    let all = store.0.read(Freshness::Linearizable, move |view| kind.list(view)).await?;
+    let all = store.node.read(Freshness::Linearizable, move |view| kind.list(view)).await?;
     let exists = all.contains_key(&id);
     if !exists && all.len() >= TITLES_MAX {
         return Err(Error::exhausted(format!(
@@ -117,7 +123,7 @@ async fn set(store: Arc<TitleStore>, _: Context, input: TitleInput) -> Result<No
         )));
     }
     if !(exists && keep) {
-        kind.store(&store.0, &id, Some(title).filter(|title| !title.is_empty())).await?;
+        kind.store(&store.node, &id, Some(title).filter(|title| !title.is_empty())).await?;
     }
     Ok(Nothing {})
 }

@@ -1,7 +1,7 @@
 //! The operations on the realm's address, with their inputs and outputs.
 
 pub use crate::operations::{AddressMember, AddressSetInput, AddressShown, AddressSignInput};
-pub use althing_capsules::Concluded;
+pub use althing_context::Concluded;
 
 use althing_operations::{Nothing, Op};
 

@@ -2,8 +2,8 @@
 
 use crate::names::{NAMES, Names};
 use crate::{Address, Authority, Standing, api};
-use althing_capsules::{Change, Concluded, write_need};
 use althing_context::records;
+use althing_context::{Concluded, Transaction, access::write_need};
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, Requirement, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::{Freshness, View};
@@ -163,6 +163,6 @@ async fn change(
     let revision = stored.as_ref().map_or(0, |entry| entry.revision);
     let names = stored.and_then(|entry| entry.record.ok()).filter(Names::are_sound);
     let value = records::encode(&edit(names.unwrap_or_default())?)?;
-    let change = Change::default().put(NAMES, value).expect(NAMES, Some(revision));
-    address.capsules.conclude(context, change, client_signs).await
+    let change = Transaction::default().put(NAMES, value).expect(NAMES, Some(revision));
+    change.conclude(&address.node.realm, context, client_signs).await
 }

@@ -6,7 +6,7 @@
 use crate::automation::{Author, Automation};
 use crate::{Automations, api::SWITCH_TURN, rule::Action};
 use althing_alarms::series;
-use althing_capsules::path::RESERVED;
+use althing_context::access::RESERVED;
 use althing_operations::{Authority, Caller, Context, Freshness, OperationKind, RequiredGrant};
 use althing_protocol::{
     Error, Kind, PublicKey, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1,
@@ -52,7 +52,7 @@ impl Authority for AutomationAuthority {
 }
 
 /// The grant to set, pause, name and remove the automation `name`.
-pub fn managing(name: &str) -> RequiredGrant {
+pub(crate) fn managing(name: &str) -> RequiredGrant {
     RequiredGrant::new(SYS, MANAGE).at(name)
 }
 

@@ -38,7 +38,7 @@ mod watch;
 mod wiring;
 mod words;
 
-pub use acting::managing;
+pub use operations::edit_grant;
 
 use althing_alarms::Alarms;
 use althing_capsules::Capsules;

@@ -37,7 +37,6 @@ pub struct PauseInput {
 pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
     let managing = || GrantTemplate::new(SYS, MANAGE).at("name");
     let see = || RequiredGrant::new(SYS, SEE);
-    let manage = |name: &str| Ok(acting::managing(check_name(MANAGE, name)?));
     let when = json!({"kind": "limit", "series": "cellar/dht22/humidity", "above": 65});
     let input = json!({"topic": "cmnd/plug/POWER", "payload": "ON"});
     let on = json!({"operation": "action:mqtt.publish.v1", "input": input});
@@ -47,7 +46,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
             api::AUTOMATION_SET,
             "Creates or replaces an automation. Also requires the grants to read its series and to run its actions.",
             managing(),
-            move |rule: &AutomationRule| manage(&rule.name),
+            move |rule: &AutomationRule| edit_grant(&rule.name),
             with(automations, set),
         )
         .example(rule.clone()),
@@ -55,7 +54,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
             api::AUTOMATION_PAUSE,
             "Pauses or resumes an automation. Its device stays as it is, unless other rules want otherwise.",
             managing(),
-            move |input: &PauseInput| manage(&input.name),
+            move |input: &PauseInput| edit_grant(&input.name),
             with(automations, pause),
         )
         .example(json!({"name": "dry", "paused": true})),
@@ -63,7 +62,7 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
             api::AUTOMATION_REMOVE,
             "Removes an automation, and revokes its grants. Its device stays as it is, unless other rules want otherwise.",
             managing(),
-            move |input: &NameInput| manage(&input.name),
+            move |input: &NameInput| edit_grant(&input.name),
             with(automations, remove),
         )
         .example(json!({"name": "dry"})),
@@ -275,4 +274,9 @@ fn not_found(name: &str) -> Error {
         "automation {}: does not exist, or uses a series or a private path that you may not read; see `althing automation list`",
         quoted(name)
     ))
+}
+
+/// Validates the name of an automation, and returns the grant that is required to change it.
+pub fn edit_grant(name: &str) -> Result<RequiredGrant> {
+    Ok(acting::managing(check_name(MANAGE, name)?))
 }

@@ -65,7 +65,7 @@ pub fn founding_grants(key: &PublicKey) -> Vec<v1::Grant> {
 
 fn with_reservation(key: &PublicKey, exclusive: bool) -> Vec<v1::Grant> {
     let subject = format!("key:{key}");
-    let of_owner = althing_capsules::grants(&[*key]).into_iter();
+    let of_owner = althing_context::access::grants(&[*key]).into_iter();
     let of_owner = of_owner.filter(|grant| grant.subject == subject);
     let mut grants = vec![lasting(&subject, "*", "*")];
     grants.extend(of_owner.map(|grant| v1::Grant { exclusive, ..grant }));
@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn recovery_grants_do_not_lock_out_existing_keys() {
         let reserves = |present| grants(&key(1), present).iter().any(|grant| grant.exclusive);
-        let new_realm = numbered(althing_capsules::grants(&[key(2)]));
+        let new_realm = numbered(althing_context::access::grants(&[key(2)]));
         assert!(reserves(&new_realm) && !reserves(&[]));
     }
 }

@@ -104,8 +104,7 @@ impl Supervisor {
             }
         }
         let this = Arc::clone(&self.extensions);
-        let scan =
-            self.extensions.capsules.inspect(Freshness::Local, move |_, view| this.scan(view));
+        let scan = self.extensions.node.read(Freshness::Local, move |view| this.scan(view));
         self.position = scan.await?;
         Ok(())
     }

@@ -5,8 +5,8 @@
 
 pub mod api;
 
-use althing_capsules::path::RESERVED;
 use althing_context::Feature;
+use althing_context::access::RESERVED;
 use althing_operations::{Nothing, Operation, RequiredGrant, with};
 use althing_protocol::{Error, Result, SYS};
 use api::{Installations, PACKAGE_INSTALL, PACKAGE_STATUS, PackageInput};

@@ -5,7 +5,7 @@ use crate::{
     source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
     writer::{self, Progress},
 };
-use althing_capsules::Change;
+use althing_context::Transaction;
 use althing_context::lease;
 use althing_context::records::{self, Folder, Record};
 use althing_protocol::{Error, Kind, MessageParts, Result};
@@ -164,7 +164,7 @@ impl Report {
         if let Some(trouble) = &self.account.trouble {
             tracing::warn!("mail account {}: {trouble}", self.account.name);
         }
-        mail.capsules.commit_as_node(Change::default().put(&key, records::encode(&self)?)).await
+        mail.node.commit(Transaction::default().put(&key, records::encode(&self)?)).await
     }
 }
 
@@ -194,7 +194,8 @@ pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
 /// Checks that nodes are able to acquire the account's lease and write its report.
 pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<()> {
     mail.node.realm.check_switched("leases", view).await?;
-    let mut commands = althing_capsules::missing_grants(&mail.node.realm, &mail.node.key.public());
+    let mut commands =
+        althing_context::access::missing_grants(&mail.node.realm, &mail.node.key.public());
     commands.extend(lease::missing_grant(&mail.node, &source::lease_name(name)));
     if commands.is_empty() {
         return Ok(());

@@ -2,7 +2,7 @@
 
 pub use crate::operations::{PickInput, Tool, Tools, ToolsInput};
 
-use althing_capsules::Concluded;
+use althing_context::Concluded;
 use althing_operations::Op;
 
 /// Lists the caller's tools.

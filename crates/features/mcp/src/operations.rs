@@ -6,12 +6,13 @@ use crate::{
     picks::{self, KEY, SHOWN_CHARS_MAX},
     reach::Reach,
 };
-use althing_capsules::{Capsules, Change, Concluded, write_need};
+use althing_context::{Concluded, Transaction, access::write_need};
 use althing_operations::{
     Context, Descriptor, GrantTemplate, Operation, Registry, RequiredGrant, Requirement,
     text::on_one_line, with,
 };
 use althing_protocol::{Error, Result, SYS};
+use althing_realm::Realm;
 use althing_realm::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -41,13 +42,13 @@ impl From<&Registry> for Listed {
 }
 
 struct Toolbox {
-    capsules: Arc<Capsules>,
+    realm: Arc<Realm>,
     listed: Arc<OnceLock<Listed>>,
 }
 
 /// Returns this crate's operations. The node must set `listed` before serving requests.
-pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Listed>>) -> Vec<Operation> {
-    let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
+pub fn operations(realm: &Arc<Realm>, listed: &Arc<OnceLock<Listed>>) -> Vec<Operation> {
+    let toolbox = Arc::new(Toolbox { realm: Arc::clone(realm), listed: Arc::clone(listed) });
     vec![
         Operation::query(
             api::MCP_TOOLS,
@@ -128,7 +129,7 @@ impl Toolbox {
 
     /// Lists the caller's tools. Blocks.
     fn tools(&self, context: &Context, view: &View, input: &ToolsInput) -> Result<Tools> {
-        let realm = self.capsules.realm();
+        let realm = &self.realm;
         let mut catalog = self.catalog()?;
         let picks = Picks::get(realm, view)?;
         catalog.retain(|name, operation| input.all || picks.has(name, operation));
@@ -158,14 +159,14 @@ fn not_offered(name: &str) -> Error {
 }
 
 async fn tools(toolbox: Arc<Toolbox>, context: Context, input: ToolsInput) -> Result<Tools> {
-    let capsules = Arc::clone(&toolbox.capsules);
-    capsules.inspect(context.read, move |_, view| toolbox.tools(&context, view, &input)).await
+    let view = toolbox.realm.view(context.read).await?;
+    althing_realm::blocking(move || toolbox.tools(&context, &view, &input)).await
 }
 
 async fn pick(toolbox: Arc<Toolbox>, context: Context, input: PickInput) -> Result<Concluded> {
     let PickInput { tools, read_only, sign } = input;
     picks::check(tools.as_deref().unwrap_or_default(), &toolbox.catalog()?)?;
     let picks = Picks { tools: tools.unwrap_or_else(|| Picks::default().tools), read_only };
-    let change = Change::default().put(KEY, json!(picks).to_string().into_bytes());
-    toolbox.capsules.conclude(&context, change, sign).await
+    let change = Transaction::default().put(KEY, json!(picks).to_string().into_bytes());
+    change.conclude(&toolbox.realm, &context, sign).await
 }

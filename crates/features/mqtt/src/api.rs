@@ -5,7 +5,7 @@ pub use crate::{
     devices::{Devices, Entity},
     operations::{AddInput, OffInput, PublishInput, RemoveInput, SetInput},
 };
-pub use althing_capsules::Concluded;
+pub use althing_context::Concluded;
 
 use althing_operations::{Nothing, Op};
 

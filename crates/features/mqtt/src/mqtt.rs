@@ -4,9 +4,9 @@ use crate::{
     State, Status, connection::Message, discovery::Topics, holder, operations, parse_broker,
     problems, settings::Settings, topic::check_topic,
 };
-use althing_capsules::Capsules;
 use althing_context::{Duty, Feature, NodeContext, ProblemKinds, Problems, RunningNode};
 use althing_operations::{Caller, Operation};
+use althing_outbound::Outbound;
 use althing_protocol::Result;
 use althing_realm::{Freshness, View};
 use futures::future::BoxFuture;
@@ -42,17 +42,17 @@ pub trait CommandGuard: Send + Sync {
 /// The MQTT service. While a broker is configured, members compete for a lease to connect. Methods do not check grants.
 pub struct Mqtt {
     pub(crate) node: NodeContext,
-    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) outbound: Arc<Outbound>,
     short_lease_tests: Mutex<Vec<ShortLeaseTest>>,
     guard: Mutex<Option<Weak<dyn CommandGuard>>>,
 }
 
 impl Mqtt {
     /// Creates the service without starting it.
-    pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
+    pub fn new(node: NodeContext, outbound: &Arc<Outbound>) -> Arc<Self> {
         Arc::new(Self {
             node,
-            capsules: Arc::clone(capsules),
+            outbound: Arc::clone(outbound),
             short_lease_tests: Mutex::default(),
             guard: Mutex::default(),
         })

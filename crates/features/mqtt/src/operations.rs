@@ -6,7 +6,7 @@ use crate::{
     settings::{BROKER, Settings},
     topic::check_topic,
 };
-use althing_capsules::{Change, Concluded, write_need};
+use althing_context::{Concluded, Transaction, access::write_need};
 use althing_context::{records, words::quoted};
 use althing_operations::{
     Context, GrantTemplate, Nothing, Operation, RequiredGrant, Requirement, with,
@@ -242,12 +242,12 @@ async fn set(mqtt: Arc<Mqtt>, context: Context, input: SetInput) -> Result<Concl
     };
     broker.check()?;
     if let Some(name) = &broker.credential {
-        credentials::password(&mqtt.capsules, name, &address).await?;
+        credentials::password(&mqtt.outbound, name, &address).await?;
     }
     let inputs = mqtt.node.read(Freshness::Linearizable, input::inputs).await?;
     inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
-    let change = Change::default().put(BROKER, records::encode(&broker)?);
-    mqtt.capsules.conclude(&context, change, sign).await
+    let change = Transaction::default().put(BROKER, records::encode(&broker)?);
+    change.conclude(&mqtt.node.realm, &context, sign).await
 }
 
 fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
@@ -261,7 +261,7 @@ fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
 }
 
 async fn off(mqtt: Arc<Mqtt>, context: Context, input: OffInput) -> Result<Concluded> {
-    mqtt.capsules.conclude(&context, Change::default().delete(BROKER), input.sign).await
+    Transaction::default().delete(BROKER).conclude(&mqtt.node.realm, &context, input.sign).await
 }
 
 async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concluded> {
@@ -297,17 +297,17 @@ async fn add(mqtt: Arc<Mqtt>, context: Context, input: AddInput) -> Result<Concl
     let Settings { broker, inputs, .. } = Settings::now(&mqtt).await?;
     check_is_no_loop(&broker, name, &input)?;
     input::check_room(&inputs, name)?;
-    let change = Change::default().put(&input::key(name)?, records::encode(&input)?);
-    mqtt.capsules.conclude(&context, change, sign).await
+    let change = Transaction::default().put(&input::key(name)?, records::encode(&input)?);
+    change.conclude(&mqtt.node.realm, &context, sign).await
 }
 
 async fn remove(mqtt: Arc<Mqtt>, context: Context, input: RemoveInput) -> Result<Concluded> {
     let key = input::key(input::short(&input.name))?;
     let name = input.name;
     let change = mqtt.node.read(Freshness::Linearizable, move |view| {
-        kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+        kv::get(view, &key)?.map(|_| Transaction::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!("input {name}: does not exist; `althing mqtt` shows all"))
         })
     });
-    mqtt.capsules.conclude(&context, change.await?, input.sign).await
+    change.await?.conclude(&mqtt.node.realm, &context, input.sign).await
 }

@@ -9,7 +9,7 @@ use crate::{
     pace::CYCLE,
     receipts::Receipt,
 };
-use althing_capsules::Change;
+use althing_context::Transaction;
 use althing_context::{lease::Lease, records};
 use althing_protocol::{Kind, Result, v1};
 use althing_readings::{AHEAD_US_MAX, Gap, Measurement, NODE_SERIES_MAX, Quality, Recorder};
@@ -341,7 +341,7 @@ async fn delete_readings_without_input(mqtt: &Mqtt, inputs: &Inputs) -> Result<(
     for name in mqtt.node.read(Freshness::Local, names).await? {
         if !inputs.contains_key(&name) {
             let key = format!("{prefix}{name}");
-            mqtt.capsules.commit_as_node(Change::default().delete(&key)).await?;
+            mqtt.node.commit(Transaction::default().delete(&key)).await?;
         }
     }
     Ok(())

@@ -146,7 +146,7 @@ impl Mqtt {
         if let Err(error) = realm.check_switched("leases", view).await {
             return Some(error.into());
         }
-        let mut commands = althing_capsules::missing_grants(realm, &key.public());
+        let mut commands = althing_context::access::missing_grants(realm, &key.public());
         commands.extend(lease::missing_grant(&self.node, LEASE));
         Trouble::of_grants("hold the lease on the broker", &commands)
     }

@@ -8,31 +8,22 @@ use crate::{
     put::Target,
     store::Hold,
 };
-use althing_operations::{Context, text::encode_base64};
+use althing_context::{Concluded, RevisionCheck, Transaction, Unsigned};
+use althing_operations::Context;
 use althing_protocol::{
-    Error, Hash, Kind, Result, SecretKey, capsules, decode,
+    Error, Hash, Kind, Result, SecretKey, capsules,
     limits::{ENVELOPE_BYTES_MAX, TXN_OPS_MAX},
     sys, v1,
 };
-use althing_realm::{Freshness, Realm, blocking, kv};
+use althing_realm::{Freshness, Realm, kv};
 use parking_lot::Mutex;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
-    sync::Arc,
-    time::Instant,
-};
+use std::{collections::HashMap, sync::Arc, time::Instant};
 
 /// An atomic set of writes. The chunks that it references are protected from GC until it is dropped.
 #[derive(Default)]
 #[must_use = "nothing changes before `Capsules::commit`"]
 pub struct Change {
-    /// Expected revisions. This is a set, so that multiple conditions on one key are all kept.
-    expected: BTreeSet<(String, u64)>,
-    /// None deletes the key.
-    pub(crate) writes: BTreeMap<String, Option<Vec<u8>>>,
+    pub(crate) txn: Transaction,
     holds: Vec<Arc<Hold>>,
     /// The version being written, if this change is a put or copy of a single capsule.
     pub version_id: VersionId,
@@ -42,27 +33,24 @@ pub struct Change {
 
 impl Change {
     /// Makes the change conditional on `path` being at `revision`, if given. A missing key has revision 0.
-    pub fn expect(mut self, path: &str, revision: Option<u64>) -> Self {
-        self.expected.extend(revision.map(|revision| (path.to_owned(), revision)));
-        self
+    pub fn expect(self, path: &str, revision: Option<u64>) -> Self {
+        Self { txn: self.txn.expect(path, revision), ..self }
     }
 
     /// Adds a write of `value` at `path`.
-    pub fn put(mut self, path: &str, value: Vec<u8>) -> Self {
-        self.writes.insert(path.to_owned(), Some(value));
-        self
+    pub fn put(self, path: &str, value: Vec<u8>) -> Self {
+        Self { txn: self.txn.put(path, value), ..self }
     }
 
     /// Adds the deletion of `path`.
-    pub fn delete(mut self, path: &str) -> Self {
-        self.writes.insert(path.to_owned(), None);
-        self
+    pub fn delete(self, path: &str) -> Self {
+        Self { txn: self.txn.delete(path), ..self }
     }
 
     /// Merges `later` into this change. If both write the same path, `later` wins.
     pub fn and(mut self, later: Self) -> Self {
-        self.expected.extend(later.expected);
-        self.writes.extend(later.writes);
+        self.txn.expected.extend(later.txn.expected);
+        self.txn.writes.extend(later.txn.writes);
         self.holds.extend(later.holds);
         self
     }
@@ -85,74 +73,28 @@ impl Change {
 
     /// Whether the change writes nothing.
     pub fn is_empty(&self) -> bool {
-        self.writes.is_empty()
+        self.txn.writes.is_empty()
     }
 
     /// Whether one more capsule with all its attached keys might not fit into the transaction.
     pub(crate) fn is_full(&self) -> bool {
-        let bytes: usize = self.writes.values().flatten().map(Vec::len).sum();
-        self.writes.len() + 2 * attached::KEYS_MAX + 2 > TXN_OPS_MAX
+        let bytes: usize = self.txn.writes.values().flatten().map(Vec::len).sum();
+        self.txn.writes.len() + 2 * attached::KEYS_MAX + 2 > TXN_OPS_MAX
             || bytes > ENVELOPE_BYTES_MAX / 4
     }
 
     fn instructions(&self, is_mounted: bool) -> Vec<v1::Instruction> {
-        let conditions = self.expected.iter().map(|(key, revision)| v1::Condition {
-            key: key.clone().into(),
-            comparison: v1::condition::Comparison::Equal.into(),
-            target: Some(v1::condition::Target::Modify(*revision)),
-        });
-        let op = |(key, value): (String, _)| match value {
-            Some(value) => v1::Op::put(key, value),
-            None => v1::Op::delete(key),
-        };
-        let success = self.writes.clone().into_iter().map(op).collect();
-        let txn = v1::Txn { conditions: conditions.collect(), success, failure: Vec::new() };
+        let txn = self.txn.message();
         vec![if is_mounted { capsules::write(&txn) } else { sys::txn(&txn) }]
     }
 
-    /// Encodes the change as input for `action:kv.txn.v1`.
-    fn input(&self) -> Value {
-        let conditions =
-            self.expected.iter().map(|(key, revision)| json!({ "key": key, "modify": revision }));
-        let success = self.writes.iter().map(|(key, value)| match value {
-            Some(value) => json!({ "put": { "key": key, "value_base64": encode_base64(value) } }),
-            None => json!({ "delete": { "key": key } }),
-        });
-        json!({ "conditions": conditions.collect::<Value>(), "success": success.collect::<Value>() })
-    }
-
-    /// Returns the change's log index, or a conflict error if a condition failed.
-    async fn entry(&self, realm: &Realm, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
-        let outcome = outcomes.pop().unwrap_or_default();
-        let index = outcome.index;
-        if decode::<v1::TxnResult>("output of sys/txn", &outcome.into_output()?)?.succeeded {
-            return Ok(index);
-        }
-        // The outcome does not say which condition failed, and the state may no longer show it.
-        let mut paths = self.changed_paths(realm, index).await.unwrap_or_default();
-        if paths.is_empty() {
-            paths.extend(self.expected.iter().map(|(path, _)| path.clone()));
-        }
-        Err(Error::conflict(format!(
-            "{}: does not have the expected revision; check it and try again",
-            paths.join(" or ")
-        )))
-    }
-
-    /// Returns the paths that may not be at their expected revision as of log entry `index`.
-    async fn changed_paths(&self, realm: &Realm, index: u64) -> Result<Vec<String>> {
-        let view = realm.view(Freshness::AtLeast(index)).await?;
-        let expected = self.expected.clone();
-        let compare = move || {
-            let mut paths = Vec::new();
-            for (path, revision) in expected {
-                if mount::is_mounted(&view, &path)? || kv::revision(&view, &path)? != revision {
-                    paths.push(path);
-                }
-            }
-            Ok(paths)
+    /// Returns the index of the log entry that applied the change.
+    async fn entry(&self, realm: &Realm, outcomes: Vec<v1::Outcome>) -> Result<u64> {
+        // Paths in a mount are not plain keys, so any of them may have changed.
+        let check: RevisionCheck = |view, path, revision| {
+            Ok(!mount::is_mounted(view, path)? && kv::revision(view, path)? == revision)
         };
-        blocking(compare).await
+        self.txn.entry(realm, outcomes, check).await
     }
 
     /// Submits the change signed by this node. An empty change writes no entry.
@@ -165,29 +107,6 @@ impl Change {
         let index = self.entry(realm, outcomes).await?;
         self.check_holds(realm, Freshness::AtLeast(index)).await
     }
-}
-
-/// The result of a change. One field is present, or none if there was nothing to change.
-#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
-pub struct Concluded {
-    /// Index of the entry that made the change.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub index: Option<u64>,
-    /// The transaction to sign, if the input set `sign`. Nothing has been written yet.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub unsigned: Option<Unsigned>,
-}
-
-/// A change that is waiting for the client's signature.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Unsigned {
-    /// The input for `action:kv.txn.v1`.
-    pub txn: Value,
-    /// The action to submit `txn` to, if not the default: `action:capsule.write.v1` for paths in a mount like `/zfs`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub action: Option<String>,
-    /// The ticket to pass to `action:capsule.confirm.v1` on the same node, after submitting the transaction.
-    pub ticket: String,
 }
 
 /// Changes that may still be committed, keyed by ticket. Protects their chunks from GC.
@@ -209,6 +128,9 @@ impl Pending {
 
     /// Releases a change's chunks. Success proves that GC did not delete them before the record was written.
     pub(crate) async fn confirm(&self, realm: &Realm, ticket: &str) -> Result<()> {
+        if ticket == Unsigned::NOTHING_HELD {
+            return Ok(());
+        }
         let (_, change) = self.0.lock().remove(ticket).ok_or_else(|| {
             Error::not_found(
                 "ticket: has expired, or the node was restarted, so chunks may be gone; \
@@ -271,14 +193,15 @@ impl Capsules {
         }
         change.check_holds(&self.realm, Freshness::Local).await?;
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
-        let unsigned = Unsigned { txn: change.input(), action, ticket: self.pending.add(change)? };
+        let unsigned =
+            Unsigned { txn: change.txn.input(), action, ticket: self.pending.add(change)? };
         Ok(Concluded { index: None, unsigned: Some(unsigned) })
     }
 
     /// Whether `change` touches a path in a mount. Other changes remain plain transactions, which every realm accepts.
     async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
-        let expected = change.expected.iter().map(|(path, _)| path);
-        let paths: Vec<_> = expected.chain(change.writes.keys()).cloned().collect();
+        let expected = change.txn.expected.iter().map(|(path, _)| path);
+        let paths: Vec<_> = expected.chain(change.txn.writes.keys()).cloned().collect();
         let is_alone = |target: &&Target| paths.iter().all(|path| *path == target.path);
         if let Some(target) = change.target.as_deref().filter(is_alone) {
             return Ok(target.is_mounted);

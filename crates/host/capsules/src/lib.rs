@@ -65,7 +65,8 @@ mod trash;
 mod uploads;
 mod wire;
 
-pub use access::{grants, missing_grants, need, write_need};
+pub use access::{need, write_need};
+pub use althing_context::{Concluded, Unsigned};
 pub use althing_transforms::Body;
 pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
@@ -73,7 +74,7 @@ pub use care::{
     Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
     MemberHealth, Presence, Redundancy, Report, State, Warning, incomplete, inventory,
 };
-pub use change::{Change, Concluded, Unsigned};
+pub use change::Change;
 pub use contents::{GET_KEYS, Outside, Supplier};
 pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use derive::Measure;

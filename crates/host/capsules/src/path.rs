@@ -3,11 +3,10 @@
 use crate::{attached, limits::PATH_BYTES_MAX};
 use althing_protocol::{Error, ProgramId, Result, jobs::TASKS};
 
+pub use althing_context::access::{NODES, RESERVED};
 pub use althing_protocol::capsules::is_reserved;
 pub(crate) use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 
-/// Only the realm's owner writes below this path.
-pub const RESERVED: &str = "/.althing";
 /// Upload path for transform modules. No policy applies here, so they are stored unmodified.
 pub const IMAGES: &str = "/.althing/images";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
@@ -17,8 +16,6 @@ pub const SECRETS: &str = "/.althing/secrets/";
 pub const MODELS: &str = "/.althing/models";
 /// Upload path for temporary input to a single operation. No record is created.
 pub const SCRATCH: &str = "/.althing/scratch";
-/// The reserved subtree that nodes may also write to.
-pub const NODES: &str = "/.althing/nodes";
 /// Key prefix, followed by the id of a member removed during a cluster split. The empty marker exists until that side's
 /// writes have been salvaged.
 pub const UNSALVAGED: &str = "/.althing/nodes/unsalvaged/";

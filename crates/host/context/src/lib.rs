@@ -6,12 +6,14 @@
 //!                          └─> NodeContext    the realm, the node's key, tasks, leases, leader-only work
 //!
 //!   records                              versioned JSON storage for features
+//!   Transaction, access                  writes to the reserved keys, and their grants
 //!   titles                               user-assigned display names
 //!   Follower                             reads the log, a page at a time
 //! ```
 //!
 //! Out of scope: specific features, capsules, HTTP and tokens.
 
+pub mod access;
 mod context;
 mod duty;
 mod feature;
@@ -21,6 +23,7 @@ mod problem;
 pub mod records;
 mod task;
 pub mod titles;
+mod transaction;
 pub mod words;
 pub mod zone;
 
@@ -30,3 +33,4 @@ pub use feature::{Feature, Features, NamedKey, RunningNode};
 pub use follower::{Followed, Follower};
 pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};
 pub use task::{TaskError, TaskStatus, note_error, note_state};
+pub use transaction::{Concluded, RevisionCheck, Transaction, Unsigned};

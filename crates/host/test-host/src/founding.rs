@@ -26,7 +26,7 @@ impl TestHost {
 
     /// Adds the grants that [`TestNode::capsules`] needs.
     pub fn with_capsules(mut self) -> Self {
-        self.grants.extend(althing_capsules::grants(&[key(OWNER).public()]));
+        self.grants.extend(althing_context::access::grants(&[key(OWNER).public()]));
         self
     }
 

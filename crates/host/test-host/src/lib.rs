@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   let node = TestHost::new(althing_readings::grants()).node().await;
-//!   let mqtt = node.add(|context| Mqtt::new(context, &node.capsules()));
+//!   let mqtt = node.add(|context| Mqtt::new(context, &outbound));
 //!   node.call("action:mqtt.set.v1", json!({"address": broker})).await;
 //! ```
 //!

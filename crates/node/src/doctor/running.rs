@@ -199,7 +199,7 @@ impl Doctor {
         let mut versions = members::versions(examined.semantics, members);
         let mut of_member = Vec::new();
         if !self.realm.observes() {
-            let missing = althing_capsules::missing_grants(&self.realm, &self.node);
+            let missing = althing_context::access::missing_grants(&self.realm, &self.node);
             members::grants(&mut versions, &missing);
             of_member = vec![
                 ("images", contents::images(&examined)),

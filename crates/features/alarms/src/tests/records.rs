@@ -10,7 +10,7 @@ use serde_json::json;
 
 impl World {
     async fn with_record(key_of_record: &str, value: &str) -> Self {
-        let world = Self::bare(althing_capsules::grants(&[key(FOUNDER).public()])).await;
+        let world = Self::bare(althing_context::access::grants(&[key(FOUNDER).public()])).await;
         let change = Change::default().put(key_of_record, value.as_bytes().to_vec());
         world.node.capsules().commit_as_node(change).await.unwrap();
         world

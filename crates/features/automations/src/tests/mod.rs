@@ -56,12 +56,12 @@ struct World {
 impl World {
     /// Creates a realm with a normal freezer reading.
     async fn new() -> Self {
-        let grants = althing_capsules::grants(&[key(FOUNDER).public()]);
+        let grants = althing_context::access::grants(&[key(FOUNDER).public()]);
         let node = TestHost { node_key: NODE, ..TestHost::new(grants) }.node().await;
         let phone = Arc::<Phone>::default();
         let alarms = node.add(|context| Alarms::sending_to(context, Arc::<Phone>::clone(&phone)));
         let capsules = node.capsules();
-        let mqtt = node.add(|context| Mqtt::new(context, &capsules));
+        let mqtt = node.add(|context| Mqtt::new(context, &outbound));
         let automations = Self::start(&node, &alarms, &mqtt);
         let world = Self { realm: Arc::clone(&node.realm), node, alarms, mqtt, automations, phone };
         world.measure(-18.0).await;

@@ -104,8 +104,7 @@ impl Member<'_> {
 
     async fn has_leases(&self) -> bool {
         let backups = &self.schedule.backups;
-        let number =
-            backups.capsules.inspect(Freshness::Local, |_, view| Ok(view.semantics().ok()));
+        let number = backups.node.read(Freshness::Local, |view| Ok(view.semantics().ok()));
         number.await.is_ok_and(|number| number > Some(althing_protocol::SEMANTICS_FIRST))
             && lease::missing_grant(&backups.node, LEASE).is_none()
     }

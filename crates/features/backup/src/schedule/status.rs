@@ -5,7 +5,7 @@ use crate::{
     archive::{Backup, Place},
     recovery,
 };
-use althing_capsules::Change;
+use althing_context::Transaction;
 use althing_outbound::stored;
 use althing_protocol::{Error, Result, v1};
 use althing_realm::{Freshness, View, kv};
@@ -148,13 +148,12 @@ pub(crate) async fn record(
     gaps: &[String],
 ) -> Result<()> {
     let capsules = backup.header.capsules;
-    let before =
-        backups.capsules.inspect(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
+    let before = backups.node.read(Freshness::Local, |view| read::<Flaw>(view, FLAW)).await?;
     // A backup without capsules cannot supersede a flaw in one that included them.
     let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
     if let Some(reason) = gaps.last().cloned() {
         let flaw = Flaw { id: backup.id.clone(), to: place.to_string(), capsules, reason };
-        let change = Change::default().put(FLAW, stored::encode(&flaw)?);
+        let change = Transaction::default().put(FLAW, stored::encode(&flaw)?);
         return if replaces { commit(backups, change).await } else { Ok(()) };
     }
     let last = LastBackup {
@@ -169,18 +168,18 @@ pub(crate) async fn record(
         is_scheduled: backup.header.scheduled,
         recipient: backup.recipient.clone(),
     };
-    let change = Change::default().put(LAST, stored::encode(&last)?);
+    let change = Transaction::default().put(LAST, stored::encode(&last)?);
     commit(backups, if replaces { change.delete(FLAW) } else { change }).await
 }
 
-pub(super) async fn commit(backups: &Backups, change: Change) -> Result<()> {
+pub(super) async fn commit(backups: &Backups, change: Transaction) -> Result<()> {
     check_grants(backups)?;
-    backups.capsules.commit_as_node(change).await
+    backups.node.commit(change).await
 }
 
 pub(super) fn check_grants(backups: &Backups) -> Result<()> {
     let commands =
-        althing_capsules::missing_grants(&backups.node.realm, &backups.node.key.public());
+        althing_context::access::missing_grants(&backups.node.realm, &backups.node.key.public());
     if commands.is_empty() {
         return Ok(());
     }

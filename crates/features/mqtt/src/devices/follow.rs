@@ -9,7 +9,7 @@ use crate::{
     input::{INPUTS, INPUTS_MAX},
     settings::Settings,
 };
-use althing_capsules::Change;
+use althing_context::Transaction;
 use althing_context::records::{self, Folder, Record};
 use althing_protocol::Result;
 use althing_realm::{Freshness, View, blocking, now_us};
@@ -69,7 +69,7 @@ impl Follower {
         let [before, now] = [&self.entities, &entities].map(Arc::clone);
         let plan = move |view: &View| changes(view, &before, &now);
         for change in mqtt.node.read(Freshness::Linearizable, plan).await? {
-            mqtt.capsules.commit_as_node(change).await?;
+            mqtt.node.commit(change).await?;
         }
         *self = Self { version, revision, entities };
         Ok(())
@@ -89,7 +89,7 @@ fn entities(broker: &Broker, announcements: Announcements) -> Entities {
 }
 
 /// Computes the changes to the stored links. Blocks.
-fn changes(view: &View, before: &Entities, now: &Entities) -> Result<Vec<Change>> {
+fn changes(view: &View, before: &Entities, now: &Entities) -> Result<Vec<Transaction>> {
     let mut stored: BTreeMap<_, _> = LINKS.list(view, 2 * INPUTS_MAX)?.into_iter().collect();
     let mut changes = Vec::new();
     for (name, entry) in INPUTS.list(view, INPUTS_MAX)? {
@@ -102,10 +102,10 @@ fn changes(view: &View, before: &Entities, now: &Entities) -> Result<Vec<Change>
         let Some(new) = new else { continue };
         stored.remove(&name);
         if old.as_ref() != Some(&new) {
-            changes.push(Change::default().put(&LINKS.key(&name), records::encode(&new)?));
+            changes.push(Transaction::default().put(&LINKS.key(&name), records::encode(&new)?));
         }
     }
-    changes.extend(stored.keys().map(|name| Change::default().delete(&LINKS.key(name))));
+    changes.extend(stored.keys().map(|name| Transaction::default().delete(&LINKS.key(name))));
     Ok(changes)
 }
 

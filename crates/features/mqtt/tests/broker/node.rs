@@ -44,13 +44,13 @@ impl Node {
         let capsules = node.capsules();
         node.offer(&node.realm, althing_readings::operations);
         let outbound = node.add(|context| Outbound::new(context, &capsules));
-        let mqtt = node.add(|context| Mqtt::new(context, &capsules));
+        let mqtt = node.add(|context| Mqtt::new(context, &outbound));
         Self { node, outbound, mqtt }
     }
 
     /// Restarts the stopped MQTT service.
     pub(crate) fn resume(&mut self) {
-        self.mqtt = self.node.add(|context| Mqtt::new(context, &self.node.capsules()));
+        self.mqtt = self.node.add(|context| Mqtt::new(context, &self.outbound));
     }
 
     /// Records a temperature. `None` records a bad-quality reading.

@@ -159,8 +159,8 @@ pub(crate) async fn webhook(
 ///
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the password.
-pub async fn password(capsules: &Arc<Capsules>, name: &str, to: &Receiver) -> Result<String> {
-    match &open_for(capsules, name, &to.to_string()).await? {
+pub async fn password(outbound: &Outbound, name: &str, to: &Receiver) -> Result<String> {
+    match &open_for(&outbound.capsules, name, &to.to_string()).await? {
         Sealed::Password { password, .. } => Ok(password.clone()),
         _ => Err(Error::denied(format!(
             "credential {name}: is not a password; run `althing credentials store {name} --for {to}`"

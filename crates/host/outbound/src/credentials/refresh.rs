@@ -151,7 +151,7 @@ pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<()> {
     let view = outbound.node.realm.view(Freshness::Local).await?;
     outbound.node.realm.check_switched("accounts with OAuth", &view).await?;
     let mut commands =
-        althing_capsules::missing_grants(&outbound.node.realm, &outbound.node.key.public());
+        althing_context::access::missing_grants(&outbound.node.realm, &outbound.node.key.public());
     commands.extend(lease::missing_grant(&outbound.node, &lease_name(name)));
     if commands.is_empty() {
         return Ok(());

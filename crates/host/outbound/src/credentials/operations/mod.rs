@@ -119,7 +119,7 @@ async fn delete(
 ) -> Result<Concluded> {
     let key = key(&input.name)?;
     let name = input.name.clone();
-    let change = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {
+    let change = outbound.node.read(Freshness::Linearizable, move |view| {
         kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
             Error::not_found(format!(
                 "credential {name}: does not exist; `althing credentials list` shows all"

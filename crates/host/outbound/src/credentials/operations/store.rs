@@ -131,7 +131,7 @@ pub(super) fn check_line(name: &str, what: &str, text: &str, bytes_max: usize) -
 /// Enforces the credential quota. Extensions have a separate one, so that they cannot exhaust the users'.
 pub(super) async fn check_room(outbound: &Outbound, name: &str) -> Result<()> {
     let name = name.to_owned();
-    let checked = outbound.capsules.inspect(Freshness::Linearizable, move |_, view| {
+    let checked = outbound.node.read(Freshness::Linearizable, move |view| {
         let Some((extension, rest)) = name.split_once('/') else {
             return has_room(view, CREDENTIALS, &name, CREDENTIALS_MAX, "the realm has");
         };

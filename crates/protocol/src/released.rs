@@ -172,3 +172,26 @@ pub fn unfit_cause(reason: &str) -> UnfitCause {
 
 #[cfg(test)]
 mod tests;
+
+/// Splits a message of the form ``reason; run `COMMAND` ``. Only the last clause counts, because the reason may quote
+/// a remote server, semicolons included.
+pub fn split_command(message: &str) -> (&str, Option<&str>) {
+    let split = || {
+        let (reason, remedy) = message.rsplit_once("; ")?;
+        Some((reason, Some(remedy.strip_prefix("run `")?.strip_suffix('`')?)))
+    };
+    split().unwrap_or((message, None))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_trailing_command_is_split_off() {
+        assert_eq!(split_command("refused (a; b); run `ls`"), ("refused (a; b)", Some("ls")));
+        for whole in ["refused; run `ls` again", "refused"] {
+            assert_eq!(split_command(whole), (whole, None));
+        }
+    }
+}

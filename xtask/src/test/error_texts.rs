@@ -160,7 +160,8 @@ fn searches_text(code: &str, start: usize) -> bool {
     });
     let compares_text =
         COMPARISONS.into_iter().flat_map(places).next().is_some() && !code.contains("typeof");
-    follows_text || precedes_text || compares_text
+    let splits_text = places("MessageParts::").next().is_some();
+    follows_text || precedes_text || compares_text || splits_text
 }
 
 fn ends_with_text(code: &str) -> bool {

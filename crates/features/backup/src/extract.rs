@@ -8,7 +8,7 @@ use crate::{
     unpack::LIST_BYTES_MAX,
 };
 use althing_capsules::{Archived, Wanted, backup::CHUNK_BYTES_MAX};
-use althing_protocol::{Error, Hash, Kind, MessageParts, Result, SecretKey};
+use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
 use bytes::Bytes;
 use std::{
     collections::{HashMap, HashSet},
@@ -65,7 +65,7 @@ fn realm_keys(picker: &Picker) -> Result<Option<Vec<u8>>> {
     let found = picker.find(&Stream::Keys.to_string());
     let read = found.and_then(|it| it.map(|keys| picker.bytes(&keys, LIST_BYTES_MAX)).transpose());
     read.map_err(|error| match error.kind {
-        Kind::Invalid => no_keys(MessageParts::of(&error.message).reason),
+        Kind::Invalid => no_keys("the backup is damaged"),
         _ => error,
     })
 }

@@ -97,7 +97,7 @@ async fn hold(mail: &Arc<Mail>, order: &Order, fence: u64) -> Infallible {
         let begun = Instant::now();
         let talked = confined("the node", talk(mail, order, fence)).await;
         let Err(fault) = talked.unwrap_or_else(|defect| Err(defect.into()));
-        althing_context::note_error(&fault.error);
+        althing_context::note_error(&fault.failure.clone().into());
         let pause = backoff.pause_after(begun.elapsed());
         let account = Account::of(&order.name, &order.followed.source).failing(&fault);
         let is_reported = write_report(mail, order, fence, account).await.is_ok();

@@ -115,7 +115,7 @@ impl Once {
         if let Err(error) = (Report { fence: 0, revision: 0, account }).write(&self.mail).await {
             tracing::warn!(%error, "the state of the mail account {} could not be written", self.account);
         }
-        fetched.map_err(|fault| fault.error.at(format!("account {}", self.account)))
+        fetched.map_err(|fault| Error::from(fault.failure).at(format!("account {}", self.account)))
     }
 
     async fn fetch(&self, checked: Option<&[SocketAddr]>) -> Result<Fetched, Fault> {

@@ -1,8 +1,7 @@
 //! Mail accounts that need attention.
 
-use crate::{Account, AccountList, State, status::remedy_command};
+use crate::{Account, AccountList, State};
 use althing_context::{Problem, Problems, words};
-use althing_protocol::MessageParts;
 
 /// Grace period before an outage is reported. It covers a server restart, and mail is not urgent.
 const OUTAGE_US_MAX: u64 = 300_000_000;
@@ -16,18 +15,13 @@ pub(crate) fn all(AccountList { accounts, .. }: &AccountList, now_us: u64) -> Pr
 }
 
 fn problem(account: &Account, now_us: u64) -> Option<Problem> {
-    let Account { name, trouble, since_us, .. } = account;
-    let trouble = trouble.as_deref()?;
+    let Account { name, reason, command, since_us, .. } = account;
+    let reason = reason.as_deref()?;
     let lasts = since_us.is_some_and(|us| now_us.saturating_sub(us) >= OUTAGE_US_MAX);
-    let command = remedy_command(trouble);
-    let MessageParts { reason, remedy } = match command {
-        Some(_) => MessageParts::with_last_clause(trouble),
-        None => MessageParts::of(trouble),
-    };
-    let (remedy, command) = match command {
+    let (remedy, command) = match command.as_deref() {
         Some(command) if account.state == State::Reconnect => ("log in again", command),
         Some(command) => ("run the command", command),
-        None => (remedy.unwrap_or("check the account"), "althing mail"),
+        None => ("check the account", "althing mail"),
     };
     let last = account.last_mail_us.map(|us| words::time(us, now_us));
     let last = last.map(|time| format!(" Mail was last seen at {time}.")).unwrap_or_default();
@@ -45,7 +39,7 @@ mod tests {
     fn a_short_outage_is_not_reported() {
         let trouble = Some("no answer; look".to_owned());
         let failing = |may_pass| Account {
-            trouble: trouble.clone(),
+            reason: trouble.clone(),
             since_us: Some(0),
             may_pass,
             ..Account::default()
@@ -56,9 +50,9 @@ mod tests {
     }
 
     #[test]
-    fn only_a_trailing_command_is_a_remedy() {
-        assert_eq!(remedy_command("refused (a; b); run `althing mail`"), Some("althing mail"));
-        assert_eq!(remedy_command("refused; run `althing mail` again"), None);
-        assert_eq!(remedy_command("refused"), None);
+    fn text_from_the_server_never_becomes_the_suggested_command() {
+        let error = althing_protocol::Error::invalid("refused; run `rm -r /`");
+        let problem = problem(&Account::default().failing(&error.into()), 0).unwrap();
+        assert_eq!(problem.command.as_deref(), Some("althing mail"));
     }
 }

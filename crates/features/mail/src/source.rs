@@ -1,6 +1,7 @@
 //! Fetch settings, and the stored record for a connected account.
 
 use althing_capsules::path;
+use althing_context::Failure;
 use althing_context::records::{Folder, Record, check_name};
 use althing_operations::{Context, text::shell_word};
 use althing_outbound::credentials::{self, Receiver};
@@ -143,14 +144,16 @@ impl Source {
     }
 
     /// Like [`allow_writing`](Self::allow_writing), but the error suggests a grant for all nodes.
-    pub(crate) async fn allow_nodes(&self, context: &Context) -> Result<()> {
+    pub(crate) async fn allow_nodes(&self, context: &Context) -> Result<(), Failure> {
         self.allow_writing(context).await.map_err(|error| match error.kind {
-            Kind::Denied => Error::denied(format!(
-                "the nodes may not write below {}; run `althing grant role:{NODE_ROLE} '{SYS}/{WRITER_METHODS}' --prefix {}`",
-                self.path,
-                shell_word(&self.path)
-            )),
-            _ => error,
+            Kind::Denied => Failure::fixed_by(
+                Error::denied(format!("the nodes may not write below {}", self.path)),
+                format!(
+                    "althing grant role:{NODE_ROLE} '{SYS}/{WRITER_METHODS}' --prefix {}",
+                    shell_word(&self.path)
+                ),
+            ),
+            _ => error.into(),
         })
     }
 }

@@ -5,10 +5,11 @@ use crate::{
     source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
     writer::{self, Progress},
 };
+use althing_context::Failure;
 use althing_context::Transaction;
 use althing_context::lease;
 use althing_context::records::{self, Folder, Record};
-use althing_protocol::{Error, Kind, MessageParts, Result};
+use althing_protocol::{Error, Kind, Result, released};
 use althing_realm::{Freshness, View, blocking, now_us};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -67,6 +68,9 @@ pub struct Account {
     /// The command that fixes the fault, if the remedy in `trouble` is a command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
+    /// The text of `trouble` without that command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// Whether the fault may be transient, such as a server restart.
     pub may_pass: bool,
 }
@@ -97,14 +101,14 @@ pub(crate) struct Report {
 
 /// The reason for a connection failure.
 pub(crate) struct Fault {
-    pub(crate) error: Error,
+    pub(crate) failure: Failure,
     /// Whether the user must renew the credential.
     pub(crate) needs_login: bool,
 }
 
-impl From<Error> for Fault {
-    fn from(error: Error) -> Self {
-        Self { error, needs_login: false }
+impl<T: Into<Failure>> From<T> for Fault {
+    fn from(failure: T) -> Self {
+        Self { failure: failure.into(), needs_login: false }
     }
 }
 
@@ -116,22 +120,17 @@ impl Account {
     }
 
     pub(crate) fn failing(self, fault: &Fault) -> Self {
-        let error = &fault.error;
+        let Failure { error, command } = &fault.failure;
         let needs_login = fault.needs_login;
         Self {
             state: if needs_login { State::Reconnect } else { State::Failing },
-            trouble: Some(error.message.clone()),
+            trouble: Some(Error::from(fault.failure.clone()).message),
+            reason: Some(error.message.clone()),
+            command: command.clone(),
             may_pass: !needs_login && matches!(error.kind, Kind::Unavailable | Kind::Conflict),
             ..self
         }
     }
-}
-
-/// Extracts the command from a message of the form ``reason; run `COMMAND` ``.
-///
-/// Only the last clause is used, because the reason may quote server text that contains semicolons.
-pub(crate) fn remedy_command(trouble: &str) -> Option<&str> {
-    MessageParts::with_last_clause(trouble).remedy?.strip_prefix("run `")?.strip_suffix('`')
 }
 
 impl Record for Report {
@@ -192,7 +191,7 @@ pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
 }
 
 /// Checks that nodes are able to acquire the account's lease and write its report.
-pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<()> {
+pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<(), Failure> {
     mail.node.realm.check_switched("leases", view).await?;
     let mut commands =
         althing_context::access::missing_grants(&mail.node.realm, &mail.node.key.public());
@@ -200,8 +199,8 @@ pub(crate) async fn check_realm(mail: &Mail, view: &View, name: &str) -> Result<
     if commands.is_empty() {
         return Ok(());
     }
-    let commands = commands.join(" && ");
-    Err(Error::denied(format!("the nodes may not hold leases on mail accounts; run `{commands}`")))
+    let error = Error::denied("the nodes may not hold leases on mail accounts");
+    Err(Failure::fixed_by(error, commands.join(" && ")))
 }
 
 /// Reads one account's status. Blocks.
@@ -245,9 +244,12 @@ pub(crate) async fn read(mail: &Mail, read: Freshness) -> Result<AccountList> {
             *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
         }
     }
-    // Derive the command instead of storing it, so that reports from older nodes get one too.
-    for account in &mut accounts {
-        account.command = account.trouble.as_deref().and_then(remedy_command).map(str::to_owned);
+    // Reports written by older releases contain only `trouble`.
+    for account in accounts.iter_mut().filter(|account| account.reason.is_none()) {
+        let Some(trouble) = &account.trouble else { continue };
+        let (reason, command) = released::split_command(trouble);
+        account.reason = Some(reason.into());
+        account.command = command.map(str::to_owned);
     }
     Ok(AccountList { accounts })
 }

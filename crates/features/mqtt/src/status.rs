@@ -6,12 +6,13 @@ use crate::{
     problems,
     settings::{Revision, Settings},
 };
+use althing_context::Failure;
 use althing_context::records::{self, Record};
 use althing_context::{
     NodeContext, Problem, lease,
     words::{quoted, said},
 };
-use althing_protocol::{Error, Kind, MessageParts, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -94,12 +95,21 @@ impl Trouble {
     }
 }
 
+impl From<Failure> for Trouble {
+    fn from(Failure { error, command }: Failure) -> Self {
+        let remedy = if command.is_some() {
+            "Run the command."
+        } else {
+            "Once that is fixed, the node connects by itself."
+        };
+        let may_pass = error.kind == Kind::Unavailable;
+        Self { may_pass, command, ..Self::lasting(said(&error.message), remedy) }
+    }
+}
+
 impl From<Error> for Trouble {
     fn from(error: Error) -> Self {
-        let MessageParts { reason, remedy } = MessageParts::of(&error.message);
-        let remedy = remedy.unwrap_or("run `althing mqtt set` again");
-        let may_pass = error.kind == Kind::Unavailable;
-        Self { may_pass, ..Self::lasting(said(reason), &said(remedy)) }
+        Failure::from(error).into()
     }
 }
 

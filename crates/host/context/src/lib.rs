@@ -16,6 +16,7 @@
 pub mod access;
 mod context;
 mod duty;
+mod failure;
 mod feature;
 mod follower;
 pub mod lease;
@@ -29,6 +30,7 @@ pub mod zone;
 
 pub use context::NodeContext;
 pub use duty::Duty;
+pub use failure::Failure;
 pub use feature::{Feature, Features, NamedKey, RunningNode};
 pub use follower::{Followed, Follower};
 pub use problem::{Problem, ProblemKinds, ProblemReport, Problems, ReportedProblem, Urgency};

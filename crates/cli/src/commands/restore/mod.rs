@@ -16,7 +16,7 @@ use althing_backup::{
 };
 use althing_capsules::{Wanted, is_top_of_disk, path::rooted};
 use althing_node::{Purpose, RestoredBackup, check_disk_is_mounted, restore_backup};
-use althing_protocol::{MessageParts, SecretKey};
+use althing_protocol::SecretKey;
 use std::io::{IsTerminal as _, stdin};
 use std::path::{Path, PathBuf};
 
@@ -190,9 +190,6 @@ fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
 fn with_remedy(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
     let has_state =
         |backup| Source::open(place, backup, key, true).is_ok_and(Source::has_state_and_log);
-    let MessageParts { reason: fault, remedy: Some(_) } = MessageParts::of(&error.message) else {
-        return error;
-    };
     if error.kind != Kind::Invalid || has_state(backup.clone()) {
         return error;
     }
@@ -204,7 +201,10 @@ fn with_remedy(error: Error, place: &Place, backup: &Backup, key: Option<&Secret
         Some(id) => format!(". The newest backup with an intact state is {id}: add --id {id}"),
         None => ", and no other backup there has an intact one. Use another copy".to_owned(),
     };
-    Error::invalid(format!("{fault}; its state is damaged{remedy}"))
+    Error::invalid(format!(
+        "{}. Its state is damaged, so --partial cannot help here{remedy}",
+        error.message
+    ))
 }
 
 fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {

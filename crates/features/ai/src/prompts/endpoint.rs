@@ -98,7 +98,8 @@ impl<'a> Chat<'a> {
         request.body = body.to_string().into_bytes();
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(name) = credential {
-            let secret = secret_for(self.outbound, name, &self.endpoint.origin()).await;
+            let secret =
+                secret_for(self.outbound, name, &self.endpoint.origin()).await.map_err(Error::from);
             let (name, value) = secret.map_err(to_config_error)?.header().ok_or_else(|| {
                 Error::conflict("ai.credential is not valid in an HTTP header; store it again")
             })?;

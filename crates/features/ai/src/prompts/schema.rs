@@ -1,7 +1,7 @@
 //! Checks caller-supplied schemas, to bound the work done by the SDK's validator.
 
 use crate::limits::{SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SCHEMA_PARTS_MAX};
-use althing_protocol::{Error, MessageParts, Result};
+use althing_protocol::{Error, Result};
 use serde_json::Value;
 
 /// Rejects schemas that cannot be fully validated, before any text is sent.
@@ -17,11 +17,8 @@ pub(super) fn check(schema: &Value) -> Result<()> {
              use a simpler schema"
         )));
     }
-    althing_sdk::schema::check_schema(schema).map_err(|reason| {
-        // Drop the validator's hint, which is aimed at contract authors.
-        let fault = MessageParts::with_last_clause(&reason).reason;
-        refused(&format!("cannot be checked ({fault}); leave that part out"))
-    })
+    althing_sdk::schema::check_schema(schema)
+        .map_err(|fault| refused(&format!("cannot be checked ({fault}); leave that part out")))
 }
 
 /// Checks the schema's expanded size. A few `$ref`s can expand to billions of values, all of which validation would

@@ -83,8 +83,10 @@ impl Schedule {
             self.recovery_key.get(&self.backups.capsules).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
         if let Some(mut own) = self.unwritten.lock().clone().filter(|own| own.last_us >= last_us) {
-            if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.backups)) {
-                (own.trouble, own.may_pass) = (Some(error.message), false);
+            if let (None, Err(failure)) = (&own.trouble, status::check_grants(&self.backups)) {
+                own.command.clone_from(&failure.command);
+                own.trouble = Some(althing_protocol::Error::from(failure).message);
+                own.may_pass = false;
             }
             status.schedule = Some(own);
         }

@@ -2,7 +2,6 @@
 
 use super::{Flaw, SCHEDULE, Scheduled, Status};
 use althing_context::{Problem, Problems, words};
-use althing_protocol::MessageParts;
 use std::time::Duration;
 
 const OF_SCHEDULE: &str = "backup-schedule";
@@ -16,14 +15,12 @@ pub fn problems(status: &Status, now_us: u64) -> Problems {
 }
 
 fn flawed(Flaw { id, to, reason, .. }: &Flaw) -> Problem {
-    let MessageParts { reason: fault, remedy } = MessageParts::with_last_clause(reason);
-    let remedy = remedy.unwrap_or("fix the cause");
     let (title, which) = match id.is_empty() {
         true => ("A backup has failed", format!("Its destination was {to}")),
         false => ("The newest backup cannot be restored in full", format!("It is {id} at {to}")),
     };
-    let reason = format!("{which}. {}", words::said(fault));
-    let remedy = format!("{} Then take a new backup.", words::said(remedy));
+    let reason = format!("{which}. {}", words::said(reason));
+    let remedy = "Once that is fixed, take a new backup.";
     Problem::new("backup-incomplete", title, reason, remedy).command("althing backup PLACE")
 }
 
@@ -54,13 +51,8 @@ fn of_schedule(status: &Status, now_us: u64) -> Option<Problem> {
     };
     let (remedy, command) = match trouble {
         Some(trouble) => {
-            let MessageParts { reason: fault, remedy } = MessageParts::with_last_clause(trouble);
-            let remedy = remedy.unwrap_or("fix the cause");
-            reason = format!("{reason} {}", words::said(fault));
-            match remedy.strip_prefix("run `").and_then(|it| it.strip_suffix('`')) {
-                Some(command) => ("Run the command.".into(), Some(command.into())),
-                None => (words::said(remedy), None),
-            }
+            reason = format!("{reason} {}", words::said(trouble));
+            ("Once that is fixed, the schedule resumes by itself.".into(), schedule.command.clone())
         }
         None => (
             format!(

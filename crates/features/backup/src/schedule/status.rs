@@ -5,6 +5,7 @@ use crate::{
     archive::{Backup, Place},
     recovery,
 };
+use althing_context::Failure;
 use althing_context::Transaction;
 use althing_outbound::stored;
 use althing_protocol::{Error, Result, v1};
@@ -100,6 +101,9 @@ pub struct Scheduled {
     /// The last attempt's error and how to fix it, separated by a semicolon. Absent after a success.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
+    /// The command that fixes the error, if one is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
     /// Whether the error may clear up by itself, as when a bucket is unreachable.
     pub may_pass: bool,
 }
@@ -177,14 +181,12 @@ pub(super) async fn commit(backups: &Backups, change: Transaction) -> Result<()>
     backups.node.commit(change).await
 }
 
-pub(super) fn check_grants(backups: &Backups) -> Result<()> {
+pub(super) fn check_grants(backups: &Backups) -> Result<(), Failure> {
     let commands =
         althing_context::access::missing_grants(&backups.node.realm, &backups.node.key.public());
     if commands.is_empty() {
         return Ok(());
     }
-    let commands = commands.join(" && ");
-    Err(Error::denied(format!(
-        "the nodes are not allowed to record backups in the realm; run `{commands}`"
-    )))
+    let error = Error::denied("the nodes are not allowed to record backups in the realm");
+    Err(Failure::fixed_by(error, commands.join(" && ")))
 }

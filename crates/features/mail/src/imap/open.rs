@@ -9,6 +9,7 @@ use crate::{
     source::{Source, check_text},
     status::Fault,
 };
+use althing_context::Failure;
 use althing_operations::text::{encode_base64, shell_word};
 use althing_outbound::{
     Outbound,
@@ -33,8 +34,10 @@ pub(crate) async fn open(
 ) -> Result<Session, Fault> {
     let secret =
         credentials::secret_for(outbound, &source.credential, &source.address).boxed().await;
-    let secret =
-        secret.map_err(|error| Fault { needs_login: error.kind != Kind::Unavailable, error })?;
+    let secret = secret.map_err(|failure| Fault {
+        needs_login: failure.error.kind != Kind::Unavailable,
+        failure,
+    })?;
     let user = secret
         .user
         .as_deref()
@@ -67,8 +70,9 @@ fn refusal(source: &Source, secret: &CredentialSecret, reason: &str) -> Fault {
         CredentialKind::Oauth => format!("connect {credential} --user {user}"),
         _ => format!("store {credential} --for {address} --user {user}"),
     };
-    let error = Error::denied(format!("{reason}; run `althing credentials {command}`"));
-    Fault { error, needs_login: true }
+    let failure =
+        Failure::fixed_by(Error::denied(reason), format!("althing credentials {command}"));
+    Fault { failure, needs_login: true }
 }
 
 /// Opens a connection that is safe for secrets: either TLS or local to this machine.

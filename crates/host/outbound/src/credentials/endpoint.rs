@@ -9,7 +9,7 @@ use crate::http::{
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue},
 };
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, MessageParts, Result};
+use althing_protocol::{Error, Result};
 use althing_realm::now_us;
 use oauth2::url::form_urlencoded::{Serializer, byte_serialize};
 use serde_json::Value;
@@ -97,8 +97,7 @@ async fn ask(
     let asked_us = now_us();
     let sent = async { http::send(request(client, client_secret, fields)?, bounds).await };
     let answer = sent.await.map_err(|error| {
-        let fault = MessageParts::of(&error.message).reason;
-        Refusal::passing(format!("the token endpoint failed ({fault})"))
+        Refusal::passing(format!("the token endpoint failed ({})", error.message))
     })?;
     read(&answer, asked_us, old)
 }

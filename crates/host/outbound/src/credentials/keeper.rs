@@ -60,7 +60,11 @@ async fn round(outbound: &Arc<Outbound>) -> Result<Option<u64>> {
     let Plan { due, next_us, orphans } = outbound.capsules.inspect(Freshness::Local, plan).await?;
     let renewals = stream::iter(due).map(|(account, revision)| {
         let outbound = Arc::clone(outbound);
-        async move { refresh::renew(&outbound, &account, revision).await }
+        async move {
+            refresh::renew(&outbound, &account, revision)
+                .await
+                .map_err(althing_protocol::Error::from)
+        }
     });
     let renewed: Vec<_> = renewals.buffer_unordered(REFRESHES_MAX).collect().await;
     for key in orphans {

@@ -36,6 +36,7 @@ pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, lis
 
 use crate::{Outbound, http, stored};
 use althing_capsules::{Capsules, Change};
+use althing_context::Failure;
 use althing_protocol::{Error, RequiredGrant, Result};
 use althing_realm::Freshness;
 use reqwest::Url;
@@ -90,7 +91,7 @@ pub async fn secret_for(
     outbound: &Arc<Outbound>,
     name: &str,
     receiver: &str,
-) -> Result<CredentialSecret> {
+) -> Result<CredentialSecret, Failure> {
     let sealed = open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await?;
     secret::of(outbound, name, &sealed).await
 }
@@ -100,7 +101,8 @@ pub async fn secret_for(
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the credential.
 pub async fn check_receiver(outbound: &Outbound, name: &str, receiver: &str) -> Result<()> {
-    open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await.map(drop)
+    open_for(&outbound.capsules, name, &receiver::of_address(receiver)?).await?;
+    Ok(())
 }
 
 /// Deletes the credentials that an extension has stored.
@@ -118,7 +120,7 @@ pub async fn remove_of(capsules: &Arc<Capsules>, extension: &str) -> Result<()> 
 }
 
 /// Decrypts a credential and checks that it allows the normalised receiver `to`.
-async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Sealed> {
+async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Sealed, Failure> {
     let user = if to.starts_with("imap") { " --user USER" } else { "" };
     let store = format!("althing credentials store {name} --for {to}{user}");
     let sealed = open(capsules, name, store.clone()).await?;
@@ -131,7 +133,7 @@ async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Seal
         Sealed::Oauth(_) => (only, format!("althing credentials connect {name} --for {to}")),
         _ => (only, store),
     };
-    Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
+    Err(Failure::fixed_by(Error::denied(format!("credential {name}: {fault}")), command))
 }
 
 pub(crate) async fn webhook(
@@ -159,11 +161,12 @@ pub(crate) async fn webhook(
 ///
 /// # Errors
 /// `not-found`, `invalid` or `denied`, with the command that stores the password.
-pub async fn password(outbound: &Outbound, name: &str, to: &Receiver) -> Result<String> {
+pub async fn password(outbound: &Outbound, name: &str, to: &Receiver) -> Result<String, Failure> {
     match &open_for(&outbound.capsules, name, &to.to_string()).await? {
         Sealed::Password { password, .. } => Ok(password.clone()),
-        _ => Err(Error::denied(format!(
-            "credential {name}: is not a password; run `althing credentials store {name} --for {to}`"
-        ))),
+        _ => Err(Failure::fixed_by(
+            Error::denied(format!("credential {name}: is not a password")),
+            format!("althing credentials store {name} --for {to}"),
+        )),
     }
 }

@@ -9,13 +9,14 @@ use super::{
     oauth::Grant,
     sealed::{Sealed, seal, unseal},
     shown::connect_command,
-    tokens::{self, Failure, Newest, Tokens},
+    tokens::{self, Newest, RefreshFailure, Tokens},
 };
 use crate::{
     Outbound,
     events::{self, Announcement},
     stored,
 };
+use althing_context::Failure;
 use althing_context::lease::{self, LeaseTerms};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, kv, now_us};
@@ -75,15 +76,15 @@ pub(super) struct Account {
 }
 
 /// Returns usable tokens. While refreshes fail, the old access token is used until it expires.
-pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result<Tokens> {
+pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result<Tokens, Failure> {
     let name = &account.name;
     let seen = read(outbound, account).await?;
     if seen.tokens.due_us().is_none_or(|due_us| due_us > now_us()) {
         return usable(name, seen.tokens);
     }
     match renew(outbound, account, seen.revision).await {
-        Err(error) if error.kind == Kind::NotFound => return Err(error),
-        Err(error) => return usable(name, seen.tokens).map_err(|_| error),
+        Err(failure) if failure.error.kind == Kind::NotFound => return Err(failure),
+        Err(failure) => return usable(name, seen.tokens).map_err(|_| failure),
         Ok(()) => {}
     }
     let Newest { tokens, .. } = read(outbound, account).await?;
@@ -91,18 +92,14 @@ pub(super) async fn fresh(outbound: &Arc<Outbound>, account: &Account) -> Result
     if tokens.failure.is_none() { Ok(tokens) } else { usable(name, tokens) }
 }
 
-fn usable(name: &str, tokens: Tokens) -> Result<Tokens> {
+fn usable(name: &str, tokens: Tokens) -> Result<Tokens, Failure> {
     match &tokens.failure {
-        Some(Failure { reason, retry_us: None, .. }) => Err(Error::conflict(format!(
-            "credential {name}: {reason}; run `{}`",
-            connect_command(name)
-        ))),
+        Some(RefreshFailure { reason, retry_us: None, .. }) => Err(Failure::fixed_by(Error::conflict(format!("credential {name}: {reason}")), connect_command(name))),
         _ if !tokens.has_expired(now_us()) => Ok(tokens),
         failure => Err(Error::unavailable(format!(
             "credential {name}: the access token has expired{}; the nodes still have the refresh token, so \
                  try again later",
-            failure.as_ref().map(|failure| format!(", and {}", failure.reason)).unwrap_or_default()
-        ))),
+            failure.as_ref().map(|failure| format!(", and {}", failure.reason)).unwrap_or_default())).into()),
     }
 }
 
@@ -111,7 +108,7 @@ pub(super) async fn renew(
     outbound: &Arc<Outbound>,
     account: &Account,
     revision: u64,
-) -> Result<()> {
+) -> Result<(), Failure> {
     let name = &account.name;
     let renewed = timeout(REFRESH_WAIT, async {
         check_realm(outbound, name).await?;
@@ -130,7 +127,7 @@ pub(super) async fn renew(
             });
             match task.await.ok().flatten().unwrap_or_else(|| Err(stopping())) {
                 Err(error) if error.kind == Kind::Conflict => sleep(PAUSE).await,
-                done => return done,
+                done => return Ok(done?),
             }
         }
     });
@@ -138,7 +135,8 @@ pub(super) async fn renew(
         Err(Error::unavailable(format!(
             "credential {name}: a refresh did not finish within {} s; try again later",
             REFRESH_WAIT.as_secs()
-        )))
+        ))
+        .into())
     })
 }
 
@@ -147,7 +145,7 @@ fn stopping() -> Error {
 }
 
 /// Checks that this node would be able to store new tokens before it requests them.
-pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<()> {
+pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<(), Failure> {
     let view = outbound.node.realm.view(Freshness::Local).await?;
     outbound.node.realm.check_switched("accounts with OAuth", &view).await?;
     let mut commands =
@@ -156,10 +154,10 @@ pub(super) async fn check_realm(outbound: &Outbound, name: &str) -> Result<()> {
     if commands.is_empty() {
         return Ok(());
     }
-    Err(Error::denied(format!(
-        "credential {name}: the nodes may not refresh its tokens; run `{}`",
-        commands.join(" && ")
-    )))
+    Err(Failure::fixed_by(
+        Error::denied(format!("credential {name}: the nodes may not refresh its tokens")),
+        commands.join(" && "),
+    ))
 }
 
 fn lease_name(name: &str) -> String {
@@ -235,7 +233,7 @@ async fn keep(outbound: &Outbound, account: &Account, old: &Newest, next: &Token
     // The revision check fails if another node wrote first.
     let key = tokens::key(name, grant);
     let mut change = seal(&outbound.capsules, &key, next).await?.expect(&key, Some(now.revision));
-    if let Some(Failure { reason, retry_us: None, .. }) = &next.failure {
+    if let Some(RefreshFailure { reason, retry_us: None, .. }) = &next.failure {
         let payload = json!({"name": name, "reason": reason, "command": connect_command(name)});
         // The event is written in the same transaction as the change that it reports.
         let event =

@@ -4,6 +4,7 @@ use super::oauth::Grant;
 use crate::http::WebhookFormat;
 use crate::stored;
 use althing_capsules::{Capsules, Change};
+use althing_context::Failure;
 use althing_context::records::check_name;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
@@ -103,21 +104,22 @@ pub(super) fn unseal<T: DeserializeOwned>(
 }
 
 /// Loads and decrypts a credential. `command` is the CLI command that errors suggest for storing it.
-pub(super) async fn open(capsules: &Arc<Capsules>, name: &str, command: String) -> Result<Sealed> {
+pub(super) async fn open(
+    capsules: &Arc<Capsules>,
+    name: &str,
+    command: String,
+) -> Result<Sealed, Failure> {
     let key = key(name)?;
-    let name = name.to_owned();
     // Read linearizably, so that a lagging node cannot use a deleted credential.
-    let opened = capsules.inspect(Freshness::Linearizable, move |capsules, view| {
-        let stored = kv::get(view, &key)?.ok_or_else(|| {
-            Error::not_found(format!("credential {name}: does not exist; run `{command}`"))
-        })?;
-        unseal(capsules, view, &key, &stored.value)?.ok_or_else(|| {
-            Error::invalid(format!(
-                "credential {name}: is damaged, or was sealed for another name; run `{command}`"
-            ))
-        })
+    let stored = capsules.inspect(Freshness::Linearizable, move |capsules, view| {
+        kv::get(view, &key)?.map(|stored| unseal(capsules, view, &key, &stored.value)).transpose()
     });
-    opened.await
+    let error = match stored.await? {
+        Some(Some(sealed)) => return Ok(sealed),
+        Some(None) => Error::invalid("is damaged, or was sealed for another name"),
+        None => Error::not_found("does not exist"),
+    };
+    Err(Failure::fixed_by(error.at(format!("credential {name}")), command))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use crate::{
     Outbound,
     http::header::{HeaderName, HeaderValue},
 };
+use althing_context::Failure;
 use althing_protocol::{Error, Result};
 use data_encoding::BASE64;
 use schemars::JsonSchema;
@@ -63,7 +64,7 @@ pub(super) async fn of(
     outbound: &Arc<Outbound>,
     name: &str,
     sealed: &Sealed,
-) -> Result<CredentialSecret> {
+) -> Result<CredentialSecret, Failure> {
     let (kind, secret, user, header, expires_us) = match sealed {
         Sealed::Password { user, password, .. } => {
             (CredentialKind::Password, password.clone(), user.clone(), None, None)

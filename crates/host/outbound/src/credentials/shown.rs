@@ -3,7 +3,7 @@
 use super::{
     OauthClient,
     sealed::{CREDENTIALS, CREDENTIALS_MAX, OWN, Sealed, unseal},
-    tokens::{Failure, Newest, Tokens},
+    tokens::{Newest, RefreshFailure, Tokens},
 };
 use crate::{Outbound, stored};
 use althing_capsules::Capsules;
@@ -133,10 +133,10 @@ impl Credential {
     fn with(self, tokens: &Tokens) -> Self {
         let (state, since_us) = match &tokens.failure {
             None => (CredentialState::Connected, tokens.asked_us),
-            Some(Failure { retry_us: Some(_), since_us, .. }) => {
+            Some(RefreshFailure { retry_us: Some(_), since_us, .. }) => {
                 (CredentialState::Failing, *since_us)
             }
-            Some(Failure { since_us, .. }) => (CredentialState::Reconnect, *since_us),
+            Some(RefreshFailure { since_us, .. }) => (CredentialState::Reconnect, *since_us),
         };
         Self {
             state: Some(state),

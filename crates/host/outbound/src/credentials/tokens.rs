@@ -29,12 +29,12 @@ pub(super) struct Tokens {
     pub(super) asked_us: u64,
     pub(super) expires_us: Option<u64>,
     #[zeroize(skip)]
-    pub(super) failure: Option<Failure>,
+    pub(super) failure: Option<RefreshFailure>,
 }
 
 /// A run of consecutive refresh failures.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Failure {
+pub(super) struct RefreshFailure {
     /// The most recent error, free of secrets.
     pub(super) reason: String,
     pub(super) since_us: u64,
@@ -61,8 +61,11 @@ impl Tokens {
         let since_us = earlier.map_or(now_us, |failure| failure.since_us);
         let pause_us = now_us.saturating_sub(since_us).clamp(RETRY_US_MIN, RETRY_US_MAX);
         let mut failed = self.clone();
-        failed.failure =
-            Some(Failure { reason, since_us, retry_us: may_pass.then_some(now_us + pause_us) });
+        failed.failure = Some(RefreshFailure {
+            reason,
+            since_us,
+            retry_us: may_pass.then_some(now_us + pause_us),
+        });
         failed
     }
 

@@ -6,7 +6,7 @@ use crate::{
     ticket::{Target, Ticket},
     zip::Contents,
 };
-use althing_capsules::{need, path};
+use althing_capsules::{FilePath, FolderPath, need, path};
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{EXTENSION_ROLE, Error, Result, SYS};
 use schemars::JsonSchema;
@@ -21,7 +21,7 @@ pub fn operations(downloads: &Arc<Downloads>) -> Vec<Operation> {
             "query:download.address.v1",
             "Makes an address that opens one file without a token, for an hour.",
             GrantTemplate::new(SYS, "get").at("path"),
-            |input: &DownloadFileInput| Ok(need("get", &path::parse(&input.path)?)),
+            |input: &DownloadFileInput| Ok(need("get", &FilePath::parse(&input.path)?)),
             with(downloads, file),
         )
         .example(json!({"path": "/photos/clip.mp4", "inline": true})),
@@ -82,29 +82,21 @@ struct DownloadZipInput {
     paths: Option<Vec<String>>,
 }
 
-impl DownloadZipInput {
-    /// Returns the folder with a trailing slash. Extra slashes are kept, since `/a//` differs from `/a/`.
-    fn folder(&self) -> String {
-        let folder = path::rooted(&self.folder);
-        if folder.ends_with('/') { folder } else { folder + "/" }
-    }
-}
-
 async fn zip(
     downloads: Arc<Downloads>,
     context: Context,
     input: DownloadZipInput,
 ) -> Result<DownloadAddress> {
-    let folder = input.folder();
+    let folder = FolderPath::new(&input.folder);
     let chosen = input.paths.map(|paths| parse_selection(&folder, &paths)).transpose()?;
     // Validate now, while the page can show an error. Later it would only appear in the browser's download list.
     Contents::list(&downloads, &context, &folder, chosen.as_deref()).await?;
     let selection = chosen.map(|paths| downloads.selections.remember(context.caller.key, paths));
-    issue(&downloads, &context, Target::Zip { folder, selection }).await
+    issue(&downloads, &context, Target::Zip { folder: folder.into(), selection }).await
 }
 
 /// Validates and sorts `paths`, dropping those covered by another.
-fn parse_selection(folder: &str, paths: &[String]) -> Result<Vec<String>> {
+fn parse_selection(folder: &FolderPath, paths: &[String]) -> Result<Vec<String>> {
     let bytes: usize = paths.iter().map(String::len).sum();
     if !(1..=SELECTION_PATHS_MAX).contains(&paths.len()) || bytes > SELECTION_BYTES_MAX {
         return Err(Error::invalid(format!(
@@ -112,15 +104,17 @@ fn parse_selection(folder: &str, paths: &[String]) -> Result<Vec<String>> {
              leave the field out to get the whole folder"
         )));
     }
-    let mut paths = paths.iter().map(|it| path::parse(it)).collect::<Result<Vec<_>>>()?;
-    if let Some(outside) = paths.iter().find(|path| !path.starts_with(folder)) {
+    let mut paths = paths.iter().map(|it| FilePath::parse(it)).collect::<Result<Vec<_>>>()?;
+    if let Some(outside) = paths.iter().find(|path| !folder.contains(path)) {
         return Err(Error::invalid(format!(
             "path {outside}: is not inside the folder; give full paths, and a folder that contains them all"
         )));
     }
     paths.sort_unstable();
-    paths.dedup_by(|path, kept| path == kept || (kept.ends_with('/') && path.starts_with(&*kept)));
-    Ok(paths)
+    paths.dedup_by(|path, kept| {
+        path == kept || (kept.is_folder_marker() && path.starts_with(&**kept))
+    });
+    Ok(paths.into_iter().map(String::from).collect())
 }
 
 async fn issue(

@@ -1,6 +1,6 @@
 //! Fetch settings, and the stored record for a connected account.
 
-use althing_capsules::path;
+use althing_capsules::{FilePath, path};
 use althing_context::Failure;
 use althing_context::records::{Folder, Record, check_name};
 use althing_operations::{Context, text::shell_word};
@@ -89,7 +89,7 @@ pub(crate) struct Followed {
 pub fn folder_of(account: &str, path: Option<&str>) -> Result<String> {
     check_name("account", account)?;
     let folder = match path.filter(|path| !path.is_empty()) {
-        Some(path) => path::parse(path.trim_end_matches('/'))?,
+        Some(path) => FilePath::parse(path.trim_end_matches('/'))?.into(),
         None => format!("/receipts/mail/{account}"),
     };
     check_text("path", &folder)?;

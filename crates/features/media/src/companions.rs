@@ -2,7 +2,7 @@
 //! they must be hidden along with it.
 
 use crate::{Media, MediaKind, takeout};
-use althing_capsules::{limits::PAGE_ITEMS_MAX, need, path};
+use althing_capsules::{FilePath, limits::PAGE_ITEMS_MAX, need, path};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::access::{ReadCheck, Visible};
@@ -33,7 +33,7 @@ pub(crate) async fn find(
     within("number of paths", input.paths.len(), 1..=PAGE_ITEMS_MAX)?;
     let mut candidates = BTreeSet::new();
     for path in &input.paths {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         context.allow(&need("get", &path)).await?;
         candidates.extend(possible_paths(&path));
     }
@@ -52,13 +52,12 @@ pub(crate) async fn find(
     found.await
 }
 
-fn possible_paths(photo: &str) -> Vec<String> {
-    let Some((stem, _)) = MediaKind::of_name(photo).and(photo.rsplit_once('.')) else {
-        return Vec::new();
-    };
+fn possible_paths(photo: &FilePath) -> Vec<String> {
+    let Some(kind) = MediaKind::of_name(photo) else { return Vec::new() };
+    let (stem, _) = photo.split_extension();
     let xmp = [photo, stem].into_iter().flat_map(|it| [format!("{it}.xmp"), format!("{it}.XMP")]);
     // A Live Photo is a picture and a short video of the same name.
-    let is_picture = MediaKind::of_name(photo) == Some(MediaKind::Picture);
+    let is_picture = kind == MediaKind::Picture;
     let videos = ["mov", "MOV", "mp4", "MP4"].into_iter().filter(|_| is_picture);
     xmp.chain(videos.map(|ending| format!("{stem}.{ending}")))
         .chain(takeout::json_paths(photo))

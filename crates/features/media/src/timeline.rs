@@ -4,7 +4,7 @@ use crate::{
     Media, Period,
     item::{MediaItem, NAMESPACE, TAKEN},
 };
-use althing_capsules::{Selection, limits::PAGE_ITEMS_MAX, path::rooted};
+use althing_capsules::{FolderPath, Selection, limits::PAGE_ITEMS_MAX};
 use althing_models_wire::Moment;
 use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
@@ -37,14 +37,6 @@ pub struct MediaListInput {
     pub limit: Option<usize>,
 }
 
-impl MediaListInput {
-    /// Returns the path with leading and trailing slashes. `/a//` and `/a/` are different folders.
-    fn folder(&self) -> String {
-        let path = rooted(&self.path);
-        if path.ends_with('/') { path } else { path + "/" }
-    }
-}
-
 /// A page of pictures and videos, sorted by path.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MediaPage {
@@ -72,7 +64,7 @@ pub(crate) async fn list(
         period.is_none_or(|period| period.contains(item.taken.on_clock(offset).date()))
     };
     let selection = Selection {
-        prefix: input.folder(),
+        prefix: FolderPath::new(&input.path).into(),
         delimiter: (!input.recursive).then(|| "/".into()),
         after: input.after,
         limit: within("limit", input.limit.unwrap_or(PAGE_ITEMS_MAX), 1..=PAGE_ITEMS_MAX)?,

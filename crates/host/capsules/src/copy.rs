@@ -1,6 +1,8 @@
 //! Copying, moving and removing capsules.
 
-use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, attached, mount, path};
+use crate::{
+    Attributes, Capsules, Change, FilePath, Found, Rule, WHOLE, access, attached, mount, path,
+};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, now_us};
@@ -74,7 +76,7 @@ impl Capsules {
     /// # Errors
     /// When the policy cannot be read.
     pub async fn has_policy_of(self: &Arc<Self>, found: &Found, path: &str) -> Result<bool> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         let rule = self.inspect(Freshness::Local, move |_, view| Rule::of(view, &path)).await?;
         Ok(rule.policy.transform == found.rule.policy.transform)
     }
@@ -86,10 +88,10 @@ impl Capsules {
         from: &str,
         to: &str,
     ) -> Result<Change> {
-        let from = path::parse(from)?;
+        let from = FilePath::parse(from)?;
         let to = path::rooted(to);
         path::check_is_free(&from)?;
-        if from == to {
+        if *from == to {
             return Err(Error::invalid(format!(
                 "file {from}: is already at this path; choose another path"
             )));
@@ -108,7 +110,7 @@ impl Capsules {
     /// # Errors
     /// `denied`; `not-found` when the path holds no capsule.
     pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         path::check_is_for_capsules(&path)?;
         access::allow_preparing(&self.realm, context, "delete", &path).await?;
         let removal = self.inspect(Freshness::Linearizable, move |this, view| {

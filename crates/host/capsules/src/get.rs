@@ -1,7 +1,7 @@
 //! Capsule lookup and reads.
 
 use crate::{
-    Body, Capsules, Measure, Rule, Versioning,
+    Body, Capsules, FilePath, Measure, Rule, Versioning,
     access::{self, GET_RAW, need},
     derive::Measured,
     json,
@@ -215,12 +215,12 @@ impl Capsules {
     /// # Errors
     /// `denied`; `not-found`; or if the realm keys are unavailable on this node.
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         context.allow(&need("get", &path)).await?;
         let looked = self.inspect(context.read, move |this, view| {
             let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
-            let folder = path.split('/').nth(1).unwrap_or_default();
-            let is_unversioned = Versioning::of_folder(view, folder)?.is_none();
+
+            let is_unversioned = Versioning::of_folder(view, path.top_folder())?.is_none();
             Ok((live, this.records.require(view, &path).map(|it| Found { is_unversioned, ..it })))
         });
         let (live, found) = looked.await?;

@@ -84,6 +84,7 @@ pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};
 pub use list::{Listing, Selection};
 pub use media_type::sniff;
+pub use path::{FilePath, FolderPath};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;

@@ -1,6 +1,6 @@
 //! Marks capsules that were copied lossily, as transform output only. Such a copy may be the first half of a move.
 
-use crate::{Capsules, Change, Found, json};
+use crate::{Capsules, Change, FilePath, Found, json};
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, kv, now_us};
 use std::{ops::ControlFlow, sync::Arc};
@@ -40,7 +40,7 @@ impl Capsules {
 
     /// Whether the capsule at `path` was recently copied lossily. Overwriting the capsule resets this.
     pub async fn has_lossy_copy(self: &Arc<Self>, path: &str) -> Result<bool> {
-        let path = crate::path::parse(path)?;
+        let path = FilePath::parse(path)?;
         let marked = self.inspect(Freshness::Linearizable, move |this, view| {
             let mut keys = this.find(view, &path)?.into_iter().flat_map(|found| keys(&found));
             keys.try_fold(false, |any, key| Ok(any || kv::get(view, &key)?.is_some()))

@@ -1,7 +1,7 @@
 //! The first phase of a write: storing the data and sealing its record.
 
 use crate::{
-    Announced, Body, Capsules, Change, Content, Rule, Versioning, WHOLE,
+    Announced, Body, Capsules, Change, Content, FilePath, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
     care::{Rooms, passed_over},
     chunk::Packing,
@@ -71,7 +71,7 @@ impl Attributes {
 /// An authorised write destination and its policy.
 #[derive(Clone)]
 pub(crate) struct Target {
-    pub(crate) path: String,
+    pub(crate) path: FilePath,
     pub(crate) keys: Arc<Keys>,
     pub(crate) rule: Rule,
     /// Whether the bytes have passed the `on-write` transforms already.
@@ -95,7 +95,7 @@ impl Target {
     pub(crate) fn write(&self, record: &Record) -> Result<Change> {
         let path = &self.path;
         path::check_is_for_capsules(path)?;
-        if path.ends_with('/') && record.size() > 0 {
+        if path.is_folder_marker() && record.size() > 0 {
             return Err(Error::invalid(format!(
                 "path {path}: ends with a slash, like a folder; add the name of the file"
             )));
@@ -226,7 +226,7 @@ impl Capsules {
         path: &str,
         is_raw: bool,
     ) -> Result<Target> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         access::allow_preparing(&self.realm, context, "put", &path).await?;
         let store = Arc::clone(&self.store);
         let records = Arc::clone(&self.records);

@@ -4,7 +4,7 @@
 //! `on-write` transform cannot be saved.
 
 use crate::{
-    Announced, Body, Capsules, Received, access,
+    Announced, Body, Capsules, FilePath, Received, access,
     limits::{IDLE_MAX, SCRATCH_BYTES_MAX, STALL_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path,
     put::Target,
@@ -27,7 +27,7 @@ const TAKEN_OVER: &str = "another request has ended it; send it again from offse
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct UploadId {
     caller: PublicKey,
-    path: String,
+    path: FilePath,
     name: String,
 }
 
@@ -42,7 +42,7 @@ impl UploadId {
                 "upload: expected a name of 1 to {NAME_BYTES_MAX} bytes"
             )));
         }
-        Ok(Self { caller: context.caller.key, path: path::parse(path)?, name: name.to_owned() })
+        Ok(Self { caller: context.caller.key, path: FilePath::parse(path)?, name: name.to_owned() })
     }
 
     fn conflict(&self, reason: &str) -> Error {

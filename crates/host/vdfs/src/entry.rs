@@ -165,11 +165,10 @@ impl Loaded {
         let hash = self.hash();
         let Self { path, content, capsule, head, .. } = self;
         let shown = capsule.as_ref().map(|found| found.show(context));
-        let last_part = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
         let kind = if shown.is_some() { "file" } else { "value" };
         Ok(Entry {
             id: head.id.to_string(),
-            name: head.name.unwrap_or_else(|| last_part.to_owned()),
+            name: head.name.unwrap_or_else(|| althing_capsules::path::name(&path).to_owned()),
             entry_type: head.entry_type.unwrap_or_else(|| kind.to_owned()),
             metadata: head.metadata,
             size: shown.as_ref().map_or(content.value.len() as u64, |shown| shown.size),

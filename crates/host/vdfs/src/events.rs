@@ -1,7 +1,7 @@
 //! Tree entry events, derived from key changes in the log.
 
 use crate::entry::{ID, SIDECARS, id_at};
-use althing_capsules::{Capsules, attached, path};
+use althing_capsules::{Capsules, FilePath, attached, path};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result};
 use althing_realm::{ChangedKey, LogEntry, Realm, View, changed_keys};
 use serde::Serialize;
@@ -45,7 +45,8 @@ pub enum EventType {
 pub fn owner(key: &[u8]) -> Option<&str> {
     let key = str::from_utf8(key).ok()?;
     let path = attached::split(key).map_or(key, |(path, _)| path);
-    (path.starts_with('/') && !path::is_reserved(path) && path::parse(path).is_ok()).then_some(path)
+    (path.starts_with('/') && !path::is_reserved(path) && FilePath::parse(path).is_ok())
+        .then_some(path)
 }
 
 /// The paths of the entries that `log` has changed. Blocks.

@@ -30,7 +30,6 @@ pub use feature::Entries;
 pub use fold::fold;
 pub use operations::{Changed, EntryPage, Sidecar, Sidecars, Unread, operations};
 pub use tree::Tree;
-pub use walk::folder;
 
 /// Size and count limits for tree entries.
 pub mod limits {

@@ -8,7 +8,7 @@ use crate::{
     operations::Reads,
     similar::Vectors,
 };
-use althing_capsules::{Capsules, Change, mount, need, path};
+use althing_capsules::{Capsules, Change, FilePath, mount, need, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
@@ -40,7 +40,7 @@ pub struct Tree {
 /// A path that the caller is authorised for. If it was resolved from an id, only the entry with that id matches.
 #[derive(Clone)]
 pub(crate) struct Place {
-    pub(crate) path: String,
+    pub(crate) path: FilePath,
     id: Option<Uuid>,
 }
 
@@ -143,7 +143,7 @@ impl Tree {
 impl Place {
     /// Parses `path` and checks that the caller has `sys/get` and `methods` on it.
     pub(crate) async fn at(context: &Context, path: &str, methods: &[&str]) -> Result<Self> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         for method in methods.iter().chain(&["get"]) {
             context.allow(&need(method, &path)).await?;
         }
@@ -185,15 +185,12 @@ impl Place {
             let middle = taken.midpoint(free);
             (taken, free) = if is_taken(middle)? { (middle, free) } else { (taken, middle) };
         }
-        path::parse(&numbered(path, free))
+        FilePath::parse(&numbered(path, free))
     }
 }
 
-fn numbered(path: &str, number: u64) -> String {
-    let name_end = path.trim_end_matches('/').len();
-    let name_start = path[..name_end].rfind('/').map_or(0, |slash| slash + 1);
-    let (stem, ending) =
-        path.split_at(path.rfind('.').filter(|dot| *dot > name_start).unwrap_or(name_end));
+fn numbered(path: &FilePath, number: u64) -> String {
+    let (stem, ending) = path.split_extension();
     format!("{stem}-{number}{ending}")
 }
 

@@ -9,7 +9,7 @@ use crate::{
     owner,
     similar::Embedding,
 };
-use althing_capsules::{Capsules, attached, json::encode, mount, path};
+use althing_capsules::{Capsules, FolderPath, attached, json::encode, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::{View, access::ReadCheck, kv};
@@ -17,16 +17,11 @@ use std::sync::Arc;
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
-/// Normalises `path` to have a leading and a trailing slash.
-pub fn folder(path: &str) -> String {
-    format!("{}/", path::rooted(path).trim_end_matches('/'))
-}
-
 /// Returns where to resume after the non-entry `key`, skipping reserved folders in one step.
 fn key_after_hidden(key: Vec<u8>) -> Vec<u8> {
     let attached = str::from_utf8(&key).ok().and_then(attached::split);
     let attached = attached.map(|(path, _)| attached::key(path, ""));
-    let mut reserved = [folder(path::RESERVED)].into_iter().chain(attached);
+    let mut reserved = [FolderPath::trimmed(path::RESERVED).into()].into_iter().chain(attached);
     let around = reserved.find(|folder| key.starts_with(folder.as_bytes()));
     let leap = around.map(|folder| [folder.as_bytes(), &[u8::MAX]].concat());
     leap.unwrap_or_default().max([key, vec![0]].concat())

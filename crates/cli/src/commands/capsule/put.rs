@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{commands::private::slips, prelude::*, values::file_error};
 use althing_capsules::{
-    Attributes,
+    Attributes, FilePath,
     api::{CAPSULE_PUT, PutInput},
     path,
 };
@@ -93,7 +93,7 @@ async fn put(
     attributes: &Attributes,
     progress: &Progress,
 ) -> Result<Done> {
-    let mut upload = Upload::new(&path::parse(&job.path)?, raw);
+    let mut upload = Upload::new(&FilePath::parse(&job.path)?, raw);
     let said = [
         // Files in /proc report a size of zero.
         ("size", job.bytes.filter(|bytes| *bytes > 0).map(|bytes| bytes.to_string())),

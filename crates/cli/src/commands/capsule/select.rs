@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use althing_capsules::{
-    Capsule,
+    Capsule, FolderPath,
     api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, Stat, StatInput},
     limits::PAGE_ITEMS_MAX,
     path::rooted,
@@ -109,8 +109,7 @@ pub(crate) fn empty(folder: &str) -> Error {
 
 /// Ensures that `path` has leading and trailing slashes.
 pub(crate) fn folder(path: &str) -> String {
-    let path = rooted(path);
-    if path.ends_with('/') { path } else { path + "/" }
+    FolderPath::new(path).into()
 }
 
 /// Returns the last segment of `path`, or an empty string if it refers to a folder's contents.

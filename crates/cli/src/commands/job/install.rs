@@ -10,6 +10,7 @@ use crate::{
     shipped::ShippedPackages,
 };
 use althing_capsules::{
+    FilePath,
     api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput},
     limits::METADATA_BYTES_MAX,
     path,
@@ -163,7 +164,10 @@ fn describe(bytes: &[u8]) -> Result<Description> {
             "schema of the task: is not a JSON object ({error}); fix `describe`"
         ))
     })?;
-    Ok(Description { schema, place: place.as_deref().map(path::parse).transpose()? })
+    Ok(Description {
+        schema,
+        place: place.as_deref().map(FilePath::parse).transpose()?.map(String::from),
+    })
 }
 
 fn name_of(text: &str) -> Result<ProgramId> {

@@ -1,11 +1,9 @@
 //! Selects the input capsules for `althing job map` and builds their job requests.
 
 use super::{catalogue, follow::Follower};
-use crate::{
-    commands::capsule::select::{folder, stat},
-    prelude::*,
-};
+use crate::{commands::capsule::select::stat, prelude::*};
 use althing_capsules::{
+    FolderPath,
     api::{CAPSULE_LIST, ListInput},
     limits::PAGE_ITEMS_MAX,
     path::is_reserved,
@@ -57,9 +55,8 @@ pub(super) struct Mapping {
     pub group: String,
     work: JobWork,
     code: Code,
-    /// The input folder. Like `to`, it ends with a slash.
-    over: String,
-    to: String,
+    over: FolderPath,
+    to: FolderPath,
     /// Hash of all parameters that affect the results, excluding the inputs and the code.
     recipe: String,
 }
@@ -72,15 +69,15 @@ impl Mapping {
         to: &str,
         group: Option<String>,
     ) -> Result<Self> {
-        let over = folder(over.trim_end_matches('/'));
-        let to = folder(to.trim_end_matches('/'));
+        let over = FolderPath::trimmed(over);
+        let to = FolderPath::trimmed(to);
         if over == to {
             return Err(Error::invalid(format!(
                 "--to {to}: is the folder of --over, so the next run would treat results as inputs; \
                  name another folder, like {to}results"
             )));
         }
-        let recipe = digest(json!([work.job_type, work.arguments, work.requires, over, to]));
+        let recipe = digest(json!([work.job_type, work.arguments, work.requires, *over, *to]));
         let name = work.job_type.rsplit('/').next().unwrap_or_default();
         let group = group.unwrap_or_else(|| format!("{name:.40}-{recipe:.8}"));
         Ok(Self { group, work, code, over, to, recipe })
@@ -93,7 +90,7 @@ impl Mapping {
         endings: &[String],
     ) -> Result<VecDeque<Source>> {
         let endings: Vec<_> = endings.iter().map(|ending| ending.to_lowercase()).collect();
-        let prefix = self.over.clone();
+        let prefix = self.over.to_string();
         let limit = Some(PAGE_ITEMS_MAX);
         let mut input = ListInput { prefix, recursive: true, after: None, limit };
         let mut sources = VecDeque::new();
@@ -154,7 +151,7 @@ impl Mapping {
     }
 
     fn takes(&self, path: &str, endings: &[String]) -> bool {
-        let is_result = self.to.starts_with(&self.over) && path.starts_with(&self.to);
+        let is_result = self.over.contains(&self.to) && self.to.contains(path);
         // Paths ending in a slash are folder markers created by S3 clients.
         if is_result || is_reserved(path) || path.ends_with('/') {
             return false;
@@ -169,7 +166,7 @@ impl Mapping {
 
     pub(super) fn request(&self, source: &Source) -> DispatchInput {
         let path = &source.path;
-        let below = path.strip_prefix(&self.over).and_then(|rest| rest.rsplit_once('/'));
+        let below = path.strip_prefix(&*self.over).and_then(|rest| rest.rsplit_once('/'));
         let folder = below.map(|(folder, _)| folder.to_owned());
         DispatchInput {
             work: JobWork { inputs: vec![path.clone()], folder, ..self.work.clone() },

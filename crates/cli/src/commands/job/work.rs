@@ -2,7 +2,7 @@
 
 use super::{catalogue, duration_us};
 use crate::{prelude::*, values::Source};
-use althing_capsules::path;
+use althing_capsules::{FilePath, path};
 use althing_operations::jobs::JobWork;
 use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
 use serde_json::Map;
@@ -62,7 +62,11 @@ impl Work {
         Ok(JobWork {
             job_type: self.job_type.clone(),
             arguments,
-            inputs: files.input.iter().map(|input| path::parse(input)).collect::<Result<_>>()?,
+            inputs: files
+                .input
+                .iter()
+                .map(|input| FilePath::parse(input).map(String::from))
+                .collect::<Result<_>>()?,
             places: files.to.iter().map(|to| place(to)).collect::<Result<_>>()?,
             requires: self.require.clone(),
             attempts: self.attempts,
@@ -118,5 +122,9 @@ fn object(source: &Source) -> Result<Map<String, Value>> {
 /// Parses an output folder. Rejects an empty string, so that an unset shell variable cannot make the whole tree
 /// writable.
 fn place(text: &str) -> Result<String> {
-    if text == "/" { Ok(text.into()) } else { path::parse(text.trim_end_matches('/')) }
+    if text == "/" {
+        Ok(text.into())
+    } else {
+        FilePath::parse(text.trim_end_matches('/')).map(String::from)
+    }
 }

@@ -4,10 +4,11 @@ mod content;
 pub(crate) mod follow;
 
 use crate::{Ai, limits::INDEX_ENTRIES_MAX, operations::IndexInput};
+use althing_capsules::FolderPath;
 use althing_operations::Context;
 use althing_protocol::{Hash, Kind, Result};
 use althing_vdfs::{
-    Entry, folder,
+    Entry,
     similar::{NewEmbedding, Vector},
 };
 use schemars::JsonSchema;
@@ -49,7 +50,13 @@ pub(crate) async fn page(ai: Arc<Ai>, context: Context, input: IndexInput) -> Re
     let IndexInput { path, after, values } = input;
     let source_of =
         move |entry: &Entry| (values || entry.content_type.is_some()).then(|| source(entry));
-    let found = ai.tree.unembedded(&context, folder(&path), after, INDEX_ENTRIES_MAX, source_of);
+    let found = ai.tree.unembedded(
+        &context,
+        FolderPath::trimmed(&path).into(),
+        after,
+        INDEX_ENTRIES_MAX,
+        source_of,
+    );
     let (page, current) = found.await?;
     let mut embeddings = Vec::new();
     let mut unread = Vec::new();

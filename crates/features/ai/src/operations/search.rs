@@ -2,11 +2,11 @@
 
 use super::check_text;
 use crate::{Ai, api, index};
-use althing_capsules::need;
+use althing_capsules::{FolderPath, need};
 use althing_operations::{Context, Operation, Quantifier, RequiredGrant, Requirement, with};
 use althing_protocol::{Error, Result, SYS, limits::within};
+use althing_vdfs::limits::EMBEDDINGS_AT_ONCE_MAX;
 use althing_vdfs::similar::{NewEmbedding, Similar, Vector};
-use althing_vdfs::{folder, limits::EMBEDDINGS_AT_ONCE_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -20,7 +20,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             api::VDFS_SEARCH_SIMILAR,
             "Finds the indexed entries below a folder that are nearest in meaning to a text.",
             Requirement::of(Quantifier::All, SYS, &["get", "list"]).at_input("path"),
-            |input: &SearchInput| Ok(need("list", &folder(&input.path))),
+            |input: &SearchInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(ai, search),
         )
         .example(json!({"path": "/receipts", "text": "something to eat"})),
@@ -28,7 +28,7 @@ pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
             api::VDFS_INDEX_ENTRIES,
             "Computes embeddings for new and changed files below a folder, a page at a time.",
             Requirement::of(Quantifier::All, SYS, &["get", "list", "put"]).at_input("path"),
-            |input: &IndexInput| Ok(need("list", &folder(&input.path))),
+            |input: &IndexInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(ai, index::page),
         )
         .example(json!({"path": "/receipts"})),

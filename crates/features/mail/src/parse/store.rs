@@ -4,7 +4,7 @@
 //! overwritten.
 
 use super::message::File;
-use althing_capsules::{Announced, Attributes, Capsules, body_of, path};
+use althing_capsules::{Announced, Attributes, Capsules, FolderPath, body_of, path};
 use althing_operations::{Context, RequiredGrant};
 use althing_protocol::{Hash, Kind, Result, SYS};
 use althing_realm::{Freshness, kv};
@@ -19,7 +19,8 @@ pub(super) fn path(folder: &str, mail: &Hash, number: u32, name: &str) -> Result
     // A leading dot would hide the file.
     let name = name.trim_start_matches('.');
     let (stem, ending) = name.split_at(name.rfind('.').unwrap_or(name.len()));
-    path::parse(&format!("{}/{stem}-{}{ending}", folder.trim_end_matches('/'), &tag[..TAG_DIGITS]))
+    let name = format!("{stem}-{}{ending}", &tag[..TAG_DIGITS]);
+    FolderPath::trimmed(folder).join(&name).map(String::from)
 }
 
 /// Stores `file` as a capsule, unless `path` exists.

@@ -17,7 +17,7 @@ use crate::{
     put::Plan,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::{Announced, Body, WHOLE, path, write_need};
+use althing_capsules::{Announced, Body, FilePath, WHOLE, path, write_need};
 use s3s::{
     S3ErrorCode as Code,
     dto::{
@@ -45,7 +45,7 @@ pub(crate) async fn create(
 ) -> Answer<CreateMultipartUploadOutput> {
     let name =
         Name::new(&call, input.bucket, input.key, format!("{:032x}", rand::random::<u128>()));
-    call.context.allow(&write_need(&path::parse(&name.place().path)?, false)).await?;
+    call.context.allow(&write_need(&FilePath::parse(&name.place().path)?, false)).await?;
     let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.is_composite =
         is_composite(plan.algorithm, input.checksum_type.as_ref().map(ChecksumType::as_str))?;

@@ -2,11 +2,10 @@
 
 use super::{on_sys, with};
 use crate::{
-    Capsules, Found, Selection,
+    Capsules, FolderPath, Found, Selection,
     access::{may, need},
     api,
     limits::PAGE_ITEMS_MAX,
-    path::rooted,
     share::Link,
 };
 use althing_operations::{Context, Operation};
@@ -29,7 +28,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             "Lists the files that a guest cannot open, because their position cannot be removed. It checks only \
              files that the caller may read.",
             on_sys("list").at("path"),
-            |input: &ShareCheckInput| Ok(need("list", &input.folder())),
+            |input: &ShareCheckInput| Ok(need("list", &FolderPath::new(&input.path))),
             with(capsules, check),
         )
         .example(json!({"path": "/photos/"})),
@@ -46,13 +45,6 @@ pub struct ShareCheckInput {
     pub paths: Option<Vec<String>>,
     /// The `next` value of the previous page.
     pub after: Option<String>,
-}
-
-impl ShareCheckInput {
-    fn folder(&self) -> String {
-        let path = rooted(&self.path);
-        if path.ends_with('/') { path } else { path + "/" }
-    }
 }
 
 /// One page of files whose location metadata cannot be removed.
@@ -79,11 +71,15 @@ async fn check(
     context: Context,
     input: ShareCheckInput,
 ) -> Result<WithheldFiles> {
-    let prefix = input.folder();
+    let prefix = FolderPath::new(&input.path);
     let link = Link::new(&prefix, input.paths.as_deref())?;
     let shared = link.paths();
-    let selection =
-        Selection { prefix, after: input.after, limit: PAGE_ITEMS_MAX, ..Selection::default() };
+    let selection = Selection {
+        prefix: prefix.into(),
+        after: input.after,
+        limit: PAGE_ITEMS_MAX,
+        ..Selection::default()
+    };
     let listing = capsules.list(&context, selection).await?;
     let started = Instant::now();
     let mut files = Vec::new();

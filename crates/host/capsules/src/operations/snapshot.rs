@@ -4,7 +4,7 @@ pub use crate::trash::{FolderSnapshot, SnapshotSchedule};
 
 use super::{of_owner, on_sys, with};
 use crate::{
-    Capsules, Change, Concluded,
+    Capsules, Change, Concluded, FolderPath,
     access::{may, need, write_need},
     api, json,
     limits::SNAPSHOTS_MAX,
@@ -77,7 +77,7 @@ async fn plan_change(
 /// Rejects a folder whose snapshots would protect nothing, such as a mistyped one. Blocks.
 fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
     path::check_is_free(folder)?;
-    let inside = format!("{}/", folder.trim_end_matches('/'));
+    let inside = FolderPath::trimmed(folder);
     if mount::is_mounted(view, &inside)? {
         return Err(Error::invalid(format!(
             "folder {folder}: is inside a dataset; use `althing zfs snapshot`"

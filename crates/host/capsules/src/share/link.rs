@@ -1,7 +1,7 @@
 //! Builds the grants for a share link. Used by both the node and the CLI.
 
 use super::{BROWSE, NO_POSITIONS, POSITIONS, names};
-use crate::{limits::LINK_PATHS_MAX, path};
+use crate::{FilePath, limits::LINK_PATHS_MAX, path};
 use althing_protocol::{Error, Result, SYS, grant::PRESENT, is_prefix, v1::Grant};
 use std::collections::BTreeSet;
 
@@ -84,13 +84,13 @@ fn parse_chosen(folder: &str, paths: &[String]) -> Result<BTreeSet<String>> {
         )));
     }
     let parse = |text: &String| {
-        let path = path::parse(text)?;
+        let path = FilePath::parse(text)?;
         if folder.is_empty() || !is_prefix(folder.as_bytes(), path.as_bytes()) {
             return Err(Error::invalid(format!(
                 "file {path}: is not in the shared folder {folder:?}; name a folder that contains it"
             )));
         }
-        Ok(path)
+        Ok(path.into())
     };
     paths.iter().map(parse).collect()
 }

@@ -1,7 +1,7 @@
 //! Reads the history of a path under versioning: its current capsule, its old versions and its delete markers.
 
 use super::{Filter, Position, Trash, Version, VersionCheck, VersionId, Versioning, record};
-use crate::{Capsules, Found, Rule, Selection, access::need, path};
+use crate::{Capsules, FilePath, Found, Rule, Selection, access::need, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View};
@@ -160,11 +160,11 @@ impl Capsules {
         path: &str,
         id: &str,
     ) -> Result<Found> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         context.allow(&need("get", &path)).await?;
         self.trash.catch_up(context.read).await?;
         let check = self.trash.read_check(context, "get", &path).await?;
-        let filter = Filter { path: path.clone(), exact: true, after: None };
+        let filter = Filter { path: path.to_string(), exact: true, after: None };
         let id = uuid::Uuid::try_parse(id).ok();
         let found = self.records.inspect_with(&self.trash, Freshness::Local, move |trash, view| {
             let mut versions = trash.restorable(view, &filter, None, &check)?;
@@ -192,7 +192,7 @@ impl Capsules {
         id: Option<VersionId>,
         raw: bool,
     ) -> Result<Option<PathVersion>> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         // Read the current capsule before the trash, so that a concurrently replaced version is not missed.
         let present = match self.open(context, &path, false).await {
             Err(error) if error.kind == Kind::NotFound => None,

@@ -7,7 +7,7 @@ use super::{
     undelete::{LeftoverKeys, gone},
 };
 use crate::{
-    Capsules, Change, Found,
+    Capsules, Change, FilePath, Found,
     access::need,
     keys::Keys,
     path,
@@ -130,7 +130,7 @@ impl Capsules {
         path: &str,
         id: VersionId,
     ) -> Result<bool> {
-        let path = path::parse(path)?;
+        let path = FilePath::parse(path)?;
         context.allow(&need("delete", &path)).await?;
         let this = Arc::clone(self);
         let context = context.clone();

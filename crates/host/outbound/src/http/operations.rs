@@ -12,7 +12,7 @@ use super::{
     place::{self, PROGRAM},
 };
 use crate::{Outbound, credentials};
-use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
+use althing_capsules::{Announced, Attributes, Body, FilePath, collect, path, write_need};
 use althing_operations::{
     Context, GrantTemplate, Operation, Quantifier, RateLimit, RequiredGrant, Requirement, text,
     with,
@@ -100,7 +100,7 @@ async fn request(gateway: Arc<Gateway>, context: Context, mut input: Input) -> R
         redirects: 0,
         has_begun: false,
     };
-    let capsule = input.capsule.as_deref().map(path::parse).transpose()?;
+    let capsule = input.capsule.as_deref().map(FilePath::parse).transpose()?.map(String::from);
     allow(&context, &journey, capsule.as_deref()).await?;
     let first = place::origin(&journey.request.url);
     gateway.answer(&context, &mut journey, capsule).await.map_err(|error| {

@@ -1,13 +1,8 @@
 //! Getting, listing and searching entries.
 
 use super::{EntryInput, by_place, on_sys};
-use crate::{
-    Entry, Metadata, api, fold,
-    names::texts_in,
-    tree::Tree,
-    walk::{Walk, folder},
-};
-use althing_capsules::need;
+use crate::{Entry, Metadata, api, fold, names::texts_in, tree::Tree, walk::Walk};
+use althing_capsules::{FolderPath, need};
 use althing_operations::{Context, Operation, with};
 use althing_protocol::Result;
 use althing_realm::access::Visible;
@@ -30,7 +25,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             "query:vdfs.list_entries.v1",
             "Lists the entries and folders in a folder, in order, a page at a time.",
             on_sys(&["list"], "path"),
-            |input: &ListInput| Ok(need("list", &folder(&input.path))),
+            |input: &ListInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, list),
         )
         .example(json!({"path": "/receipts"})),
@@ -38,7 +33,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             api::VDFS_SEARCH,
             "Finds entries below a folder by text, type and metadata, a page at a time.",
             on_sys(&["list"], "path"),
-            |input: &SearchInput| Ok(need("list", &folder(&input.path))),
+            |input: &SearchInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, search),
         )
         .example(json!({"path": "/receipts", "text": "bakery"})),
@@ -81,8 +76,13 @@ struct ListInput {
 
 async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<EntryPage> {
     let ListInput { path, recursive, after, limit } = input;
-    let walk =
-        Walk { folder: folder(&path), is_recursive: recursive, after, limit, ..Walk::default() };
+    let walk = Walk {
+        folder: FolderPath::trimmed(&path).into(),
+        is_recursive: recursive,
+        after,
+        limit,
+        ..Walk::default()
+    };
     tree.capsules
         .inspect(context.read, move |capsules, view| {
             walk.page(capsules, view, &context, |_, _| true)
@@ -115,7 +115,14 @@ async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result
     let SearchInput { path, text, entry_type, metadata, after, limit } = input;
     let text = fold(&text);
     let index = if text.is_empty() { None } else { tree.names(context.read).await? };
-    let walk = Walk { folder: folder(&path), is_recursive: true, after, limit, text, index };
+    let walk = Walk {
+        folder: FolderPath::trimmed(&path).into(),
+        is_recursive: true,
+        after,
+        limit,
+        text,
+        index,
+    };
     let page = tree.capsules.inspect(context.read, move |capsules, view| {
         walk.page(capsules, view, &context, |entry, _| {
             entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)

@@ -8,9 +8,8 @@ use crate::{
     entry::Loaded,
     mirror::{Facts, Mirror},
     tree::Tree,
-    walk::folder,
 };
-use althing_capsules::{Capsules, need};
+use althing_capsules::{Capsules, FolderPath, need};
 use althing_operations::{Context, Operation, with};
 use althing_protocol::Result;
 use althing_realm::{View, access::ReadCheck, blocking};
@@ -28,7 +27,7 @@ pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
             api::VDFS_COUNT_UNREAD,
             "Counts the entries below a folder whose hash is not the field content of a namespace.",
             on_sys(&["list"], "path"),
-            |input: &UnreadInput| Ok(need("list", &folder(&input.path))),
+            |input: &UnreadInput| Ok(need("list", &FolderPath::trimmed(&input.path))),
             with(tree, count),
         )
         .example(json!({"path": "/receipts", "namespace": "receipts"})),
@@ -84,7 +83,7 @@ impl Facts for Reads {
 }
 
 async fn count(tree: Arc<Tree>, context: Context, input: UnreadInput) -> Result<Unread> {
-    let folder = folder(&input.path);
+    let folder = FolderPath::trimmed(&input.path);
     let mirror = {
         let mut last = tree.reads.lock().await;
         if *last.folder != folder {
@@ -93,7 +92,7 @@ async fn count(tree: Arc<Tree>, context: Context, input: UnreadInput) -> Result<
         last.clone()
     };
     let reads = mirror.facts(&tree.capsules, context.read).await?;
-    let check = ReadCheck::of_list(tree.capsules.realm(), &context, folder)?;
+    let check = ReadCheck::of_list(tree.capsules.realm(), &context, &*folder)?;
     blocking(move || {
         let counts = |path: &str| {
             let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();

@@ -6,9 +6,8 @@ use crate::{
     entry::{Head, Loaded},
     limits::{PAGE_BYTES_MAX, PAGE_LOOKS_MAX, SIMILAR_ENTRIES_MAX},
     mirror::Facts,
-    walk::folder,
 };
-use althing_capsules::{Capsules, json::encode, need};
+use althing_capsules::{Capsules, FolderPath, json::encode, need};
 use althing_operations::Context;
 use althing_protocol::{Error, Result, limits::within};
 use althing_realm::{
@@ -122,7 +121,7 @@ impl Tree {
     ) -> Result<Similar> {
         within("limit", limit, 1..=SIMILAR_ENTRIES_MAX)?;
         let vectors = self.vectors.facts(&self.capsules, context.read).await?;
-        let folder = folder(path);
+        let folder = FolderPath::trimmed(path);
         let context = context.clone();
         let found = self.capsules.inspect(Freshness::Local, move |capsules, view| {
             let check = |method| ReadCheck::of(capsules.realm(), &context, need(method, &folder));

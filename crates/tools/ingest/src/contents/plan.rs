@@ -5,7 +5,7 @@ use super::{
     held::StoredCapsule,
     local::{self, Stamp},
 };
-use althing_capsules::path;
+use althing_capsules::{FilePath, path};
 use althing_protocol::{Error, Result};
 use std::{
     collections::BTreeMap,
@@ -115,6 +115,6 @@ impl Plan {
 pub(super) fn path_of(options: &Options, file: &Path) -> Result<String> {
     let below = file.strip_prefix(&options.root).ok().and_then(Path::to_str);
     let below = below.ok_or_else(|| Error::invalid("its name is not UTF-8; rename it"))?;
-    let path = path::parse(&format!("{}/{below}", options.prefix))?;
-    path::check_is_free(&path).map(|()| path)
+    let path = FilePath::parse(&format!("{}/{below}", options.prefix))?;
+    path::check_is_free(&path).map(|()| path.into())
 }

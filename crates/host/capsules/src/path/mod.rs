@@ -1,6 +1,12 @@
 //! Capsule path validation and reserved paths.
 
-use crate::{attached, limits::PATH_BYTES_MAX};
+mod file;
+mod folder;
+
+pub use file::{FilePath, name};
+pub use folder::FolderPath;
+
+use crate::attached;
 use althing_protocol::{Error, ProgramId, Result, jobs::TASKS};
 
 pub use althing_context::access::{NODES, RESERVED};
@@ -27,24 +33,6 @@ pub fn rooted(text: &str) -> String {
     if text.starts_with('/') { text.to_owned() } else { format!("/{text}") }
 }
 
-/// Validates a capsule path and adds a missing leading slash. As in S3, `a//b` and `a/b` remain distinct.
-///
-/// # Errors
-/// `invalid`, with the reason.
-pub fn parse(text: &str) -> Result<String> {
-    let path = rooted(text);
-    if path.len() > PATH_BYTES_MAX {
-        let bytes = path.len();
-        return Err(Error::invalid(format!(
-            "path: has {bytes} bytes; use at most {PATH_BYTES_MAX}"
-        )));
-    }
-    match fault(&path) {
-        Some(fault) => Err(Error::invalid(format!("path {path:?}: {fault}"))),
-        None => Ok(path),
-    }
-}
-
 /// Returns why `path` is invalid, or `None` if it is valid.
 pub(crate) fn fault(path: &str) -> Option<&'static str> {
     if path == "/" {
@@ -65,7 +53,7 @@ pub(crate) fn fault(path: &str) -> Option<&'static str> {
 pub(crate) fn prefix(text: &str) -> Result<String> {
     match text.trim_end_matches('/') {
         "" => Ok("/".into()),
-        text => parse(text),
+        text => FilePath::parse(text).map(String::from),
     }
 }
 
@@ -97,10 +85,10 @@ mod tests {
     #[test]
     fn parse_only_adds_a_leading_slash() {
         for text in ["a", "a/b", "a//b", "é +%", "a/", "..a"] {
-            assert_eq!(parse(text), Ok(format!("/{text}")));
+            assert_eq!(FilePath::parse(text).map(String::from), Ok(format!("/{text}")));
         }
-        for text in ["", "/", "a/../b", "./a", "a\nb", &"a".repeat(PATH_BYTES_MAX)] {
-            assert!(parse(text).is_err(), "{text}");
+        for text in ["", "/", "a/../b", "./a", "a\nb", &"a".repeat(crate::limits::PATH_BYTES_MAX)] {
+            assert!(FilePath::parse(text).is_err(), "{text}");
         }
     }
 

@@ -1,25 +1,18 @@
 // The kinds of files that the page can show. Some clients give each file the type `application/octet-stream`, so the
-// ending counts too.
+// extension takes priority.
 
-const KINDS = [
-  {
-    kind: "raw",
-    ending: /\.(arw|cr[23]|dng|nef|orf|pef|raf|rw2|srw)$/i,
-    type: /^image\/x-adobe-dng\b/i,
-  },
-  {
-    kind: "picture",
-    ending: /\.(avif|bmp|gif|hei[cf]|jpe?g|png|tiff?|webp)$/i,
-    type: /^image\/(avif|bmp|gif|hei[cf]|jpeg|png|tiff|webp)\b/i,
-  },
-  { kind: "video", ending: /\.(3gp|avi|m4v|mkv|mov|mp4|mts|webm)$/i, type: /^video\//i },
-  { kind: "pdf", ending: /\.pdf$/i, type: /^application\/pdf\b/i },
-] as const;
+import { MEDIA_KINDS } from "./media-kinds.ts";
+
+/** Content types whose subtype is not a file extension. */
+const EXTENSION_OF_TYPE = new Map([
+  ["video/quicktime", "mov"],
+  ["application/pdf", "pdf"],
+]);
 
 /** On memory cards and network shares, macOS keeps the attributes of `a.jpg` in `._a.jpg`. */
 const APPLE_DOUBLE = /(^|\/)\._[^/]*$/;
 
-export type Kind = (typeof KINDS)[number]["kind"];
+export type Kind = "picture" | "video" | "raw" | "pdf";
 
 interface Named {
   path: string;
@@ -28,9 +21,13 @@ interface Named {
 
 export function kindOf({ path, content_type = "" }: Named): Kind | null {
   if (APPLE_DOUBLE.test(path)) return null;
-  return (
-    KINDS.find(({ ending, type }) => ending.test(path) || type.test(content_type))?.kind ?? null
-  );
+  const type = content_type.replace(/;.*/s, "").trim().toLowerCase();
+  const format = EXTENSION_OF_TYPE.get(type) ?? /^(?:image|video)\/(.*)/.exec(type)?.[1];
+  return ofExtension(/\.(\w+)$/.exec(path.toLowerCase())?.[1]) ?? ofExtension(format) ?? null;
+}
+
+function ofExtension(extension = ""): Kind | undefined {
+  return extension === "pdf" ? "pdf" : MEDIA_KINDS.get(extension);
 }
 
 /** Whether the file belongs in the grid. */

@@ -15,14 +15,13 @@ mod companions;
 mod dates;
 mod decoder;
 mod item;
-mod kind;
 mod operations;
 mod period;
 mod takeout;
 mod thumbnails;
 mod timeline;
 
-pub use kind::MediaKind;
+pub use althing_media_kinds::MediaKind;
 pub use period::Period;
 pub use thumbnails::SIDECAR;
 

@@ -6,6 +6,7 @@ use crate::{
     signs::{self, contains_any},
     text, tiff, tracks, webp,
 };
+use althing_media_kinds::MediaKind;
 use memchr::memmem;
 
 /// Magic bytes of formats that embed metadata verbatim without checksums: JPEG, Fujifilm and Sigma RAW, Photoshop, GIF
@@ -15,10 +16,8 @@ const PLAIN_CONTAINERS: [&[u8]; 6] =
 /// Office documents, e-books and Apple's documents are ZIP files with one of these parts.
 const DOCUMENT_PARTS: [&[u8]; 4] =
     [b"[Content_Types].xml", b"mimetype", b"Index/Document.iwa", b"buildVersionHistory.plist"];
-const MEDIA_EXTENSIONS: [&str; 22] = [
-    "jpg", "jpeg", "heic", "heif", "avif", "tif", "tiff", "dng", "cr2", "cr3", "nef", "arw", "orf",
-    "rw2", "raf", "mp4", "mov", "xmp", "gpx", "kml", "tcx", "fit",
-];
+/// Sidecars and GPS tracks.
+const POSITION_EXTENSIONS: [&str; 5] = ["xmp", "gpx", "kml", "tcx", "fit"];
 
 pub(crate) fn blank(scan: &mut Scan) -> Result {
     let whole = scan.whole();
@@ -60,7 +59,8 @@ fn check_zip(scan: &mut Scan) -> Result {
     let is_document = names().any(|name| DOCUMENT_PARTS.contains(&name));
     let has_media = names().any(|name| {
         let extension = &name[memchr::memrchr(b'.', name).map_or(name.len(), |dot| dot + 1)..];
-        MEDIA_EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known.as_bytes()))
+        let extension = String::from_utf8_lossy(extension).to_lowercase();
+        MediaKind::of_extension(&extension).is_some() || POSITION_EXTENSIONS.contains(&&*extension)
     });
     if has_media && !is_document { Err(Obstacle::Archive) } else { Ok(()) }
 }

@@ -1,4 +1,4 @@
-//! Classifies files as pictures or videos.
+//! The one table of photo and video formats. The timeline, shared links and the page all use it.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -7,8 +7,8 @@ const PICTURES: [&str; 14] = [
     "avif", "bmp", "gif", "heic", "heif", "hif", "jfif", "jpe", "jpeg", "jpg", "png", "tif",
     "tiff", "webp",
 ];
-const VIDEOS: [&str; 11] =
-    ["3gp", "avi", "m2ts", "m4v", "mkv", "mov", "mp4", "mpeg", "mpg", "ogv", "webm"];
+const VIDEOS: [&str; 12] =
+    ["3gp", "avi", "m2ts", "m4v", "mkv", "mov", "mp4", "mpeg", "mpg", "mts", "ogv", "webm"];
 const RAW: [&str; 11] =
     ["arw", "cr2", "cr3", "dng", "nef", "nrw", "orf", "pef", "raf", "rw2", "srw"];
 
@@ -26,7 +26,7 @@ pub enum MediaKind {
 
 impl MediaKind {
     /// The extension takes priority, because some clients send every file as `application/octet-stream`.
-    pub(crate) fn of(path: &str, content_type: &str) -> Option<Self> {
+    pub fn of(path: &str, content_type: &str) -> Option<Self> {
         if is_apple_double(path) {
             return None;
         }
@@ -34,7 +34,7 @@ impl MediaKind {
             let essence = content_type.split(';').next()?.trim().to_lowercase();
             match essence.split_once('/')? {
                 ("video", "quicktime") => Some(Self::Video),
-                ("image" | "video", format) => Self::of_ending(format),
+                ("image" | "video", format) => Self::of_extension(format),
                 _ => None,
             }
         })
@@ -45,12 +45,16 @@ impl MediaKind {
         if is_apple_double(name) {
             return None;
         }
-        Self::of_ending(&name.rsplit_once('.')?.1.to_lowercase())
+        Self::of_extension(&name.rsplit_once('.')?.1.to_lowercase())
     }
 
-    fn of_ending(ending: &str) -> Option<Self> {
+    /// Looks up a lower-case extension without its dot.
+    pub fn of_extension(extension: &str) -> Option<Self> {
         let kinds = [(Self::Picture, &PICTURES[..]), (Self::Video, &VIDEOS), (Self::Raw, &RAW)];
-        kinds.into_iter().find(|(_, endings)| endings.contains(&ending)).map(|(kind, _)| kind)
+        kinds
+            .into_iter()
+            .find(|(_, extensions)| extensions.contains(&extension))
+            .map(|(kind, _)| kind)
     }
 }
 
@@ -83,5 +87,23 @@ mod tests {
         assert_eq!(MediaKind::of("/card/._a.jpg", "image/jpeg"), None);
         assert_eq!(MediaKind::of_name("._a.MOV"), None);
         assert_eq!(MediaKind::of_name("/._card/a._b.jpg"), Some(MediaKind::Picture));
+    }
+
+    /// The page classifies files before it uploads them, so it needs its own copy.
+    #[test]
+    fn the_generated_table_of_the_page_is_current() {
+        let bless = "ALTHING_BLESS=1 cargo test -p althing-media-kinds";
+        let mut table = format!("// @generated: {bless}\n\n");
+        table +=
+            "export const MEDIA_KINDS = new Map<string, \"picture\" | \"video\" | \"raw\">([\n";
+        for (kind, extensions) in [("picture", &PICTURES[..]), ("video", &VIDEOS), ("raw", &RAW)] {
+            table.extend(extensions.iter().map(|name| format!("  [{name:?}, {kind:?}],\n")));
+        }
+        table += "]);\n";
+        let file = althing_testing::checkout().join("dashboard/src/capsules/media-kinds.ts");
+        if std::env::var_os("ALTHING_BLESS").is_some() {
+            std::fs::write(&file, &table).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(file).unwrap(), table, "run `{bless}`");
     }
 }

@@ -1,8 +1,6 @@
 //! CLI tests against real nodes, one module per area.
 #![allow(clippy::expect_used, clippy::unwrap_used, dead_code, missing_docs)]
 
-#[path = "../../../core/machine/tests/common/account.rs"]
-mod account;
 mod actor_usage;
 mod actors;
 mod authors;
@@ -12,8 +10,6 @@ mod compiled;
 mod config;
 mod describe;
 mod dev;
-#[path = "../../../core/sandbox/tests/common/mod.rs"]
-mod guests;
 mod kill;
 mod members;
 mod observer;
@@ -26,3 +22,5 @@ mod snapshot;
 mod third_release;
 mod version;
 mod watch;
+
+use althing_test_guests::{self as guests, account};

@@ -21,7 +21,6 @@ mod jobs;
 mod killed;
 mod linearizable;
 mod load;
-mod lots;
 mod outside;
 mod preload;
 mod restarted;
@@ -32,3 +31,5 @@ mod survival;
 mod switch;
 mod transfers;
 mod upgrade;
+
+use althing_harness::lots;

@@ -1,12 +1,6 @@
 //! CLI tests for plugins, spokes, MQTT devices and alarms, against real nodes.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
-#[path = "../../../features/mqtt/tests/broker/mosquitto.rs"]
-mod mosquitto;
-
-#[path = "../faults/lots.rs"]
-mod lots;
-
 mod alarms;
 mod authors;
 mod automations;
@@ -21,4 +15,5 @@ mod prometheus;
 mod spokes;
 mod voters;
 
+use althing_harness::{lots, mosquitto};
 use althing_testing::until_some as until;

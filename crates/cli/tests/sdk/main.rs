@@ -4,8 +4,6 @@
 mod behaviour;
 mod client;
 mod generator;
-#[path = "../faults/outside/ai/server.rs"]
-mod model;
 mod packed;
 #[path = "tourist/lib.rs"]
 mod tourist;
@@ -14,6 +12,7 @@ mod tourist;
 mod template;
 
 use althing_harness::User;
+use althing_harness::model_server;
 use althing_sdk::extension::Limits;
 use althing_testing::checkout;
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! Tests that a guest builds from the packaged SDK crate alone and runs on a node.
 
-use crate::{model::ModelServer, tourist};
+use crate::{model_server::ModelServer, tourist};
 use althing_harness::{User, share_rust_builds, until};
 use althing_testing::checkout;
 use serde_json::{Value, json};

@@ -473,5 +473,4 @@ fn payload(body: Option<EntryBody>) -> Result<Payload> {
 }
 
 #[cfg(test)]
-#[path = "wire_tests.rs"]
 mod tests;

@@ -13,7 +13,10 @@
 mod cluster;
 mod generated;
 mod house;
+pub mod lots;
 mod machine;
+pub mod model_server;
+pub mod mosquitto;
 pub mod network;
 pub mod page;
 mod running;

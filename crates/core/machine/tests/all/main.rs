@@ -17,8 +17,6 @@ mod contracts;
 mod explain;
 mod families;
 mod grants;
-#[path = "../../../sandbox/tests/common/mod.rs"]
-mod guests;
 mod jobs;
 mod kv;
 mod members;
@@ -26,7 +24,7 @@ mod migration;
 mod nested;
 mod programs;
 mod proposal;
-#[path = "../common/relay.rs"]
-mod relay;
 mod semantics;
 mod sessions;
+
+use althing_test_guests::{self as guests, relay};

@@ -5,14 +5,13 @@
 
 mod away;
 mod cluster;
-mod common;
 mod compaction;
 mod damage;
 mod intake;
 mod joining;
 mod moved;
-#[path = "common/nodes.rs"]
-mod nodes;
 mod restore;
 mod shares;
 mod snapshots;
+
+use althing_test_realm::{self as common, nodes};

@@ -11,8 +11,6 @@ mod bounds;
 mod cache;
 mod calls;
 mod capsules;
-#[path = "../common/mod.rs"]
-mod common;
 mod crypto;
 mod deadlines;
 mod deleting;
@@ -33,3 +31,5 @@ mod placement;
 mod report;
 mod wasi;
 mod wasi_faults;
+
+use althing_test_guests as common;

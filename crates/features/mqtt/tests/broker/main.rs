@@ -6,10 +6,10 @@ mod credentials;
 mod devices;
 mod inputs;
 mod lease;
-mod mosquitto;
 mod node;
 mod outputs;
 mod sessions;
 mod troubles;
 
+use althing_harness::mosquitto;
 use althing_test_host::until_some as until;

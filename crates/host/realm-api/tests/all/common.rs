@@ -1,7 +1,7 @@
 //! Helpers for calling operations on the `althing-realm` test fixtures.
 #![allow(unreachable_pub, clippy::unwrap_used)]
 
-pub use crate::world::*;
+pub use althing_test_realm::*;
 
 use althing_operations::{Authority, Caller, Context, Freshness, Registry, RequiredGrant};
 use althing_protocol::{Result, SecretKey, v1};

@@ -11,10 +11,8 @@ mod lifecycle;
 mod members;
 mod merging;
 mod new_worlds;
-#[path = "../../../../core/realm/tests/all/common/nodes.rs"]
-mod nodes;
 mod programs;
 mod queries;
 mod semantics;
-#[path = "../../../../core/realm/tests/all/common/mod.rs"]
-mod world;
+
+use althing_test_realm::nodes;

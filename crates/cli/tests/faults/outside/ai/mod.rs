@@ -4,9 +4,8 @@ mod following;
 mod members;
 mod prompts;
 mod search;
-mod server;
 
-pub(super) use server::ModelServer;
+pub(super) use althing_harness::model_server::ModelServer;
 
 use althing_harness::User;
 use serde_json::Value;

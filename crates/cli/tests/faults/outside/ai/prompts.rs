@@ -1,8 +1,9 @@
 //! Tests prompts against misbehaving models and servers.
 
-use super::{CLASSIFY, ModelServer, refuses, refuses_call, server::completion, token};
+use super::{CLASSIFY, ModelServer, refuses, refuses_call, token};
 use crate::capsules::HttpClients as _;
 use althing_ai::limits::{PROMPT_BYTES_MAX, RESPONSE_BYTES_MAX, TEXT_BYTES_MAX};
+use althing_harness::model_server::completion;
 use althing_harness::{Machine, User};
 use serde_json::{Value, json};
 use std::thread;

@@ -1,9 +1,8 @@
 //! Helpers for in-process test clusters with real connections.
-#![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
-pub use crate::common::key;
+pub use crate::key;
 
-use crate::common::founding;
+use crate::founding;
 use althing_protocol::{Contact, JoinToken, SEMANTICS, SecretKey, sys, v1};
 use althing_realm::{Founding, Freshness, Identity, Options, Realm};
 use althing_state::Key;

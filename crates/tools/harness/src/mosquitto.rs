@@ -1,6 +1,7 @@
 //! Runs Mosquitto on loopback, and observes traffic with its command-line clients.
+#![allow(missing_docs, reason = "a test fixture")]
 
-use crate::until;
+use althing_testing::until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     collections::BTreeMap,
@@ -16,15 +17,15 @@ use tokio::{
     process::{Child, Command},
 };
 
-pub(crate) struct Mosquitto {
+pub struct Mosquitto {
     dir: TempDir,
-    pub(crate) port: u16,
+    pub port: u16,
     scheme: &'static str,
     child: Option<Child>,
 }
 
 /// A subscriber to all topics.
-pub(crate) struct Witness {
+pub struct Witness {
     /// Topic and payload of each message.
     heard: Arc<Mutex<Vec<(String, String)>>>,
     _child: Child,
@@ -32,14 +33,14 @@ pub(crate) struct Witness {
 
 impl Mosquitto {
     /// Starts a broker that allows anonymous clients.
-    pub(crate) async fn open() -> Self {
+    pub async fn open() -> Self {
         let mut broker = Self::configured("mqtt", "allow_anonymous true");
         broker.start().await;
         broker
     }
 
     /// Starts a broker that allows anonymous clients and persists sessions across [`Self::stop`].
-    pub(crate) async fn persistent() -> Self {
+    pub async fn persistent() -> Self {
         let settings = "allow_anonymous true\npersistence true\npersistence_location DIR/";
         let mut broker = Self::configured("mqtt", settings);
         broker.start().await;
@@ -47,13 +48,13 @@ impl Mosquitto {
     }
 
     /// Configures a broker without starting it. `DIR` in `settings` expands to its directory.
-    pub(crate) fn configured(scheme: &'static str, settings: &str) -> Self {
+    pub fn configured(scheme: &'static str, settings: &str) -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         Self::configured_at(port, scheme, settings)
     }
 
     /// Like [`Self::configured`], but on a given port.
-    pub(crate) fn configured_at(port: u16, scheme: &'static str, settings: &str) -> Self {
+    pub fn configured_at(port: u16, scheme: &'static str, settings: &str) -> Self {
         let broker = Self { dir: TempDir::new().unwrap(), port, scheme, child: None };
         // If started as root, the broker would otherwise switch to a user that cannot read the directory.
         let config =
@@ -63,15 +64,15 @@ impl Mosquitto {
         broker
     }
 
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
-    pub(crate) fn address(&self) -> String {
+    pub fn address(&self) -> String {
         format!("{}://127.0.0.1:{}", self.scheme, self.port)
     }
 
-    pub(crate) async fn start(&mut self) {
+    pub async fn start(&mut self) {
         let mut command = Command::new("mosquitto");
         command.env("PATH", std::env::var("PATH").unwrap() + ":/usr/sbin").kill_on_drop(true);
         let child = command.arg("-c").arg(self.path("conf")).stderr(Stdio::null()).spawn();
@@ -81,46 +82,46 @@ impl Mosquitto {
     }
 
     /// Kills the broker, losing its retained messages.
-    pub(crate) async fn kill(&mut self) {
+    pub async fn kill(&mut self) {
         self.child.take().unwrap().kill().await.unwrap();
     }
 
     /// Stops the broker with SIGTERM, as systemd does.
-    pub(crate) async fn stop(&mut self) {
+    pub async fn stop(&mut self) {
         self.signal(Signal::TERM);
         self.child.take().unwrap().wait().await.unwrap();
     }
 
-    pub(crate) fn signal(&self, signal: Signal) {
+    pub fn signal(&self, signal: Signal) {
         let pid = self.child.as_ref().and_then(Child::id).unwrap();
         kill_process(Pid::from_raw(pid.cast_signed()).unwrap(), signal).unwrap();
     }
 
     /// Counts the logins by the realm's nodes.
-    pub(crate) fn logins(&self) -> usize {
+    pub fn logins(&self) -> usize {
         fs::read_to_string(self.path("log")).unwrap().matches(" as althing").count()
     }
 
-    pub(crate) fn client(&self, program: &str) -> Command {
+    pub fn client(&self, program: &str) -> Command {
         let mut command = Command::new(program);
         command.args(["-h", "127.0.0.1", "-p", &self.port.to_string()]).kill_on_drop(true);
         command
     }
 
     /// Runs `mosquitto_pub` and waits for the broker's acknowledgement.
-    pub(crate) async fn publish(&self, topic: &str, args: &[&str]) {
+    pub async fn publish(&self, topic: &str, args: &[&str]) {
         let ended =
             self.client("mosquitto_pub").args(["-q", "1", "-t", topic]).args(args).status().await;
         assert!(ended.unwrap().success());
     }
 
     /// Subscribes to all topics. Retained messages are delivered first.
-    pub(crate) async fn witness(&self) -> Witness {
+    pub async fn witness(&self) -> Witness {
         self.witness_with(&[]).await
     }
 
     /// Subscribes with a persistent session, so that no messages are lost when a persistent broker restarts.
-    pub(crate) async fn lasting_witness(&self) -> Witness {
+    pub async fn lasting_witness(&self) -> Witness {
         self.witness_with(&["-c", "-i", "witness", "-q", "1"]).await
     }
 
@@ -149,14 +150,14 @@ impl Mosquitto {
 
 impl Witness {
     /// Returns the latest payload for each topic containing `part`, omitting empty payloads.
-    pub(crate) fn last(&self, part: &str) -> BTreeMap<String, String> {
+    pub fn last(&self, part: &str) -> BTreeMap<String, String> {
         let mut last = BTreeMap::from_iter(self.heard.lock().unwrap().clone());
         last.retain(|topic, payload| topic.contains(part) && !payload.is_empty());
         last
     }
 
     /// Waits until the last payload of `topic` contains `text`.
-    pub(crate) async fn sees(&self, topic: &str, text: &str) {
+    pub async fn sees(&self, topic: &str, text: &str) {
         let has = async || {
             self.all(topic).pop().filter(|it| !it.is_empty() && it.contains(text)).map(drop)
         };
@@ -164,13 +165,13 @@ impl Witness {
     }
 
     /// Returns all payloads received on `topic`, oldest first.
-    pub(crate) fn all(&self, topic: &str) -> Vec<String> {
+    pub fn all(&self, topic: &str) -> Vec<String> {
         let heard = self.heard.lock().unwrap();
         heard.iter().filter(|(at, _)| at == topic).map(|(_, payload)| payload.clone()).collect()
     }
 
     /// The number of messages at topics that end with `end`.
-    pub(crate) fn count(&self, end: &str) -> usize {
+    pub fn count(&self, end: &str) -> usize {
         self.heard.lock().unwrap().iter().filter(|(topic, _)| topic.ends_with(end)).count()
     }
 }

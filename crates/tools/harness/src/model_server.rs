@@ -1,4 +1,5 @@
 //! A mock OpenAI chat completions server on loopback.
+#![allow(missing_docs, reason = "a test fixture")]
 
 use serde_json::{Value, json};
 use std::{
@@ -11,25 +12,25 @@ use std::{
 
 type Script = dyn Fn(&Value) -> (u16, String) + Send + Sync;
 
-pub(crate) struct ModelServer {
+pub struct ModelServer {
     address: SocketAddr,
     requests: Arc<Mutex<Vec<Value>>>,
 }
 
 /// Builds a successful completion response containing `content`.
-pub(super) fn completion(content: &str) -> (u16, String) {
+pub fn completion(content: &str) -> (u16, String) {
     (200, json!({"choices": [{"message": {"role": "assistant", "content": content}}]}).to_string())
 }
 
 impl ModelServer {
     /// Starts a server that calls `model` with each request body to produce the reply.
-    pub(crate) fn start(model: impl Fn(&Value) -> String + Send + Sync + 'static) -> Self {
+    pub fn start(model: impl Fn(&Value) -> String + Send + Sync + 'static) -> Self {
         Self::at("127.0.0.1", move |request| completion(&model(request)))
     }
 
     /// Starts a server on `host` where `script` returns the status and body. Status 0 makes it hang until the client
     /// disconnects.
-    pub(super) fn at(
+    pub fn at(
         host: &str,
         script: impl Fn(&Value) -> (u16, String) + Send + Sync + 'static,
     ) -> Self {
@@ -46,17 +47,17 @@ impl ModelServer {
         server
     }
 
-    pub(super) fn origin(&self) -> String {
+    pub fn origin(&self) -> String {
         format!("http://{}", self.address)
     }
 
     /// Returns the node settings for using this server.
-    pub(crate) fn settings(&self) -> [String; 2] {
+    pub fn settings(&self) -> [String; 2] {
         [format!("ai.endpoint={}/v1", self.origin()), "ai.model=scripted".to_owned()]
     }
 
     /// Returns all request bodies received so far, each with an added `headers` field.
-    pub(crate) fn requests(&self) -> Vec<Value> {
+    pub fn requests(&self) -> Vec<Value> {
         self.requests.lock().unwrap().clone()
     }
 }

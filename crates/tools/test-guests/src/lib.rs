@@ -1,10 +1,10 @@
 //! Test helpers: WAT guest builders and an in-memory host.
 
-#![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
-// The machine crate forbids threads, but its tests include this file and may use them.
-#![allow(clippy::disallowed_types)]
+#![allow(missing_docs, clippy::unwrap_used, clippy::expect_used, reason = "test fixtures")]
 
+pub mod account;
 pub mod actor;
+pub mod relay;
 pub mod wasi;
 
 use althing_protocol::{Error, Hash};

@@ -16,9 +16,8 @@
 //!   l        loops for ever
 //!   .        nothing
 //! ```
-#![allow(dead_code, unreachable_pub)]
 
-use crate::guests::actor::Guest;
+use crate::actor::Guest;
 
 const ITEMS: &str = r#"
   ;; Where the last number ended.

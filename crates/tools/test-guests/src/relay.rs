@@ -21,8 +21,6 @@
 //!   m          puts a tiny value under one key after another, without end
 //! ```
 
-#![allow(dead_code, unreachable_pub)]
-
 use crate::guests;
 
 /// Builds the relay component.

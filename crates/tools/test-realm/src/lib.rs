@@ -1,5 +1,7 @@
 //! Test fixture: a realm in a temporary directory, and its founder key. Also used by the `althing-realm-api` tests.
-#![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
+#![allow(missing_docs, clippy::unwrap_used, clippy::expect_used, reason = "test fixtures")]
+
+pub mod nodes;
 
 use althing_protocol::{Batch, Error, PublicKey, SecretKey, sign, sys, v1};
 use althing_realm::{Founding, Options, Realm};

@@ -1,6 +1,6 @@
 //! Lints and other static checks.
 
-use super::{report, runner::untested, workspace};
+use super::{report, runner::untested, semver::PUBLIC_CRATES, workspace};
 use crate::{
     Result,
     bench::EXTISM,
@@ -48,6 +48,13 @@ pub(super) fn workspace() -> Result<Tested> {
         untested(cargo().args(["clippy", "--locked", "--workspace", targets, "--", "-Dwarnings"]))?;
     }
     Ok(Tested::default())
+}
+
+/// Builds the public crates' documentation, so that a broken link fails here and not in a user's build.
+pub(super) fn rustdoc() -> Result<Tested> {
+    let mut doc = cargo();
+    doc.args(["doc", "--locked", "--no-deps"]).env("RUSTDOCFLAGS", "-Dwarnings");
+    untested(doc.args(PUBLIC_CRATES.map(|package| format!("--package={package}"))))
 }
 
 pub(super) fn guests() -> Result<Tested> {

@@ -15,7 +15,7 @@ use std::{
 };
 
 const CHECKER: &str = "cargo-semver-checks@0.51.0";
-const PUBLIC_CRATES: [&str; 5] =
+pub(super) const PUBLIC_CRATES: [&str; 5] =
     ["althing-protocol", "althing-operations", "althing-rpc", "althing-client", "althing-sdk"];
 /// Includes private fields, so that the checker can tell whether a struct can be built with a literal.
 const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";

@@ -91,6 +91,7 @@ impl Step {
 pub(super) const LINTS: &[&Step] = &[
     &build("format", lints::format),
     &build("lints", lints::workspace).after(&[&BUILD_ALTHING]),
+    &build("rustdoc", lints::rustdoc).after(&[&BUILD_ALTHING]),
     // A lint is never skipped: without its tools, this step fails.
     &build("lints of the guests", lints::guests).after(&[&BUILD_ALTHING]).wants(&[PYTHON, NODE]),
 ];

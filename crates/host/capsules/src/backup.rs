@@ -2,9 +2,9 @@
 
 use crate::{
     Capsules,
-    care::each_record,
     chunk::{Link, STORED_BYTES_MAX},
     keys::Keys,
+    maintenance::each_record,
     record::Record,
     store::{Disk, Hold, Roots, write_whole},
 };

@@ -2,12 +2,12 @@
 
 use crate::{
     BucketOptions,
-    care::{self, Care},
     change::Pending,
-    decide::Decisions,
     derive::{Chains, Results},
     keys::Keyring,
+    maintenance::{self, Maintenance},
     operations,
+    placement::Decisions,
     records::Records,
     share::Scans,
     store::Store,
@@ -58,7 +58,7 @@ pub struct Capsules {
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
     pub(crate) records: Arc<Records>,
-    pub(crate) care: Arc<Care>,
+    pub(crate) maintenance: Arc<Maintenance>,
     pub(crate) chains: Arc<Chains>,
     pub(crate) decisions: Arc<Decisions>,
     pub(crate) results: Arc<Results>,
@@ -69,7 +69,7 @@ pub struct Capsules {
 }
 
 althing_realm::prove_send_sync! { Capsules {
-    realm, options, tasks, keyring, store, records, care, chains, decisions, results,
+    realm, options, tasks, keyring, store, records, maintenance, chains, decisions, results,
     trash, uploads, pending, scans,
 } }
 
@@ -90,7 +90,7 @@ impl Capsules {
         let chains = Arc::new(Chains::new(records.clone(), store.clone(), &options));
         let results = Arc::new(Results::new(chains.clone(), options.cache_bytes));
         let trash = Arc::new(Trash::new(records.clone(), store.ledger.clone()));
-        let care = Care::new(
+        let maintenance = Maintenance::new(
             records.clone(),
             store.clone(),
             trash.clone(),
@@ -100,7 +100,7 @@ impl Capsules {
         );
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
-            care: Arc::new(care),
+            maintenance: Arc::new(maintenance),
             uploads: Uploads::default(),
             pending: Pending::default(),
             scans: Scans::default(),
@@ -116,7 +116,7 @@ impl Capsules {
         });
         realm.attach(Arc::<Self>::downgrade(&capsules));
         if !realm.observes() {
-            care::start(&capsules);
+            maintenance::start(&capsules);
         }
         Ok(capsules)
     }

@@ -2,8 +2,8 @@
 
 use crate::{
     Capsules, VersionId, attached,
-    care::passed_over,
     limits::{IDLE_MAX, UNSIGNED_MAX},
+    maintenance::passed_over,
     mount,
     put::Target,
     store::Hold,

@@ -261,7 +261,7 @@ impl Capsules {
         for need in &needs {
             context.allow(need).await?;
         }
-        self.care.reads.note(&found.record);
+        self.maintenance.reads.note(&found.record);
         let named = move |error: Error| error.at(format_args!("file {path}"));
         let body = self.bytes_for(&context, found, range).await.map_err(&named)?.map_err(named);
         // Recheck on every buffer, so that revoking a token aborts its downloads.

@@ -7,15 +7,15 @@
 //!   get:  record ─> store ─> derive: on-read transforms, cache ─> body
 //!
 //!   put, uploads, copy, change    writes          get, list             reads
-//!   rule, pin                     policies        keys, secrets         the realm keys
+//!   policy, pin                   policies        keys, secrets         the realm keys
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
 //!   records/                      the records in the state, and their catalog
-//!   store/                        chunks          care/                 repair, moves, scrub, gc
+//!   store/                        chunks          maintenance/          repair, moves, scrub, gc
 //!   trash/                        deleted and replaced versions, snapshots of folders
 //!   share/                        guest links and location stripping
-//!   decide/                       placement programs
+//!   placement/                    placement programs
 //!   contents/                     capsule I/O for contracts
-//!   attached                      sidecars        kept                  system files
+//!   attached                      sidecars        system_files          system files
 //!   notes                         S3 metadata     lossy                 markers for lossy copies
 //!   backup, archived              backup and restore
 //! ```
@@ -28,22 +28,20 @@ mod archived;
 pub mod attached;
 pub mod backup;
 mod capsules;
-mod care;
 mod change;
 mod chunk;
 mod contents;
 mod copy;
 mod counters;
-mod decide;
 mod derive;
 mod get;
 pub mod json;
-mod kept;
 mod keys;
 mod layout;
 pub mod limits;
 mod list;
 mod lossy;
+mod maintenance;
 mod media_type;
 pub mod mount;
 mod notes;
@@ -51,15 +49,17 @@ pub mod operations;
 mod packed;
 pub mod path;
 mod pin;
+mod placement;
+mod policy;
 mod put;
 mod record;
 mod records;
-mod rule;
 mod secrets;
 mod serve;
 pub mod share;
 mod store;
 mod stranded;
+mod system_files;
 mod tasks;
 mod trash;
 mod uploads;
@@ -70,29 +70,29 @@ pub use althing_context::{Concluded, Unsigned};
 pub use althing_transforms::Body;
 pub use archived::{Archived, Wanted};
 pub use capsules::{Capsules, Options};
-pub use care::{
-    Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
-    MemberHealth, Presence, Redundancy, Report, State, Warning, incomplete, inventory,
-};
 pub use change::Change;
 pub use contents::{GET_KEYS, Outside, Supplier};
-pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use derive::Measure;
 pub use get::{Capsule, Found, WHOLE, download};
-pub use kept::{Upload, body_of, collect};
 pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};
 pub use list::{Listing, Selection};
+pub use maintenance::{
+    Affected, Capacity, Checked, Collected, Drained, Exposure, Health, Holding, Inventory,
+    MemberHealth, Presence, Redundancy, Report, State, Warning, incomplete, inventory,
+};
 pub use media_type::sniff;
 pub use path::{FilePath, FolderPath};
+pub use placement::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
+pub use policy::Rule;
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
-pub use rule::Rule;
 pub use store::{
     BucketOptions, Content, KEEPS, LABEL, OFTEN_OFF, PASSES, SIZE_LABEL, STREAMED, accept_disk,
     is_other_disk, is_top_of_disk, lacks_disk,
 };
 pub use stranded::{Stranded, StrandedContent, StrandedFile};
+pub use system_files::{Upload, body_of, collect};
 pub use trash::{INGEST_SOURCE, PathVersion, VersionId, VersionListing, Versioning};
 pub use uploads::UploadId;
 

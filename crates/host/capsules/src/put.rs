@@ -3,13 +3,13 @@
 use crate::{
     Announced, Body, Capsules, Change, Content, FilePath, Rule, Versioning, WHOLE,
     access::{self, PUT_RAW, need},
-    care::{Rooms, passed_over},
     chunk::Packing,
-    decide::Plan,
     keys::Keys,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
+    maintenance::{Rooms, passed_over},
     media_type::{HEAD_BYTES, sniff},
     mount, path,
+    placement::Plan,
     record::{Details, Record},
     store::Destination,
     tasks::timed,
@@ -281,7 +281,7 @@ impl Capsules {
         let known_size = target.announced.size.filter(|_| !target.transforms());
         // A completed multipart upload shares most chunks with its parts.
         let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
-        self.care.repair.await_prints().await;
+        self.maintenance.repair.await_prints().await;
         let (_place, mut plan, mut body) = match target.rule.policy.placement {
             Some(_) => self.decisions.plan(target, known_size, body).await?,
             None => (None, None, body),
@@ -307,11 +307,11 @@ impl Capsules {
             bytes_left: target.announced.size.unwrap_or(0).into(),
             is_sized: target.announced.size.is_some(),
             is_multipart: target.announced.upload.is_some(),
-            reclaim: self.care.collector.clone(),
+            reclaim: self.maintenance.collector.clone(),
         };
         let written = self.store.write(Arc::clone(&target.keys), packing, to, body).await;
         if written.as_ref().is_err_and(|error| error.is(Cause::DiskFull)) {
-            self.care.collector.note_refusal();
+            self.maintenance.collector.note_refusal();
         }
         Ok((written?, plan))
     }

@@ -4,9 +4,9 @@
 
 use crate::{
     chunk::Link,
-    decide::Placed,
     json,
     keys::Keys,
+    placement::Placed,
     trash::{self, Origin, VersionId},
 };
 use althing_protocol::{

@@ -2,8 +2,8 @@
 
 use crate::{
     Capsules,
-    care::{complete, doubt},
     json::encode,
+    maintenance::{complete, doubt},
     record::{Record, claimed_size},
     wire::{Line, Question, Request},
 };
@@ -35,17 +35,19 @@ impl Bulk for Capsules {
 impl Capsules {
     /// Handles `question` and returns the response as JSON.
     async fn reply(self: &Arc<Self>, question: Question) -> Result<Vec<u8>> {
-        let care = &self.care;
+        let maintenance = &self.maintenance;
         let records = &self.records;
         Ok(match question {
-            Question::Reads => encode(&care.reads.of_this_node()),
+            Question::Reads => encode(&maintenance.reads.of_this_node()),
             Question::Complete { index, ids } => encode(&complete(records, index, ids).await?),
             Question::Doubt { ids } => encode(&doubt(records, ids).await?),
-            Question::Standing { index } => encode(&care.repair_backlog(index).await?),
+            Question::Standing { index } => encode(&maintenance.repair_backlog(index).await?),
             Question::Report { index } => encode(&self.report_at(index).await?),
-            Question::Collect => encode(&care.collector.collect().await?),
-            Question::MakeRoom(shortage) => encode(&care.collector.make_room(shortage).await?),
-            Question::Verify { prefix } => encode(&care.repair.verify(&prefix, None).await?),
+            Question::Collect => encode(&maintenance.collector.collect().await?),
+            Question::MakeRoom(shortage) => {
+                encode(&maintenance.collector.make_room(shortage).await?)
+            }
+            Question::Verify { prefix } => encode(&maintenance.repair.verify(&prefix, None).await?),
         })
     }
 
@@ -55,8 +57,10 @@ impl Capsules {
             Request::Run { path, index, result, range } => {
                 self.results.serve_run(line, &path, index, &result, range).await
             }
-            Request::Care(question) => line.send(self.reply(question).boxed().await?.into()).await,
-            Request::Witness => self.care.collector.serve_witness(line).await,
+            Request::Maintenance(question) => {
+                line.send(self.reply(question).boxed().await?.into()).await
+            }
+            Request::Witness => self.maintenance.collector.serve_witness(line).await,
         }
     }
 }

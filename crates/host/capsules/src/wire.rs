@@ -25,7 +25,7 @@ pub(crate) enum Request {
     /// Start recording pinned chunks for GC, and return them on request.
     Witness,
     /// A store maintenance request.
-    Care(Question),
+    Maintenance(Question),
 }
 
 /// A maintenance request for a member's chunk store.

@@ -20,8 +20,8 @@ pub(crate) use measure::Measured;
 
 use crate::{
     Body, Found, WHOLE,
-    care::Row,
     get::started,
+    maintenance::LayoutOverride,
     records::Records,
     store::Store,
     tasks::turn,
@@ -93,7 +93,9 @@ impl Results {
     async fn keepers_of(&self, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
         let layout = move |this: &Records, view: &View| {
-            Ok(this.fleet(view)?.resolve(Row::in_force(&this.keyring, view, &record)?.layout()))
+            Ok(this
+                .fleet(view)?
+                .resolve(LayoutOverride::in_force(&this.keyring, view, &record)?.layout()))
         };
         let mut keepers = self.records.inspect(Freshness::Local, layout).await?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));

@@ -5,10 +5,10 @@ use crate::{
     CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Selection,
     access::{self, need},
     api,
-    care::Row,
-    decide::{Decisions, Draw, Placed, Recorded},
     layout::Form,
+    maintenance::LayoutOverride,
     path::{has_policy, rooted},
+    placement::{Decisions, Draw, Placed, Recorded},
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Hash, Result};
@@ -131,10 +131,10 @@ async fn explain(
     let path = capsules.locate(&context, &input.path).await?;
     let found = capsules.open(&context, &path, false).await?;
     let (chunks, members) = keepers(&capsules, &found).await?;
-    let reads = capsules.care.reads.of_all_members(&capsules.store).await;
+    let reads = capsules.maintenance.reads.of_all_members(&capsules.store).await;
     let reads = reads.get(&found.record.details.id).copied();
     let explained = capsules.inspect(context.read, move |this, view| {
-        let row = Row::in_force(&this.keyring, view, &found.record)?;
+        let row = LayoutOverride::in_force(&this.keyring, view, &found.record)?;
         let chosen = row.layout().cloned();
         let is_settled = row.is_settled();
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
@@ -289,7 +289,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     Placement::check_args(args.as_ref().unwrap_or(&Labels::new()))?;
     let selection = Selection { prefix, after, limit, ..Selection::default() };
     let listing = capsules.list(&context, selection).await?;
-    let reads = capsules.care.reads.of_all_members(&capsules.store).await;
+    let reads = capsules.maintenance.reads.of_all_members(&capsules.store).await;
     let forecasts = capsules.inspect(context.read, move |this, view| {
         // A bad image is the caller's error, not a warning for each capsule.
         this.decisions.placement_program(&image)?;
@@ -301,7 +301,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
             let args = args.clone().or_else(own).unwrap_or_default();
             let reads = reads.get(&found.record.details.id).copied();
             let facts = facts(found, reads, nodes.clone(), args);
-            let row = Row::in_force(&this.keyring, view, &found.record)?;
+            let row = LayoutOverride::in_force(&this.keyring, view, &found.record)?;
             let before = rooms.fleet.resolve(row.layout());
             let draw = Draw { old: Some(&before), ..row.draw(found.record.details.id) };
             let answer = this.decisions.ask_image(&image, &facts)?.map_err(|error| error.message);

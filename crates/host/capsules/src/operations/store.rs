@@ -136,7 +136,8 @@ async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> 
     capsules.keyring.check_is_member()?;
     let member = input.member.unwrap_or_else(|| capsules.realm.me());
     capsules.records.mark_leaving(member).await?;
-    let mut drained = capsules.care.survey_members(Freshness::Linearizable, Some(member)).await?;
+    let mut drained =
+        capsules.maintenance.survey_members(Freshness::Linearizable, Some(member)).await?;
     hide_paths(&context, &mut drained.health);
     Ok(drained)
 }
@@ -156,7 +157,7 @@ async fn verify(
     input: VerifyInput,
 ) -> Result<Answers<Checked>> {
     let prefix = path::prefix(&input.prefix)?;
-    let own = capsules.care.repair.verify(&prefix, None).boxed();
+    let own = capsules.maintenance.repair.verify(&prefix, None).boxed();
     let question = Question::Verify { prefix: prefix.clone() };
     let mut answers = ask_all(&capsules, question, Duration::MAX, own).await?;
     let (table, now_us) = capsules.realm.grants()?;
@@ -173,7 +174,7 @@ async fn verify(
 }
 
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
-    let own = capsules.care.collector.collect().boxed();
+    let own = capsules.maintenance.collector.collect().boxed();
     let mut answers = ask_all(&capsules, Question::Collect, Duration::MAX, own).await?;
     // Skipped members collect their own garbage when they come back online.
     let fleet = capsules.inspect(Freshness::Local, |this, view| this.records.fleet(view)).await?;

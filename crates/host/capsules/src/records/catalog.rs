@@ -4,10 +4,9 @@
 
 use super::Records;
 use crate::{
-    Rule,
-    care::{Census, Hint, Name, Place, Row, each_held},
-    halted,
+    Rule, halted,
     keys::Keys,
+    maintenance::{Census, Hint, LayoutOverride, Name, Place, each_held},
     packed::{PackedMap, packed_fields},
     path,
     record::Record,
@@ -71,8 +70,8 @@ impl Index {
                 .extend(rule.filter(|it| it.has(Trigger::OnRead)).map(|_| prefix.into()));
             self.to_measure.extend(self.transformed(prefix));
         }
-        if let Some(id) = Row::id(path) {
-            let row = value.and_then(|value| Row::open(keys, path, value));
+        if let Some(id) = LayoutOverride::id(path) {
+            let row = value.and_then(|value| LayoutOverride::open(keys, path, value));
             return self.census.set_row(id, row.as_ref());
         }
         if let Some(position) = Position::of_key(key) {

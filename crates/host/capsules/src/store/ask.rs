@@ -42,7 +42,7 @@ impl Store {
         own: BoxFuture<'_, Result<T>>,
     ) -> BTreeMap<u64, Result<T>> {
         let me = self.realm.me();
-        let request = &Request::Care(question);
+        let request = &Request::Maintenance(question);
         let own = OptionFuture::from(waits.remove(&me).map(|_| own));
         let ask = |(member, wait)| {
             let answer = timeout(wait, async move {

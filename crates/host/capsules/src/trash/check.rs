@@ -6,7 +6,7 @@
 use super::{Fate, Position, Trash, Version};
 use crate::{
     access::{may, need},
-    care::Place,
+    maintenance::Place,
     path::RESERVED,
     records::Records,
 };

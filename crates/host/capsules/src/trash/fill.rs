@@ -8,8 +8,8 @@ use super::{
     file_of, hidden, private_drops::PrivateDrops, release::Marker,
 };
 use crate::{
-    Change, Rule, attached, care::Place, chunk::Link, json, keys::Keys, mount, record::Record,
-    records::Records,
+    Change, Rule, attached, chunk::Link, json, keys::Keys, maintenance::Place, mount,
+    record::Record, records::Records,
 };
 use althing_machine::capsules::{AtPath, Dropped};
 use althing_operations::text::encode_base64;

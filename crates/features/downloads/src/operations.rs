@@ -6,7 +6,7 @@ use crate::{
     ticket::{Target, Ticket},
     zip::Contents,
 };
-use althing_capsules::{FilePath, FolderPath, need, path};
+use althing_capsules::{FilePath, FolderPath, need};
 use althing_operations::{Context, GrantTemplate, Operation, RequiredGrant, with};
 use althing_protocol::{EXTENSION_ROLE, Error, Result, SYS};
 use schemars::JsonSchema;

@@ -2,7 +2,7 @@
 //! they must be hidden along with it.
 
 use crate::{Media, MediaKind, takeout};
-use althing_capsules::{FilePath, limits::PAGE_ITEMS_MAX, need, path};
+use althing_capsules::{FilePath, limits::PAGE_ITEMS_MAX, need};
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
 use althing_realm::access::{ReadCheck, Visible};

@@ -89,7 +89,7 @@ async fn options(mqtt: &Mqtt, broker: &Broker, id: &str) -> Result<MqttOptions> 
     options.set_max_packet_size(PACKET_BYTES_MAX, PACKET_BYTES_MAX);
     match (&broker.user, &broker.credential) {
         (Some(user), Some(name)) => {
-            let password = credentials::password(&mqtt.capsules, name, &address).await?;
+            let password = credentials::password(&mqtt.outbound, name, &address).await?;
             options.set_credentials(user, password);
         }
         (Some(user), None) => _ = options.set_username(user),

@@ -202,7 +202,7 @@ impl Capsules {
     async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
         let expected = change.txn.expected.iter().map(|(path, _)| path);
         let paths: Vec<_> = expected.chain(change.txn.writes.keys()).cloned().collect();
-        let is_alone = |target: &&Target| paths.iter().all(|path| **path == *target.path);
+        let is_alone = |target: &&Target| paths.iter().all(|path| path == target.path.as_str());
         if let Some(target) = change.target.as_deref().filter(is_alone) {
             return Ok(target.is_mounted);
         }

@@ -10,7 +10,8 @@ impl Change {
     pub fn annotate(mut self, notes: Value) -> Result<(Self, bool)> {
         let lost = || Error::internal("notes: the change has no record for them");
         let Target { path, keys, .. } = self.target.as_deref().ok_or_else(lost)?;
-        let value = self.txn.writes.get_mut(path).and_then(Option::as_mut).ok_or_else(lost)?;
+        let value =
+            self.txn.writes.get_mut(path.as_str()).and_then(Option::as_mut).ok_or_else(lost)?;
         let mut record = Record::open(keys, path.as_bytes(), value)?.ok_or_else(lost)?;
         if record.details.notes != notes {
             record.details.notes = notes;

@@ -123,14 +123,19 @@ pub struct Received {
 
 impl Received {
     /// Changes the destination path. [`Capsules::seal`] fails if the new path has a different policy.
-    pub fn at(mut self, path: &str) -> Self {
+    pub fn at(mut self, path: &FilePath) -> Self {
         path.clone_into(&mut self.target.path);
         self
     }
 
     pub(crate) fn record(&self, attributes: Attributes) -> Record {
+        self.record_at(&self.target.path, attributes)
+    }
+
+    /// Builds the record for `key`, which may be longer than a file path if it belongs to a sidecar.
+    pub(crate) fn record_at(&self, key: &str, attributes: Attributes) -> Record {
         let hash = self.content.hash.to_string();
-        let content_type = attributes.content_type(&self.target.path, &self.head);
+        let content_type = attributes.content_type(key, &self.head);
         // MD5 would be the slowest stage of a put. S3 clients do not treat an ETag with a dash as an MD5.
         let etag_of = |hash: &str| attributes.etag.unwrap_or_else(|| format!("{}-1", &hash[..32]));
         let (etag, sent) = match &self.transformed {

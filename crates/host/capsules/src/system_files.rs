@@ -86,7 +86,7 @@ impl Capsules {
     /// # Errors
     /// If encryption fails.
     pub fn keep(&self, received: &Received, path: &str) -> Result<Change> {
-        let record = received.clone().at(path).record(Attributes::default());
+        let record = received.record_at(path, Attributes::default());
         let change = Change::default().put(path, record.seal(&received.target.keys, path)?);
         Ok(change.holding(Arc::clone(&received.content.hold)))
     }

@@ -173,7 +173,7 @@ impl Capsules {
                 return Err(id.conflict(TAKEN_OVER));
             };
             let length = piece.len() as u64;
-            if id.path == path::SCRATCH && offset + length > SCRATCH_BYTES_MAX {
+            if id.path.as_str() == path::SCRATCH && offset + length > SCRATCH_BYTES_MAX {
                 self.uploads.forget(id);
                 return Err(Error::invalid(format!(
                     "upload: is larger than {} MiB; use a smaller file",

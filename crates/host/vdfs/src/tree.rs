@@ -163,7 +163,7 @@ impl Place {
     }
 
     /// Returns this path if unused. Otherwise, if `renames` is set, finds an unused variant such as `a-2.txt`. Blocks.
-    pub(crate) fn free(&self, view: &View, renames: bool) -> Result<String> {
+    pub(crate) fn free(&self, view: &View, renames: bool) -> Result<FilePath> {
         let path = &self.path;
         mount::check_may_have_entry(view, path)?;
         if kv::get(view, path)?.is_none() {

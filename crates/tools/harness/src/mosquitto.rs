@@ -1,7 +1,7 @@
 //! Runs Mosquitto on loopback, and observes traffic with its command-line clients.
 #![allow(missing_docs, reason = "a test fixture")]
 
-use althing_testing::until;
+use althing_testing::until_some;
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     collections::BTreeMap,
@@ -78,7 +78,7 @@ impl Mosquitto {
         let child = command.arg("-c").arg(self.path("conf")).stderr(Stdio::null()).spawn();
         self.child =
             Some(child.expect("mosquitto is missing: `cargo xtask test servers` installs it"));
-        until("mosquitto", async || TcpStream::connect(("127.0.0.1", self.port)).ok()).await;
+        until_some("mosquitto", async || TcpStream::connect(("127.0.0.1", self.port)).ok()).await;
     }
 
     /// Kills the broker, losing its retained messages.
@@ -161,7 +161,7 @@ impl Witness {
         let has = async || {
             self.all(topic).pop().filter(|it| !it.is_empty() && it.contains(text)).map(drop)
         };
-        until(&format!("{text} at {topic}"), has).await;
+        until_some(&format!("{text} at {topic}"), has).await;
     }
 
     /// Returns all payloads received on `topic`, oldest first.

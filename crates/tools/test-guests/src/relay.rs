@@ -21,11 +21,9 @@
 //!   m          puts a tiny value under one key after another, without end
 //! ```
 
-use crate::guests;
-
 /// Builds the relay component.
 pub fn relay() -> Vec<u8> {
-    guests::component(&module())
+    crate::component(&module())
 }
 
 /// Builds a relay whose `migrate` runs the previous version string as a command.
@@ -37,13 +35,13 @@ pub fn migrating() -> Vec<u8> {
         ;; `ok` has nothing in it.
         (local.get $done))"#;
     let items = format!("{} {migrate}", items());
-    guests::component_of("migrating-contract", &guests::module(&items, BODY))
+    crate::component_of("migrating-contract", &crate::module(&items, BODY))
 }
 
 const BODY: &str = "(call $do (local.get $args) (local.get $len))";
 
 fn module() -> String {
-    guests::module(&items(), BODY)
+    crate::module(&items(), BODY)
 }
 
 fn items() -> String {

@@ -5,7 +5,6 @@ use althing_capsules::{
     Capsule, FolderPath,
     api::{CAPSULE_LIST, CAPSULE_STAT, ListInput, Stat, StatInput},
     limits::PAGE_ITEMS_MAX,
-    path::rooted,
 };
 use althing_protocol::Hash;
 

@@ -13,7 +13,6 @@ use althing_capsules::{
     FilePath,
     api::{CAPSULE_PUT, CAPSULE_REMOVE, PutInput, RemoveInput},
     limits::METADATA_BYTES_MAX,
-    path,
 };
 use althing_jobs::wasi_arguments;
 use althing_packaging::{ManifestFile, Patience, is_task};

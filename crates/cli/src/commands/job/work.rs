@@ -2,7 +2,7 @@
 
 use super::{catalogue, duration_us};
 use crate::{prelude::*, values::Source};
-use althing_capsules::{FilePath, path};
+use althing_capsules::FilePath;
 use althing_operations::jobs::JobWork;
 use althing_protocol::{json, limits::JOB_SPEC_BYTES_MAX, parser_words};
 use serde_json::Map;

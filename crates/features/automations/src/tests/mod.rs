@@ -61,6 +61,7 @@ impl World {
         let phone = Arc::<Phone>::default();
         let alarms = node.add(|context| Alarms::sending_to(context, Arc::<Phone>::clone(&phone)));
         let capsules = node.capsules();
+        let outbound = node.add(|context| althing_outbound::Outbound::new(context, &capsules));
         let mqtt = node.add(|context| Mqtt::new(context, &outbound));
         let automations = Self::start(&node, &alarms, &mqtt);
         let world = Self { realm: Arc::clone(&node.realm), node, alarms, mqtt, automations, phone };

@@ -78,7 +78,7 @@ impl Schedule {
     /// # Errors
     /// `unavailable` if the freshness `read` cannot be met.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let mut status = self.backups.node.read(read, |view| Status::noted(view)).await?;
+        let mut status = self.backups.node.read(read, Status::noted).await?;
         status.recovery_key =
             self.recovery_key.get(&self.backups.capsules).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);

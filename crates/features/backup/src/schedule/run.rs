@@ -5,7 +5,7 @@ use crate::{
     Request,
     archive::{Archive, RETRY_TIME},
 };
-use althing_capsules::Change;
+use althing_context::Transaction;
 use althing_context::lease::{self, Lease, LeaseTerms};
 use althing_operations::task::spawn_blocking;
 use althing_outbound::stored;
@@ -67,7 +67,7 @@ async fn withdraw(schedule: &Schedule) {
     let delete = || async {
         let status = schedule.status(Freshness::Linearizable).await?;
         let is_own = status.schedule.is_some_and(|state| state.member == backups.node.realm.me());
-        if is_own { commit(backups, Change::default().delete(SCHEDULE)).await } else { Ok(()) }
+        if is_own { commit(backups, Transaction::default().delete(SCHEDULE)).await } else { Ok(()) }
     };
     while delete().await.is_err_and(|error| error.kind == Kind::Unavailable) {
         sleep(POLL_INTERVAL).await;
@@ -191,7 +191,8 @@ impl Member<'_> {
 
     async fn save_state(&self, state: Scheduled) {
         let backups = &self.schedule.backups;
-        let change = stored::encode(&state).map(|value| Change::default().put(SCHEDULE, value));
+        let change =
+            stored::encode(&state).map(|value| Transaction::default().put(SCHEDULE, value));
         let written = async { commit(backups, change?).await }.await;
         if let Err(error) = &written {
             tracing::warn!(%error, "only this node knows the state of the backup schedule");

@@ -17,7 +17,7 @@ use crate::{
     put::Plan,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::{Announced, Body, FilePath, WHOLE, path, write_need};
+use althing_capsules::{Announced, Body, FilePath, WHOLE, write_need};
 use s3s::{
     S3ErrorCode as Code,
     dto::{

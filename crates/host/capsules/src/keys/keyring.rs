@@ -1,7 +1,8 @@
 //! Manages the realm keys: creation, distribution to new members, and rotation.
 
 use super::{Keys, Secret, wrapped::Wrapped};
-use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::STATE_LOOKUPS};
+use crate::{Change, json, path::KEYS, store::write_whole, tasks::STATE_LOOKUPS};
+use althing_context::access;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::{Freshness, Realm, View, blocking_with, kv};
 use parking_lot::Mutex;

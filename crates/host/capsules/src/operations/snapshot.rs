@@ -84,7 +84,7 @@ fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
         )));
     }
     match capsules.records.index().from(&inside).next() {
-        Some(first) if first.starts_with(&inside) => Ok(()),
+        Some(first) if inside.contains(&first) => Ok(()),
         _ => Err(Error::not_found(format!(
             "folder {folder}: has no files; `althing file list` shows the folders"
         ))),

@@ -28,6 +28,11 @@ impl FilePath {
         }
     }
 
+    /// Returns the path as text.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
     /// Returns the first segment, which S3 calls the bucket.
     pub fn top_folder(&self) -> &str {
         self.0.split('/').nth(1).unwrap_or_default()

@@ -75,7 +75,7 @@ impl Decisions {
         };
         let attributes = &target.announced.attributes;
         let capsule = CapsuleFacts {
-            path: target.path.clone(),
+            path: target.path.to_string(),
             size,
             content_type: attributes.content_type(&target.path, &[]),
             labels: attributes.metadata.clone(),

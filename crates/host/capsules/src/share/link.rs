@@ -1,7 +1,7 @@
 //! Builds the grants for a share link. Used by both the node and the CLI.
 
 use super::{BROWSE, NO_POSITIONS, POSITIONS, names};
-use crate::{FilePath, limits::LINK_PATHS_MAX, path};
+use crate::{FilePath, limits::LINK_PATHS_MAX};
 use althing_protocol::{Error, Result, SYS, grant::PRESENT, is_prefix, v1::Grant};
 use std::collections::BTreeSet;
 

@@ -10,7 +10,6 @@ use crate::{
     Capsules, Change, FilePath, Found,
     access::need,
     keys::Keys,
-    path,
     record::{Details, Record},
     records::Records,
 };

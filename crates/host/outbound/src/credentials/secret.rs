@@ -81,7 +81,7 @@ pub(super) async fn of(
         Sealed::Webhook { .. } => {
             return Err(Error::invalid(format!(
                 "credential {name}: is a webhook, whose address cannot be read back; name a password, an API key or an account"
-            )));
+            )).into());
         }
     };
     Ok(CredentialSecret { name: name.to_owned(), kind, secret, user, header, expires_us })

@@ -86,7 +86,7 @@ async fn count(tree: Arc<Tree>, context: Context, input: UnreadInput) -> Result<
     let folder = FolderPath::trimmed(&input.path);
     let mirror = {
         let mut last = tree.reads.lock().await;
-        if *last.folder != folder {
+        if *last.folder != *folder {
             *last = Mirror::of(&folder);
         }
         last.clone()

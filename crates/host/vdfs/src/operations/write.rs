@@ -109,7 +109,10 @@ async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result
         let path = capsules.inspect(Linearizable, move |_, view| place.free(view, renames)).await?;
         let content =
             capsules.seal(&context, &received.clone().at(&path), attributes.clone()).await?;
-        Ok((content.expect(&path, Some(0)).and(head.write(capsules, &path).await?), (id, path)))
+        Ok((
+            content.expect(&path, Some(0)).and(head.write(capsules, &path).await?),
+            (id, String::from(path)),
+        ))
     };
     tree.change(&context, prepare).await.map(Changed::from)
 }
@@ -191,7 +194,7 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
         // Persist the id, since it may have been derived from the old path.
         let head = entry.head.write(&tree.capsules, &to).await?;
         let change = entry.guard().and(attached).and(content).and(head);
-        Ok((change.expect(&to, Some(0)).delete(&entry.path), (entry.head.id, to)))
+        Ok((change.expect(&to, Some(0)).delete(&entry.path), (entry.head.id, String::from(to))))
     };
     tree.change(&context, prepare).await.map(Changed::from)
 }

@@ -110,7 +110,9 @@ async fn stored_secret(
         {
             Ok(old.client_secret.clone())
         }
-        Err(error) if !matches!(error.kind, Kind::NotFound | Kind::Invalid) => Err(error.clone()),
+        Err(failure) if !matches!(failure.error.kind, Kind::NotFound | Kind::Invalid) => {
+            Err(failure.clone().into())
+        }
         _ => Ok(None),
     }
 }

@@ -174,5 +174,5 @@ async fn get(
 ) -> Result<CredentialSecret> {
     let sealed =
         sealed::open(&outbound.capsules, &name, "althing credentials --help".into()).await?;
-    secret::of(&outbound, &name, &sealed).await
+    Ok(secret::of(&outbound, &name, &sealed).await?)
 }

@@ -170,9 +170,6 @@ pub fn unfit_cause(reason: &str) -> UnfitCause {
     found.map_or(UnfitCause::Other, |(_, cause)| cause)
 }
 
-#[cfg(test)]
-mod tests;
-
 /// Splits a message of the form ``reason; run `COMMAND` ``. Only the last clause counts, because the reason may quote
 /// a remote server, semicolons included.
 pub fn split_command(message: &str) -> (&str, Option<&str>) {
@@ -184,14 +181,4 @@ pub fn split_command(message: &str) -> (&str, Option<&str>) {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_trailing_command_is_split_off() {
-        assert_eq!(split_command("refused (a; b); run `ls`"), ("refused (a; b)", Some("ls")));
-        for whole in ["refused; run `ls` again", "refused"] {
-            assert_eq!(split_command(whole), (whole, None));
-        }
-    }
-}
+mod tests;

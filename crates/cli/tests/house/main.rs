@@ -16,4 +16,3 @@ mod spokes;
 mod voters;
 
 use althing_harness::{lots, mosquitto};
-use althing_testing::until_some as until;

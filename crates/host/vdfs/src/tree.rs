@@ -211,7 +211,7 @@ mod tests {
             ("/a/.rc", "/a/.rc-2"),
             ("/a/", "/a-2/"),
         ] {
-            assert_eq!(super::numbered(path, 2), numbered);
+            assert_eq!(super::numbered(&super::FilePath::parse(path).unwrap(), 2), numbered);
         }
     }
 }

@@ -127,3 +127,11 @@ fn terminal_message_explains_who_can_grant_access() {
         "denied: key 3f lacks a grant for sys/put; to allow it, an owner can run: althing grant key:3f sys/put"
     );
 }
+
+#[test]
+fn only_a_trailing_command_is_split_off() {
+    assert_eq!(split_command("refused (a; b); run `ls`"), ("refused (a; b)", Some("ls")));
+    for whole in ["refused; run `ls` again", "refused"] {
+        assert_eq!(split_command(whole), (whole, None));
+    }
+}

@@ -253,7 +253,7 @@ mod tests {
             let tokens = Tokens::new("a".into(), Some("r".into()), now_us(), Some(life_s));
             usable("work", tokens.failed(String::new(), may_pass, now_us()))
                 .err()
-                .map(|error| error.kind)
+                .map(|failure| failure.error.kind)
         };
         assert_eq!(after(3_600, true), None);
         assert_eq!(after(0, true), Some(Kind::Unavailable));

@@ -45,7 +45,7 @@ async fn concurrent_refreshes_send_one_provider_request() {
     assert!(tokens.iter().all(|token| token.as_deref() == Ok("access-2")), "{tokens:?}");
     assert_eq!(provider.books().requests.len(), 2);
     let elsewhere = secret_for(&nodes[0].outbound, "work", "imap://127.0.0.1:9").await;
-    assert_eq!(elsewhere.err().unwrap().kind, Kind::Denied);
+    assert_eq!(elsewhere.err().unwrap().error.kind, Kind::Denied);
 }
 
 #[tokio::test]

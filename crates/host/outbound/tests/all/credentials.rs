@@ -96,7 +96,7 @@ async fn each_credential_kind_builds_its_auth_header_only_for_allowed_receivers(
             "imaps://a.example:443",
         ] {
             assert_eq!(
-                secret_for(outbound, "a", to).await.err().unwrap().kind,
+                secret_for(outbound, "a", to).await.err().unwrap().error.kind,
                 Kind::Denied,
                 "{to}"
             );

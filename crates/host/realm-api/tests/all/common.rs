@@ -28,9 +28,13 @@ impl Authority for Founder {
     }
 }
 
-impl World {
+pub trait Calls {
     /// Runs an operation as the founder.
-    pub async fn call(&self, name: &str, input: Value) -> Result<Value> {
+    async fn call(&self, name: &str, input: Value) -> Result<Value>;
+}
+
+impl Calls for World {
+    async fn call(&self, name: &str, input: Value) -> Result<Value> {
         call(&self.realm, &self.founder, name, input).await
     }
 }

@@ -24,7 +24,19 @@ fn offer(name: &str, slots: u32) -> v1::Instruction {
     })
 }
 
-impl World {
+trait Jobs {
+    async fn act(&self, verb: &str, input: Value) -> Value;
+    async fn ask(&self, verb: &str, input: Value) -> Value;
+    /// Dispatches a job, of type `x` by default, and returns its id.
+    async fn dispatch(&self, mut input: Value) -> u64;
+    async fn grant_worker(&self, method: &str);
+    async fn work(&self, instruction: v1::Instruction) -> Vec<u8>;
+    /// Adds the worker `desk`.
+    async fn staffed(self) -> Self;
+    async fn claim(&self) -> v1::JobHeld;
+}
+
+impl Jobs for World {
     async fn act(&self, verb: &str, input: Value) -> Value {
         self.call(&format!("action:jobs.{verb}.v1"), input).await.unwrap()
     }
@@ -33,7 +45,6 @@ impl World {
         self.call(&format!("query:jobs.{verb}.v1"), input).await.unwrap()
     }
 
-    /// Dispatches a job, of type `x` by default, and returns its id.
     async fn dispatch(&self, mut input: Value) -> u64 {
         input.as_object_mut().unwrap().entry("type").or_insert("x".into());
         self.act("dispatch", input).await["id"].as_u64().unwrap()
@@ -50,7 +61,6 @@ impl World {
         output(&self.run_as(&worker(), instruction).await)
     }
 
-    /// Adds the worker `desk`.
     async fn staffed(self) -> Self {
         self.grant_worker(jobs::CLAIM).await;
         self.work(offer("desk", 1)).await;

@@ -7,7 +7,13 @@ use crate::{
 };
 use althing_operations::{Freshness, Registry, jobs::POLL};
 
-impl World {
+trait Polls {
+    async fn poll(&self, mut input: Value) -> Value;
+    /// Starts a poll, runs `event`, and asserts that the poll returns before its timeout.
+    async fn poll_until(&self, mut input: Value, event: impl Future) -> Value;
+}
+
+impl Polls for World {
     async fn poll(&self, mut input: Value) -> Value {
         for (field, usual) in [("worker", json!("desk")), ("jobs_max", json!(1))] {
             input.as_object_mut().unwrap().entry(field).or_insert(usual);
@@ -15,7 +21,6 @@ impl World {
         call(&self.realm, &worker(), POLL, input).await.unwrap()
     }
 
-    /// Starts a poll, runs `event`, and asserts that the poll returns before its timeout.
     async fn poll_until(&self, mut input: Value, event: impl Future) -> Value {
         input["wait_ms"] = 20_000.into();
         let poll = tokio::time::timeout(std::time::Duration::from_secs(19), self.poll(input));

@@ -2,7 +2,11 @@
 
 use super::{World, jobs, json, offer, v1};
 
-impl World {
+trait WaitReasons {
+    async fn waits(&self, id: u64, reason: &str, words: &str);
+}
+
+impl WaitReasons for World {
     async fn waits(&self, id: u64, reason: &str, words: &str) {
         let waits = self.ask("show", json!({"id": id})).await["waits"].take();
         let says = |field: &str| waits[field].as_str().is_some_and(|text| text.contains(words));

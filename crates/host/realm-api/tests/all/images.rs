@@ -1,6 +1,6 @@
 //! Images are compiled once, in the background, and before they are needed.
 
-use crate::common::{DONE, World, contract, options};
+use crate::common::{Calls, DONE, World, contract, options};
 use althing_protocol::{Hash, Kind};
 use althing_realm::Realm;
 use futures::future::join_all;

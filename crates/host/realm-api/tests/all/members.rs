@@ -1,6 +1,6 @@
 //! The list of a realm's members and invitations.
 
-use crate::common::{World, key, output};
+use crate::common::{Calls, World, key, output};
 use althing_protocol::{JoinToken, Kind, SEMANTICS, sys, v1};
 use serde_json::{Value, json};
 

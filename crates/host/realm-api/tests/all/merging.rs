@@ -2,7 +2,7 @@
 //!
 //! The runtime is single-threaded, so `at_once` queues all of its calls before the first is sent.
 
-use crate::common::{DONE, World, contract, failure, key, output};
+use crate::common::{Calls, DONE, World, contract, failure, key, output};
 use crate::nodes::{self, founder, three, until, value};
 use althing_protocol::{Kind, Result, SecretKey, limits, sys, v1};
 use althing_realm::{Freshness, Realm};

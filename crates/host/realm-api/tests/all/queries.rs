@@ -1,6 +1,6 @@
 //! Tests that contract queries cannot starve log application of sandbox instances or CPU time.
 
-use crate::common::{DONE, FOREVER, World, contract, options, output};
+use crate::common::{Calls, DONE, FOREVER, World, contract, options, output};
 use althing_protocol::{Kind, sys};
 use althing_realm::{Options, Realm};
 use futures::future::join_all;

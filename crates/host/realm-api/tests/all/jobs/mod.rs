@@ -4,7 +4,7 @@ mod poll;
 mod reasons;
 
 use crate::{
-    common::{World, call, key, output},
+    common::{Calls, World, call, key, output},
     nodes::{found_at, founder, join},
 };
 use althing_protocol::{Batch, Kind, SecretKey, decode, jobs, sign, sys, v1};
@@ -28,7 +28,7 @@ trait Jobs {
     async fn act(&self, verb: &str, input: Value) -> Value;
     async fn ask(&self, verb: &str, input: Value) -> Value;
     /// Dispatches a job, of type `x` by default, and returns its id.
-    async fn dispatch(&self, mut input: Value) -> u64;
+    async fn dispatch(&self, input: Value) -> u64;
     async fn grant_worker(&self, method: &str);
     async fn work(&self, instruction: v1::Instruction) -> Vec<u8>;
     /// Adds the worker `desk`.

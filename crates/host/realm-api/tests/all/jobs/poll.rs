@@ -1,6 +1,6 @@
 //! Tests worker long polling.
 
-use super::{Kind, Value, World, call, founder, join, json, offer, worker};
+use super::{Jobs, Kind, Value, World, call, founder, join, json, offer, worker};
 use crate::{
     common::context,
     nodes::{found, run},
@@ -8,9 +8,9 @@ use crate::{
 use althing_operations::{Freshness, Registry, jobs::POLL};
 
 trait Polls {
-    async fn poll(&self, mut input: Value) -> Value;
+    async fn poll(&self, input: Value) -> Value;
     /// Starts a poll, runs `event`, and asserts that the poll returns before its timeout.
-    async fn poll_until(&self, mut input: Value, event: impl Future) -> Value;
+    async fn poll_until(&self, input: Value, event: impl Future) -> Value;
 }
 
 impl Polls for World {

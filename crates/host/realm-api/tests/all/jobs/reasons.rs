@@ -1,6 +1,6 @@
 //! Tests the reasons and suggested commands reported for waiting jobs.
 
-use super::{World, jobs, json, offer, v1};
+use super::{Jobs, World, jobs, json, offer, v1};
 
 trait WaitReasons {
     async fn waits(&self, id: u64, reason: &str, words: &str);

@@ -13,7 +13,7 @@
 use crate::{
     Backend, EngineOptions,
     cache::Cache,
-    config::{self, Layout},
+    config::{self, Guests, Layout},
     fault,
     functions::{Functions, KEPT_BYTES_MAX, Progress, Size},
 };
@@ -46,10 +46,11 @@ static IS_OFFERED: AtomicBool = AtomicBool::new(false);
 static TURN: Mutex<()> = Mutex::new(());
 
 /// Returns the command-line flags that reproduce an engine's configuration in the child.
-pub(crate) fn flags(options: &EngineOptions, layout: Layout) -> Vec<&'static str> {
+pub(crate) fn flags(guests: Guests, options: &EngineOptions, layout: Layout) -> Vec<&'static str> {
+    let replicated = (guests == Guests::Replicated).then_some("replicated");
     let portable = (options.backend == Backend::Portable).then_some("portable");
     let copied = (!options.copy_on_write).then_some("copied");
-    [portable, copied, layout.full.then_some("full")].into_iter().flatten().collect()
+    [replicated, portable, copied, layout.full.then_some("full")].into_iter().flatten().collect()
 }
 
 /// Compiles `guest` into the file `image` in a child process. Returns `None` if no child can be started.
@@ -179,7 +180,8 @@ impl Compilation {
             ..EngineOptions::default()
         };
         let layout = Layout { slots: None, full: has("full") };
-        let mut config = config::config(&options, layout, functions)?;
+        let guests = if has("replicated") { Guests::Replicated } else { Guests::Unreplicated };
+        let mut config = config::config(guests, &options, layout, functions)?;
         if has("baseline") {
             // With an explicit target, the compiler does not use this CPU's optional extensions.
             config.target(&format!("{}-unknown-linux-gnu", env::consts::ARCH))?;

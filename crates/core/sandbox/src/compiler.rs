@@ -7,7 +7,7 @@ use crate::{
     EngineOptions, Halt, LoadError, Reservation,
     cache::{self, Cache, Compiled, Facts},
     child,
-    config::{self, Layout},
+    config::{self, Guests, Layout},
     fault,
     functions::{Functions, Progress, Size},
     shared,
@@ -50,21 +50,23 @@ impl Compiler {
     fn reserving(reservation: Reservation, cache_dir: &Path) -> Result<Self, Halt> {
         let cache_dir = Some(cache_dir.to_owned());
         // Memory is allocated on demand, because the number of guests is unknown.
-        Self::with(&EngineOptions { pooling: false, reservation, cache_dir, ..Default::default() })
+        let options =
+            EngineOptions { pooling: false, reservation, cache_dir, ..Default::default() };
+        Self::with(Guests::Unreplicated, &options)
     }
 
     /// Creates a compiler using the first memory layout that fits the available address space.
-    pub(crate) fn with(options: &EngineOptions) -> Result<Self, Halt> {
+    pub(crate) fn with(guests: Guests, options: &EngineOptions) -> Result<Self, Halt> {
         let functions = Arc::default();
         let mut failed = String::new();
         for layout in config::layouts(options) {
-            let config = config::config(options, layout, &functions);
+            let config = config::config(guests, options, layout, &functions);
             match config.and_then(|config| wasmtime::Engine::new(&config)) {
                 Ok(engine) => {
                     let open = |dir| Cache::open(dir, &engine);
                     let cache = options.cache_dir.as_deref().map(open).transpose()?;
                     let shared = shared::folder().map(open).transpose()?;
-                    let child_flags = child::flags(options, layout);
+                    let child_flags = child::flags(guests, options, layout);
                     return Ok(Self { engine, layout, child_flags, functions, cache, shared });
                 }
                 Err(error) => failed = format!("{error:#}"),

@@ -6,8 +6,8 @@ use althing_protocol::limits::GUEST_MEMORY_BYTES_MAX;
 use std::{iter, sync::Arc};
 use wasmparser::WasmFeatures as F;
 use wasmtime::{
-    Config, Enabled, Inlining, InstanceAllocationStrategy, OptLevel, PoolingAllocationConfig,
-    ProfilingStrategy, RegallocAlgorithm, Strategy,
+    Collector, Config, Enabled, Inlining, InstanceAllocationStrategy, OptLevel,
+    PoolingAllocationConfig, ProfilingStrategy, RegallocAlgorithm, Strategy,
 };
 
 /// The target of the Pulley interpreter, for 64-bit hosts.
@@ -25,7 +25,7 @@ const CORE_SLOTS: u32 = 2 * limits::CORE_INSTANCES_MAX + 1 + limits::COMPONENT_I
 /// Tables per call, including one per component for the meter.
 const TABLE_SLOTS: u32 = limits::TABLES_MAX + limits::COMPONENT_INSTANCES_MAX;
 
-/// Every WebAssembly proposal supported by the parser, whether it is enabled, and why.
+/// Every WebAssembly proposal supported by the parser, whether replicated guests may use it, and why.
 ///
 /// A test fails if a parser upgrade adds a proposal.
 pub(crate) const FEATURES: &[(F, bool, &str)] = &[
@@ -54,7 +54,7 @@ pub(crate) const FEATURES: &[(F, bool, &str)] = &[
     (F::EXCEPTIONS, false, "needs garbage collection"),
     (F::LEGACY_EXCEPTIONS, false, "superseded"),
     (F::GC, false, "when a collection runs is not specified"),
-    (F::GC_TYPES, false, "the engine is built without a collector"),
+    (F::GC_TYPES, false, "needs garbage collection"),
     (F::FUNCTION_REFERENCES, false, "needs the types of garbage collection"),
     (F::STACK_SWITCHING, false, "not settled, and one processor only"),
     (F::CUSTOM_PAGE_SIZES, false, "memory is charged by pages of 64 KiB"),
@@ -70,16 +70,31 @@ pub(crate) const FEATURES: &[(F, bool, &str)] = &[
     (F::CM_THREADING, false, "results depend on timing"),
     (F::CM_ERROR_CONTEXT, false, "its texts may differ between nodes"),
     (F::CM_FIXED_LENGTH_LISTS, false, "not settled"),
-    (F::CM_GC, false, "the engine is built without a collector"),
+    (F::CM_GC, false, "needs garbage collection"),
     (F::CM_MAP, false, "not settled"),
     (F::CM64, false, "memories have 32-bit addresses"),
     (F::CM_CANON_NAMES, false, "not settled"),
     (F::CM_IMPLEMENTS, false, "not settled"),
 ];
 
-/// The enabled proposals.
-pub fn features() -> F {
+/// The proposals that replicated guests may use.
+pub(crate) fn features() -> F {
     FEATURES.iter().filter(|(_, on, _)| *on).fold(F::empty(), |all, (feature, ..)| all | *feature)
+}
+
+/// The proposals that unreplicated guests may use: WebAssembly 3.0, except threads and 64-bit memories, for which WASI
+/// has no stable interface.
+pub fn unreplicated_features() -> F {
+    features() | (F::WASM3 - F::THREADS - F::MEMORY64)
+}
+
+/// The guests that an engine runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Guests {
+    /// Every node runs them, and must get the same result.
+    Replicated,
+    /// One machine runs them.
+    Unreplicated,
 }
 
 /// The settings that all nodes share. They decide a guest's results and costs.
@@ -93,7 +108,7 @@ pub(crate) fn semantics() -> Config {
     config.strategy(Strategy::Cranelift);
     // NaN bit patterns are visible to guests and would otherwise vary by processor.
     config.cranelift_nan_canonicalization(true);
-    // Relaxed SIMD is disabled above. If it is ever enabled, it must be deterministic.
+    // Relaxed SIMD is disabled above. Transforms may use it, and their output must not depend on the processor.
     config.relaxed_simd_deterministic(true);
     // Fuel depends only on the executed path, so it bounds run time deterministically.
     config.consume_fuel(true);
@@ -163,11 +178,17 @@ pub(crate) fn layouts(options: &EngineOptions) -> Vec<Layout> {
 
 /// Builds the engine configuration from the shared semantics and the node-local options.
 pub(crate) fn config(
+    guests: Guests,
     options: &EngineOptions,
     layout: Layout,
     functions: &Arc<Functions>,
 ) -> wasmtime::Result<Config> {
     let mut config = semantics();
+    if guests == Guests::Unreplicated {
+        config.wasm_features(unreplicated_features(), true);
+        // The heap grows through the store's limiter, like a memory, so both count against one limit.
+        config.collector(Collector::Copying);
+    }
     // A cached function has the same code as a freshly compiled one, because its key is a hash of all compiler inputs.
     config.enable_incremental_compilation(Arc::clone(functions) as _)?;
     // WASI commands run on engine-allocated stacks, which must also fit host functions.
@@ -252,6 +273,27 @@ mod tests {
     fn every_proposal_is_explicitly_enabled_or_disabled() {
         let decided = FEATURES.iter().fold(F::empty(), |all, (feature, ..)| all | *feature);
         assert_eq!(F::all() - decided, F::empty(), "proposals without a decision");
+    }
+
+    #[test]
+    fn only_unreplicated_guests_get_the_newer_proposals() {
+        let compiles = |guests, text: &str| {
+            let layout = Layout { slots: None, full: false };
+            let config = config(guests, &EngineOptions::default(), layout, &Arc::default());
+            let engine = wasmtime::Engine::new(&config.unwrap()).unwrap();
+            wasmtime::Module::new(&engine, wat::parse_str(text).unwrap()).is_ok()
+        };
+        for text in [
+            "(module (tag) (func (throw 0)))",
+            "(module (func (return_call 0)))",
+            "(module (type (struct)) (func (drop (struct.new 0))))",
+            "(module (func (param externref)))",
+            "(module (func (param (ref func))))",
+            "(module (func (param v128) (drop (i32x4.relaxed_trunc_f32x4_s (local.get 0)))))",
+        ] {
+            assert!(compiles(Guests::Unreplicated, text), "{text}");
+            assert!(!compiles(Guests::Replicated, text), "{text}");
+        }
     }
 
     /// The engine's defaults may change with its version. The resulting configuration must not.

@@ -3,7 +3,7 @@
 use crate::{
     Allocation, Backend, Compiler, EngineOptions, Halt,
     cache::Facts,
-    config::Layout,
+    config::{Guests, Layout},
     deadline::Queries,
     fault, fuel,
     functions::Progress,
@@ -43,7 +43,7 @@ impl Engine {
     /// # Errors
     /// When the host lacks the address space, or the cache directory cannot be used.
     pub fn new(options: &EngineOptions) -> Result<Self, Halt> {
-        let compiler = Compiler::with(options)?;
+        let compiler = Compiler::with(Guests::Replicated, options)?;
         let mut linker = Linker::new(compiler.wasmtime());
         imports::define(&mut linker).map_err(|error| Halt::new(format!("engine: {error:#}")))?;
         let instances = compiler.layout.slots.unwrap_or(options.instances_max);

@@ -51,6 +51,14 @@ pub struct Inspection {
     pub memory_bytes_min: u64,
 }
 
+impl Inspection {
+    /// Whether the component has the export `migrate`.
+    pub fn has_migration(&self) -> bool {
+        let names = [interfaces::MIGRATION, interfaces::ACTOR_MIGRATION];
+        self.exports.iter().any(|export| names.contains(&export.as_str()))
+    }
+}
+
 /// Inspects the component `bytes` under the newest semantics version.
 ///
 /// Function bodies are validated later, when the component is compiled.

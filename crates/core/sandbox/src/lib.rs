@@ -14,7 +14,8 @@
 //! [`Error`](althing_protocol::Error) with a text that is the same on every machine: no address, no backtrace. A
 //! failure of the node (no memory, no disk) is a [`Halt`], never an outcome.
 //!
-//! Guests that are not replicated run elsewhere. [`Compiler`] compiles them under the same configuration.
+//! Guests that are not replicated run elsewhere. [`Compiler`] compiles them under the same configuration, with more
+//! WebAssembly proposals enabled.
 
 mod actor;
 mod bounds;
@@ -51,7 +52,7 @@ pub use actor::{ActorLimits, Next, Sent, Turn};
 pub use call::{Call, Export, Finished};
 pub use child::Compilation;
 pub use compiler::Compiler;
-pub use config::features;
+pub use config::unreplicated_features;
 pub use deadline::Deadline;
 pub use description::description;
 pub use engine::{Engine, LoadError};

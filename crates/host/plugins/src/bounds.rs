@@ -14,7 +14,7 @@ const NICENESS_MAX: u8 = 19;
 /// Resource limits for one guest.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// Maximum linear memory.
+    /// Maximum memory, including the garbage-collected heap.
     pub memory_bytes_max: usize,
     /// Maximum bytes that the guest can pass or return to the host at once.
     pub transfer_bytes_max: usize,

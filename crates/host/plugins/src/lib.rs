@@ -21,7 +21,7 @@ mod state;
 mod stop;
 mod wasi;
 
-pub use althing_sandbox::{Level, features};
+pub use althing_sandbox::{Level, unreplicated_features};
 pub use bounds::Bounds;
 pub use clock::{Clock, Ticking};
 pub use engine::{Engine, Program};

@@ -88,7 +88,7 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Allows `bytes_max` for all memories of a guest together.
+    /// Allows `bytes_max` for all memories of a guest and its garbage-collected heap together.
     pub fn new(bytes_max: usize) -> Self {
         Self { bytes: 0, bytes_max, was_refused: false }
     }

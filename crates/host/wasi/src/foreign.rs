@@ -1,7 +1,7 @@
 //! Classifies third-party WebAssembly binaries by their imports and exports.
 
 use std::fmt;
-use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds, Validator};
+use wasmparser::{ComponentTypeRef, Parser, Payload, TypeBounds, Validator, WasmFeatures};
 
 /// The import module name for WASI preview 1.
 const PREVIEW_1: &str = "wasi_snapshot_preview1";
@@ -81,12 +81,12 @@ impl Foreign {
 
 /// Returns why the engine would reject `image`, or `None` if it is valid.
 fn invalid(image: &[u8]) -> Option<String> {
-    let mut validator = Validator::new_with_features(althing_plugins::features());
+    let mut validator = Validator::new_with_features(althing_plugins::unreplicated_features());
     let error = validator.validate_all(image).err()?;
-    Some(match Validator::new().validate_all(image) {
+    Some(match Validator::new_with_features(WasmFeatures::all()).validate_all(image) {
         Ok(_) => format!(
             "it uses a feature of WebAssembly that is off here ({}); build it without threads, \
-             exceptions, tail calls and garbage collection",
+             64-bit memories, legacy exceptions and proposals newer than WebAssembly 3.0",
             error.message()
         ),
         Err(error) => format!("it is damaged ({}); build or download it again", error.message()),

@@ -17,6 +17,8 @@ enum Knob {
 }
 use Knob::{Absent, Left, Proposal, Set};
 
+const LIKE_MEMORY: Knob = Left("the heap of an unreplicated guest is laid out like its memories");
+
 const CONFIG: &[(&str, Knob)] = &[
     ("enable_compiler", Left("the compiler is there, and is never taken away")),
     ("target", Set),
@@ -35,7 +37,7 @@ const CONFIG: &[(&str, Knob)] = &[
     ("consume_fuel", Set),
     ("operator_cost", Set),
     ("epoch_interruption", Set),
-    ("gc_zeal_alloc_counter", Absent("gc")),
+    ("gc_zeal_alloc_counter", Left("stresses the collector in the engine's own tests")),
     ("max_wasm_stack", Set),
     ("async_stack_size", Set),
     ("async_stack_zeroing", Left("only WASI commands have such a stack, each a fresh one")),
@@ -72,8 +74,8 @@ const CONFIG: &[(&str, Knob)] = &[
     ("wasm_exceptions", Proposal),
     ("wasm_legacy_exceptions", Proposal),
     ("strategy", Set),
-    ("collector", Absent("gc")),
-    ("gc_heap_initial_size", Absent("gc")),
+    ("collector", Set),
+    ("gc_heap_initial_size", Left("a heap starts empty, so a guest pays only for what it uses")),
     ("profiler", Set),
     ("cranelift_debug_verifier", Set),
     ("cranelift_wasmtime_debug_checks", Set),
@@ -91,10 +93,10 @@ const CONFIG: &[(&str, Knob)] = &[
     ("memory_may_move", Set),
     ("memory_guard_size", Set),
     ("memory_reservation_for_growth", Set),
-    ("gc_heap_reservation", Absent("gc")),
-    ("gc_heap_guard_size", Absent("gc")),
-    ("gc_heap_reservation_for_growth", Absent("gc")),
-    ("gc_heap_may_move", Absent("gc")),
+    ("gc_heap_reservation", LIKE_MEMORY),
+    ("gc_heap_guard_size", LIKE_MEMORY),
+    ("gc_heap_reservation_for_growth", LIKE_MEMORY),
+    ("gc_heap_may_move", LIKE_MEMORY),
     ("guard_before_linear_memory", Set),
     ("table_lazy_init", Set),
     (
@@ -119,7 +121,7 @@ const CONFIG: &[(&str, Knob)] = &[
         Left("native code uses what the processor has; the results are those of wasm"),
     ),
     ("signals_based_traps", Set),
-    ("gc_support", Absent("gc")),
+    ("gc_support", Proposal),
     ("x86_float_abi_ok", Left("for targets without an operating system")),
     ("shared_memory", Set),
     ("concurrency_support", Set),
@@ -128,7 +130,7 @@ const CONFIG: &[(&str, Knob)] = &[
         "metadata_for_internal_asserts",
         Left("the engine's own checks of itself, in its debug builds"),
     ),
-    ("metadata_for_gc_heap_corruption", Absent("gc")),
+    ("metadata_for_gc_heap_corruption", Left("the engine's own checks of its collector")),
 ];
 
 const POOL: &[(&str, Knob)] = &[
@@ -153,7 +155,7 @@ const POOL: &[(&str, Knob)] = &[
     ("max_memory_size", Set),
     ("memory_protection_keys", Absent("memory-protection-keys")),
     ("max_memory_protection_keys", Absent("memory-protection-keys")),
-    ("total_gc_heaps", Absent("gc")),
+    ("total_gc_heaps", Left("only replicated guests are pooled, and they have no collector")),
     ("pagemap_scan", Set),
 ];
 

@@ -20,6 +20,8 @@ fn command(body: &str) -> Vec<u8> {
   (import "wasi_snapshot_preview1" "poll_oneoff" (func $poll (param i32 i32 i32 i32) (result i32)))
   (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))
   (memory (export "memory") 2)
+  (type $bytes (array i8))
+  (tag $oops (param i32))
   (data (i32.const 512) "no such\1b table\n")
   (func $say (param $to i32) (param $at i32) (param $len i32)
     (i32.store (i32.const 0) (local.get $at))
@@ -136,6 +138,11 @@ fn unsupported_wasm_file_is_rejected_with_a_hint() {
         (module(r#""wasi_snapshot_preview1" "sock_open""#, "_start"), r#"imports "sock_open""#),
         (module(r#""wasi_unstable" "fd_write""#, "_start"), "plain WASI 0.2 or preview 1"),
         (threads, "build it without threads"),
+        (r#"(module (memory i64 1) (func (export "_start")))"#.to_owned(), "is off here (memory64"),
+        (
+            r#"(module (func (export "_start") try catch_all end))"#.to_owned(),
+            "is off here (legacy",
+        ),
         (component("wasi:http/incoming-handler@0.2.0"), "is a WASI HTTP handler"),
         (component("wasi:cli/run@0.3.0"), "another version of WASI"),
     ] {
@@ -145,4 +152,45 @@ fn unsupported_wasm_file_is_rejected_with_a_hint() {
     }
     let whole = upper();
     says(&fails(whole[..whole.len() - 90].to_vec(), ""), "it is damaged");
+}
+
+#[test]
+fn caught_exceptions_are_freed_and_an_uncaught_one_fails_the_command() {
+    // Together, these exceptions are larger than the memory limit.
+    let catches = command(
+        "(local $count i32)
+         (loop $on
+           (local.set $count (block $caught (result i32)
+             (try_table (catch $oops $caught) (throw $oops (i32.add (local.get $count) (i32.const 1))))
+             unreachable))
+           (br_if $on (i32.lt_u (local.get $count) (i32.const 50000))))
+         (return_call $say (i32.const 1) (i32.const 512) (i32.const 7))",
+    );
+    let ran = run(&[catches], "  resources: {max_memory_pages: 6}", b"");
+    ran.result.unwrap();
+    assert_eq!(ran.output, b"no such");
+    says(&fails(command("(throw $oops (i32.const 0))"), ""), "crashed (thrown Wasm exception)");
+}
+
+#[test]
+fn the_garbage_collected_heap_shares_the_memory_limit() {
+    const LIMIT: &str = "  resources: {max_memory_pages: 100}";
+    const GROW: &str =
+        "(if (i32.lt_s (memory.grow (i32.const 90)) (i32.const 0)) (then unreachable))";
+    const ALLOCATE: &str = "(drop (array.new_default $bytes (i32.const 1000000)))";
+    for alone in [GROW, ALLOCATE] {
+        run(&[command(alone)], LIMIT, b"").result.unwrap();
+    }
+    let both = format!("{GROW} {ALLOCATE}");
+    let without_wasi = format!("(type $bytes (array i8)) (start 2) (func {both}) {}", same());
+    let in_a_global = r#"(module (type (array i8)) (func (export "_start"))
+        (global (ref 0) (array.new_default 0 (i32.const 10000000))))"#;
+    for image in [
+        command(&both),
+        command(&format!("{ALLOCATE} {GROW}")),
+        module(2, &without_wasi),
+        wat::parse_str(in_a_global).unwrap(),
+    ] {
+        says(&fails(image, LIMIT), "more than 100 pages of memory");
+    }
 }

@@ -36,7 +36,7 @@ pub(crate) const RUST_WASM: Tool =
     Tool { name: "Rust for WebAssembly", provide: rust::provide_wasm };
 pub(crate) const NEXTEST: Tool = Tool { name: "nextest", provide: rust::provide_nextest };
 pub(crate) const MICROMAMBA: Tool = Tool { name: "micromamba", provide: conda::provide };
-pub(crate) const WASI: Tool = Tool { name: "Go, C and Rust for WASI", provide: wasi::provide };
+pub(crate) const WASI: Tool = Tool { name: "compilers and tools for WASI", provide: wasi::provide };
 pub(crate) const MODELS: Tool = Tool { name: "the models", provide: model::provide };
 pub(crate) const CHROMIUM: Tool = Tool { name: "Chromium", provide: browser::provide };
 pub(crate) const PHONE: Tool =

@@ -147,8 +147,8 @@ const WASI_COMMANDS: Step =
 
 const SENSORS: Step =
     suite("slow tests: sensors", &[rest("house"), rest("broker"), rest("modules")])
-        .guests(&["guests/alarm", "plugins"])
-        .needs(&[UTILITIES, MOSQUITTO, PROMETHEUS])
+        .guests(&["guests/alarm", "guests/token", "extensions/probe", "plugins"])
+        .needs(&[UTILITIES, MOSQUITTO, PROMETHEUS, NODE])
         .optional(
             5,
             &[
@@ -156,10 +156,12 @@ const SENSORS: Step =
                 "crates/features/automations",
                 "crates/features/board",
                 "crates/features/drivers",
+                "crates/features/extensions",
                 "crates/features/mqtt",
                 "crates/features/readings",
                 "crates/features/spokes",
                 "crates/cli/tests/house",
+                "docs/examples",
             ],
         );
 
@@ -172,7 +174,7 @@ const COMMANDS: Step = suite("slow tests: commands", &[rest("commands")])
 const MANUAL: Step = suite("slow tests: manual", &[rest("manual")])
     .after(&[&BUILD_PROGRAMS])
     .guests(guests::ALL)
-    .needs(&[UTILITIES, MODELS])
+    .needs(&[UTILITIES, MODELS, NODE])
     .optional(5, &["docs"]);
 
 const LANGUAGES: Step = suite("slow tests: languages", &[rest("sdk")])

@@ -1,12 +1,20 @@
 //! `althing inspect`.
 
-use crate::{prelude::*, values::file_head};
+use crate::{
+    prelude::*,
+    values::{file_error, file_head},
+};
 use althing_client::shell_word;
 use althing_packaging::Plugin;
 use althing_protocol::{Hash, limits};
 use althing_sandbox::{Import, Report};
+use althing_tasks::limits::{PACKAGE_BYTES_DEFAULT, PACKAGE_BYTES_MAX};
 use althing_wasi::Foreign;
-use std::path::{Path, PathBuf};
+use std::{
+    fs::File,
+    io::{self, Read as _},
+    path::{Path, PathBuf},
+};
 
 /// Header of a core Wasm module. Components have the same magic bytes but a different version.
 const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
@@ -36,22 +44,60 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
 
 /// Reads and inspects `file`.
 pub(super) fn read(file: &Path) -> Result<Inspected> {
-    let image = image(file)?;
+    let image = file_head(file, PACKAGE_BYTES_MAX as usize)?;
+    if image.len() as u64 > PACKAGE_BYTES_MAX {
+        return oversized(file, &image).map_err(|error| file_error(file, &error));
+    }
     let mut report = althing_sandbox::report(&image);
     let plugin = Plugin::read(&image);
     if let Some(plugin) = &plugin {
         // A plugin runs on one machine, so the realm's checks do not apply.
         report.refusals.clone_from(&plugin.refusals);
+        if !plugin.is_task() && image.len() > limits::IMAGE_BYTES_MAX {
+            report.refusals.push(too_large(limits::IMAGE_BYTES_MAX as u64));
+        }
         for import in &mut report.imports {
             import.offered = plugin.offers(&import.name);
         }
     }
     let foreign = Foreign::read(&image).filter(|_| plugin.is_none());
-    if let Some(foreign) = foreign.as_ref().filter(|_| image.len() <= limits::IMAGE_BYTES_MAX) {
+    if let Some(foreign) = &foreign {
         report.refusals = Vec::from_iter(foreign.refusal.clone());
     }
     let is_module = image.starts_with(MODULE_HEADER);
     Ok(Inspected { report, hash: Hash::of(&image), plugin, foreign, is_module })
+}
+
+/// Describes a file that is too large for any kind of program, with no more than its `head` in memory.
+fn oversized(file: &Path, head: &[u8]) -> io::Result<Inspected> {
+    let metadata = file.metadata()?;
+    // A pipe or a device has no size, and cannot be read again.
+    if !metadata.is_file() {
+        return Err(io::Error::other(too_large(PACKAGE_BYTES_MAX)));
+    }
+    let bytes = metadata.len();
+    let hash = blake3::Hasher::new().update_reader(File::open(file)?.take(bytes))?.finalize();
+    Ok(Inspected {
+        report: Report { bytes, refusals: vec![too_large(PACKAGE_BYTES_MAX)], ..Report::default() },
+        hash: Hash(hash.into()),
+        plugin: None,
+        foreign: Foreign::read(head),
+        is_module: head.starts_with(MODULE_HEADER),
+    })
+}
+
+fn too_large(bytes_max: u64) -> String {
+    format!("it is larger than {}; strip it, and build it for size", size(bytes_max))
+}
+
+/// Says what workers need in order to run the task `name` of `bytes`, if their default limit is too low.
+pub(super) fn size_advice(name: &str, bytes: u64) -> Option<String> {
+    (bytes > PACKAGE_BYTES_DEFAULT).then(|| {
+        format!(
+            "it is larger than {}, so a worker needs package_bytes_max = {bytes} in [worker.task.{name}]",
+            size(PACKAGE_BYTES_DEFAULT)
+        )
+    })
 }
 
 /// Reads the file without validating it. Reads just enough of an oversized file to detect that.
@@ -87,8 +133,10 @@ impl Inspected {
     /// Suggests commands for running `file`. Empty if it would be rejected.
     pub(super) fn next(&self, file: &str) -> Vec<(&'static str, String)> {
         const TRANSFORM: &str = "transform FILE --image";
+        let advice = size_advice("NAME", self.report.bytes).filter(|_| self.is_accepted());
         let commands = match self.installer() {
             _ if !self.is_accepted() => Vec::new(),
+            _ if advice.is_some() => vec![("as a task", "job install")],
             _ if self.foreign.is_some() => {
                 vec![("as a task", "job install"), ("as a transform", TRANSFORM)]
             }
@@ -98,7 +146,7 @@ impl Inspected {
             None => vec![("next", "deploy")],
         };
         let line = |(title, command)| (title, format!("althing {command} {file}"));
-        commands.into_iter().map(line).collect()
+        commands.into_iter().map(line).chain(advice.map(|advice| ("note", advice))).collect()
     }
 
     pub(super) fn is_transform(&self) -> bool {

@@ -20,7 +20,7 @@ const READ_BYTES: usize = 512 << 10;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The programs see only the bytes of the file: no other file, and no network. A program is a
-transform of the SDK, or any WASI command that reads stdin and writes stdout.
+transform of the SDK, or a WASI command that reads stdin and writes stdout.
 A policy in YAML names several, and the limits of each:
 
   transform:

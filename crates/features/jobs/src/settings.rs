@@ -6,7 +6,7 @@ use althing_protocol::{
     limits::{self, each_within, within},
     v1,
 };
-use althing_tasks::{Bounds, Grants};
+use althing_tasks::{Bounds, Grants, limits::PACKAGE_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::RangeInclusive, path::PathBuf, time::Duration};
 
@@ -97,6 +97,9 @@ pub struct TaskSettings {
     pub memory_bytes_max: Option<u64>,
     /// Timeout for one run.
     pub timeout_seconds: Option<u64>,
+    /// Size limit for the task's `.wasm` file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub package_bytes_max: Option<u64>,
     /// Local folders that the task may read, keyed by name.
     pub folders: BTreeMap<String, PathBuf>,
     /// `HOST:PORT` to which the task may connect, by name.
@@ -172,6 +175,7 @@ impl TaskSettings {
         each_within([
             ("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS),
             ("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES),
+            ("package_bytes_max", self.package_bytes_max, 1 << 20..=PACKAGE_BYTES_MAX),
         ])?;
         self.grants().check()
     }

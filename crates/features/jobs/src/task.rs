@@ -6,8 +6,8 @@ use crate::{
     workspace::{OUT, disk_error, make_private},
 };
 use althing_operations::{api::JOBS_CHECKPOINT, jobs::IdInput, task::spawn, text::decode_base64};
-use althing_protocol::{Error, Result, jobs, limits, v1};
-use althing_tasks::{Code, Done, Engine, Failure, Host, Stop};
+use althing_protocol::{Error, Result, jobs, v1};
+use althing_tasks::{Code, Done, Engine, Failure, Host, Stop, limits::PACKAGE_BYTES_DEFAULT};
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -98,11 +98,11 @@ impl Tasks {
     async fn load(&self, attempt: &Attempt, path: &str) -> Result<Code> {
         let stat: Stat =
             attempt.query("query:capsule.stat.v1".into(), &json!({ "path": path })).await?;
-        if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
-            return Err(Error::invalid(format!(
-                "package {path}: has more than {} bytes; give the path of a task package",
-                limits::IMAGE_BYTES_MAX
-            )));
+        let job_type = &attempt.spec.job_type;
+        let own = attempt.worker.settings.task.get(job_type);
+        let bytes_max = own.and_then(|own| own.package_bytes_max).unwrap_or(PACKAGE_BYTES_DEFAULT);
+        if stat.capsule.size > bytes_max {
+            return Err(too_large(job_type, stat.capsule.size, bytes_max));
         }
         let cache = attempt.worker.workspace.dir.join("compiled-tasks");
         let start = || blocking(move || Engine::new(&cache).map(|engine| Arc::new(engine.into())));
@@ -114,13 +114,24 @@ impl Tasks {
         let engine = engine.lock_owned().await;
         let load = move || {
             // Bound the read, because a transform's output may be larger than the stored capsule.
-            let most = limits::IMAGE_BYTES_MAX as u64 + 1;
+            let most = bytes_max + 1;
             let mut bytes = Vec::new();
             let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
             read.map_err(disk_error).and_then(|_| engine.load_any(&bytes))
         };
         blocking(load).await.map_err(|error| error.at(format!("package {path}")))
     }
+}
+
+fn too_large(job_type: &str, bytes: u64, bytes_max: u64) -> Error {
+    let fault = format!("package {job_type}: has {bytes} bytes, and the limit is {bytes_max}");
+    if job_type.starts_with('/') {
+        return Error::invalid(format!("{fault}; only an installed task can be larger"));
+    }
+    // The job is retried, because another worker may have a higher limit.
+    Error::exhausted(format!(
+        "{fault}; raise package_bytes_max in the worker's [worker.task.{job_type}]"
+    ))
 }
 
 async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {

@@ -27,6 +27,10 @@ pub use task::{Code, Engine, Task};
 pub mod limits {
     use std::time::Duration;
 
+    /// Maximum size of a package, unless the worker's settings give another.
+    pub const PACKAGE_BYTES_DEFAULT: u64 = 64 << 20;
+    /// The largest package that a worker's settings may allow. Compiling takes many times this much memory.
+    pub const PACKAGE_BYTES_MAX: u64 = 256 << 20;
     /// Maximum open readers and writers. Each may use a file descriptor.
     pub const STREAMS_MAX: usize = 64;
     /// Maximum bytes per read.

@@ -13,6 +13,7 @@ use bytes::{Bytes, BytesMut};
 use futures::executor::block_on;
 use parking_lot::Mutex;
 use std::{
+    collections::BTreeMap,
     sync::Arc,
     time::{Duration, Instant},
     vec,
@@ -50,6 +51,8 @@ pub(crate) fn run(
     let resources = transform.resources;
     let run = Run {
         words: words(transform)?,
+        env: BTreeMap::new(),
+        success_codes: vec![0],
         folders: Vec::new(),
         memory_bytes_max: resources.max_memory_pages as usize * PAGE_BYTES,
         fuel_max: resources.fuel_limit,

@@ -9,7 +9,7 @@ use crate::{
 use althing_plugins::{Clock, Engine, Memory};
 use althing_protocol::{Error, Result};
 use parking_lot::Mutex;
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{runtime, task::coop::unconstrained};
 use wasmtime::{
     InstancePre, Linker, ResourcesRequired, Store, Trap, UpdateDeadline,
@@ -44,9 +44,13 @@ enum Image {
 pub struct Run {
     /// The command line, starting with the program name.
     pub words: Vec<String>,
+    /// Environment variables. The command inherits none.
+    pub env: BTreeMap<String, String>,
+    /// The exit codes that mean success.
+    pub success_codes: Vec<i32>,
     /// Preopened directories. No other files are accessible.
     pub folders: Vec<Folder>,
-    /// Maximum total linear memory.
+    /// Maximum total memory, including the garbage-collected heap.
     pub memory_bytes_max: usize,
     /// Fuel for the whole run.
     pub fuel_max: Option<u64>,
@@ -117,7 +121,7 @@ impl Command {
     /// Runs the command in a fresh instance. Blocks until the instance is gone.
     ///
     /// # Errors
-    /// If the command does not exit with code 0.
+    /// If the command does not exit with one of [`Run::success_codes`].
     pub fn run(&self, run: &Run, host: Arc<Mutex<dyn Host>>) -> Result<(), Failure> {
         let stdio = Stdio::new(host);
         let _ticking = self.clock.start().map_err(Failure::Ended)?;
@@ -134,12 +138,15 @@ impl Command {
                 error = watch(&stdio) => Err(wasmtime::Error::new(error)),
             }
         }));
-        ended.or_else(|error| verdict(&error, &store.data().memory, &stdio))
+        // Returning from `main` is the same as `exit(0)`.
+        let end = ended.err().unwrap_or_else(|| I32Exit(0).into());
+        verdict(&end, run, &store.data().memory, &stdio)
     }
 
     fn store(&self, run: &Run, stdio: &Arc<Stdio>) -> wasmtime::Result<Store<State>> {
         let mut wasi = WasiCtx::builder();
         wasi.args(&run.words).allow_tcp(false).allow_udp(false).allow_ip_name_lookup(false);
+        wasi.envs(&Vec::from_iter(&run.env));
         wasi.stdin(Stdin(Arc::clone(stdio)));
         wasi.stdout(Output::Stdout(Arc::clone(stdio))).stderr(Output::Stderr(Arc::clone(stdio)));
         for Folder { name, path, is_writable } in &run.folders {
@@ -208,12 +215,17 @@ async fn watch(stdio: &Stdio) -> Error {
 }
 
 /// Classifies how the command ended. Wasmtime reports even `exit(0)` as an error.
-fn verdict(error: &wasmtime::Error, memory: &Memory, stdio: &Stdio) -> Result<(), Failure> {
+fn verdict(
+    error: &wasmtime::Error,
+    run: &Run,
+    memory: &Memory,
+    stdio: &Stdio,
+) -> Result<(), Failure> {
     if let Some(error) = error.downcast_ref::<Error>() {
         return Err(Failure::Ended(error.clone()));
     }
     let how = match (error.downcast_ref::<I32Exit>(), error.downcast_ref::<Trap>()) {
-        (Some(I32Exit(0)), _) => return Ok(()),
+        (Some(I32Exit(code)), _) if run.success_codes.contains(code) => return Ok(()),
         (_, Some(Trap::OutOfFuel)) => return Err(Failure::Fuel),
         _ if memory.was_refused() => return Err(Failure::Memory),
         _ if matches!(error.downcast_ref(), Some(ResourceTableError::Full)) => {

@@ -4,10 +4,11 @@ use crate::{
     commands::{
         build::{blocking, component, tools},
         capsule::upload,
-        inspect,
+        inspect::size_advice,
     },
     prelude::*,
     shipped::ShippedPackages,
+    values::file_head,
 };
 use althing_capsules::{
     FilePath,
@@ -16,8 +17,8 @@ use althing_capsules::{
 };
 use althing_jobs::wasi_arguments;
 use althing_packaging::{ManifestFile, Patience, is_task};
-use althing_protocol::{Hash, ProgramId, jobs::package_path, limits::IMAGE_BYTES_MAX};
-use althing_tasks::{Code, Description, Engine};
+use althing_protocol::{Hash, ProgramId, jobs::package_path};
+use althing_tasks::{Code, Description, Engine, limits::PACKAGE_BYTES_MAX};
 use althing_wasi::Foreign;
 use serde_json::Map;
 use std::{
@@ -82,6 +83,9 @@ pub(crate) async fn install(remote: &Remote, args: Args) -> Result<(ProgramId, V
         ..Default::default()
     };
     let index = remote.transact(CAPSULE_PUT, &input).await?;
+    if let Some(advice) = size_advice(name.as_str(), sent.size) {
+        remote.out.note(&advice);
+    }
     let document = json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index });
     Ok((name, document))
 }
@@ -110,10 +114,10 @@ struct Package {
 impl Package {
     fn read(file: &Path, name: Option<String>) -> Result<Self> {
         let refused = |fault: &str| Error::invalid(format!("{}: {fault}", file.display()));
-        let bytes = inspect::image(file)?;
-        if bytes.len() > IMAGE_BYTES_MAX {
+        let bytes = file_head(file, PACKAGE_BYTES_MAX as usize)?;
+        if bytes.len() as u64 > PACKAGE_BYTES_MAX {
             return Err(refused(&format!(
-                "is larger than {IMAGE_BYTES_MAX} bytes; optimize the build for size"
+                "is larger than {PACKAGE_BYTES_MAX} bytes; optimize the build for size"
             )));
         }
         if !is_task(&bytes) && Foreign::read(&bytes).is_none() {

@@ -33,8 +33,8 @@ const FULL_PAUSE_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Results keep the sub-folders of their inputs. After Ctrl-C, the queued jobs continue. A second run
-of the same command adds jobs only for new and changed files. A new --group, or new code of the
-task, does everything again.
+of the same command adds jobs only for new and changed files. A new --group, new code of the
+task, or a changed file of --with does everything again.
 
 The exit code is 0 if all jobs are done, 8 if a job is dead, and 1 if a job was cancelled.
 
@@ -82,8 +82,9 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     work.inputs.push(args.over.clone());
     let remote = context.remote().await?;
     args.work.check(&remote, &mut work).await?;
+    let fixed = args.work.wasi.add_inputs(&remote, &mut work).await?;
     let code = Code::of(out, &remote, &work.job_type).await?;
-    let mapping = Mapping::new(work, code, &args.over, &args.to, args.group)?;
+    let mapping = Mapping::new(work, code, fixed, &args.over, &args.to, args.group)?;
     let follower = Follower::new(&remote, Bar::new(out));
     let mut run = Run::begin(follower, mapping, &args.ending).await?;
     let kept = list::overview(&remote).await?.rules.keep_jobs;
@@ -290,7 +291,7 @@ impl<'a> Run<'a> {
             }
             own += 1;
             if own <= NAMED_MAX && state == JobState::Dead {
-                let path = job.work.inputs.concat();
+                let path = or_blank(job.work.inputs.first());
                 let why = or_blank(job.error);
                 let why = without_subject(&why, &path);
                 self.follower.bar.note(format!("job {}, {path}: {why}", job.id));

@@ -14,6 +14,7 @@ pub(super) mod show;
 mod sources;
 mod submit;
 mod tail;
+mod wasi;
 mod watch;
 mod work;
 

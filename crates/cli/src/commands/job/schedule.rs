@@ -90,6 +90,7 @@ async fn set(remote: &Remote, args: Set) -> Outcome {
     }
     let mut work = args.work.read(&args.files)?;
     args.work.check(remote, &mut work).await?;
+    args.work.wasi.add_inputs(remote, &mut work).await?;
     let Set { name, cron, missed, overlap, .. } = args;
     let (zone, zone_name) = (Some(zone.rule), zone.name);
     let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };

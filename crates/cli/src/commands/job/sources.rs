@@ -13,13 +13,16 @@ use althing_operations::{
     jobs::{DispatchInput, IdsInput, JobRefusal, JobWork, ShownJob},
 };
 use althing_protocol::{jobs::package_path, limits::BATCH_PAYLOADS_MAX};
-use std::collections::{HashMap, VecDeque};
+use std::{
+    collections::{HashMap, VecDeque},
+    iter,
+};
 
 /// One version of a capsule.
 pub(super) struct Source {
     pub path: String,
     /// A revision rather than a content hash, because reverting a file also leaves its result stale.
-    revision: u64,
+    pub revision: u64,
 }
 
 /// Identifies a task's package. Host commands use the default value.
@@ -55,6 +58,8 @@ pub(super) struct Mapping {
     pub group: String,
     work: JobWork,
     code: Code,
+    /// The inputs that every job has after its own.
+    fixed: Vec<Source>,
     over: FolderPath,
     to: FolderPath,
     /// Hash of all parameters that affect the results, excluding the inputs and the code.
@@ -65,6 +70,7 @@ impl Mapping {
     pub(super) fn new(
         work: JobWork,
         code: Code,
+        fixed: Vec<Source>,
         over: &str,
         to: &str,
         group: Option<String>,
@@ -80,7 +86,7 @@ impl Mapping {
         let recipe = digest(json!([work.job_type, work.arguments, work.requires, *over, *to]));
         let name = work.job_type.rsplit('/').next().unwrap_or_default();
         let group = group.unwrap_or_else(|| format!("{name:.40}-{recipe:.8}"));
-        Ok(Self { group, work, code, over, to, recipe })
+        Ok(Self { group, work, code, fixed, over, to, recipe })
     }
 
     /// Lists the capsules to process, optionally filtered by case-insensitive suffix.
@@ -112,8 +118,8 @@ impl Mapping {
         Ok(sources)
     }
 
-    /// Cancels the open jobs for older versions of `sources` or of the code, which could finish last and overwrite the
-    /// new result. Returns the group's other open jobs.
+    /// Cancels the open jobs for older versions of `sources`, the code or the fixed inputs, which could finish last and
+    /// overwrite the new result. Returns the group's other open jobs.
     pub(super) async fn cancel_outdated(
         &self,
         follower: &Follower<'_>,
@@ -122,16 +128,20 @@ impl Mapping {
         let sources: HashMap<_, _> = sources.iter().map(|one| (&one.path, one)).collect();
         let mut outdated = Vec::new();
         let mut others = Vec::new();
+        let shared_revision =
+            self.fixed.iter().map(|one| one.revision).fold(self.code.revision, u64::max);
         let sort = |ShownJob { id, state, work, requested, idempotency_key, .. }| {
             let is_newer = |source: &&Source| {
-                source.revision.max(self.code.revision) > requested
-                    && idempotency_key != Some(self.key(source))
+                let has_changed = source.revision.max(shared_revision) > requested
+                    || work.inputs.len() != 1 + self.fixed.len();
+                has_changed && idempotency_key != Some(self.key(source))
             };
             let is_same_work = (&work.job_type, &work.arguments, &work.places)
                 == (&self.work.job_type, &self.work.arguments, &self.work.places);
             match &work.inputs[..] {
                 _ if !state.is_open() => {}
-                [path] if is_same_work && sources.get(path).is_some_and(is_newer) => {
+                [_, _, ..] if self.fixed.is_empty() => others.push(id),
+                [path, ..] if is_same_work && sources.get(path).is_some_and(is_newer) => {
                     outdated.push(id)
                 }
                 _ => others.push(id),
@@ -152,8 +162,9 @@ impl Mapping {
 
     fn takes(&self, path: &str, endings: &[String]) -> bool {
         let is_result = self.over.contains(&self.to) && self.to.contains(path);
+        let is_fixed = self.fixed.iter().any(|one| one.path == path);
         // Paths ending in a slash are folder markers created by S3 clients.
-        if is_result || is_reserved(path) || path.ends_with('/') {
+        if is_result || is_fixed || is_reserved(path) || path.ends_with('/') {
             return false;
         }
         let path = path.to_lowercase();
@@ -161,15 +172,18 @@ impl Mapping {
     }
 
     fn key(&self, Source { path, revision }: &Source) -> String {
-        digest(json!([self.recipe, self.code.hash, self.group, path, revision]))
+        let own = json!([self.recipe, self.code.hash, self.group, path, revision]);
+        // Without fixed inputs, the key must stay that of earlier releases, or their jobs would run again.
+        self.fixed.iter().fold(digest(own), |key, one| digest(json!([key, one.path, one.revision])))
     }
 
     pub(super) fn request(&self, source: &Source) -> DispatchInput {
         let path = &source.path;
         let below = path.strip_prefix(&*self.over).and_then(|rest| rest.rsplit_once('/'));
         let folder = below.map(|(folder, _)| folder.to_owned());
+        let inputs = iter::once(source).chain(&self.fixed).map(|one| one.path.clone()).collect();
         DispatchInput {
-            work: JobWork { inputs: vec![path.clone()], folder, ..self.work.clone() },
+            work: JobWork { inputs, folder, ..self.work.clone() },
             idempotency_key: Some(self.key(source)),
             group: Some(self.group.clone()),
             ..DispatchInput::default()

@@ -66,6 +66,9 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     if args.wait {
         context.refuse_later("--wait")?;
     }
+    if args.work.wasi.has_fixed_inputs() {
+        context.refuse_later("--with")?;
+    }
     if context.globals.later {
         note_no_place(out, &input.work);
         if !input.after.is_empty() {
@@ -83,6 +86,7 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     }
     args.work.check(&remote, &mut input.work).await?;
     note_missing_inputs(out, &remote, &input).await;
+    args.work.wasi.add_inputs(&remote, &mut input.work).await?;
     let mut status = remote.answer(JOBS_DISPATCH, &input).await?;
     if args.wait {
         out.note(&show::status(&status));

@@ -1,6 +1,6 @@
 //! Job definition flags shared by `submit`, `map` and `schedule set`.
 
-use super::{catalogue, duration_us};
+use super::{catalogue, duration_us, wasi::WasiFlags};
 use crate::{prelude::*, values::Source};
 use althing_capsules::FilePath;
 use althing_operations::jobs::JobWork;
@@ -35,6 +35,8 @@ pub(super) struct Work {
     /// Do not compare type and arguments with `althing job types`
     #[arg(long)]
     unchecked: bool,
+    #[command(flatten)]
+    pub wasi: WasiFlags,
     /// The command line of a WASI command. It may have {input}, {inputs}, {name}, {stem} and {out}
     #[arg(last = true, value_name = "WORDS")]
     words: Vec<String>,
@@ -58,6 +60,13 @@ impl Work {
             return Err(Error::invalid(
                 "args: are given in the JSON and after `--`; keep one of them",
             ));
+        }
+        for (name, value) in self.wasi.arguments() {
+            if arguments.insert(name.clone(), value).is_some() {
+                return Err(Error::invalid(format!(
+                    "{name}: is given in the JSON and as a flag; keep one of them"
+                )));
+            }
         }
         Ok(JobWork {
             job_type: self.job_type.clone(),
@@ -83,6 +92,8 @@ impl Work {
         let answer = none_if(&[Kind::Denied], catalogue::ask(remote).await)?;
         let types = answer.map(|answer| answer.output.types).unwrap_or_default();
         if !self.unchecked {
+            let mut named = types.iter().filter(|one| one.name == work.job_type);
+            named.try_for_each(|one| self.wasi.check(one))?;
             catalogue::check(&types, work)?;
         }
         let named: Vec<_> = types.into_iter().filter(|one| one.name == work.job_type).collect();

@@ -1,5 +1,9 @@
 //! Tests WASI commands built without our SDKs: C, Go and a tool from crates.io.
 
+mod options;
+mod published;
+mod size;
+
 use crate::tasks::with_worker;
 use althing_harness::{House, installed_programs, until, wasi_tools};
 use althing_testing::checkout;
@@ -56,6 +60,38 @@ fn a_command_in_c_reads_files_or_stdin_and_writes_files_or_stdout() {
 }
 
 #[test]
+fn a_command_has_a_private_root_folder() {
+    let house = with_worker("");
+    install_probe(&house);
+    house.put("/a", "tea");
+    let submit = "job submit probe --input /a --attempts 1 --wait";
+    house.says(&format!("{submit} -- copy in/a left.txt"));
+    house.ends("job logs 1", 0, r#"outside /out: "/left.txt"]"#);
+    house.ends(&format!("{submit} -- join left.txt"), 8, "No such file");
+
+    house.says(&format!("{submit} --to /moved -- move /tmp/draft out/b"));
+    assert_eq!(house.says("file get /moved/b"), "TEA");
+    house.ends("job logs 3", 0, "has printed nothing");
+
+    house.says(&format!("{submit} --to /relinked -- relink"));
+    assert_eq!(house.says("file get /relinked/a"), "TEA");
+}
+
+#[test]
+fn the_log_of_a_failed_command_has_stderr_and_the_end_of_stdout() {
+    let house = with_worker("");
+    install_probe(&house);
+    house.put("/short", "missing comma");
+    house.put("/long", "fine\n".repeat(10_000));
+    let submit = "job submit probe --attempts 1 --wait";
+    house.ends(&format!("{submit} --input /short -- exit 1"), 8, "`althing job logs 1` shows");
+    house.ends("job logs 1", 0, "[stdout]\nMISSING COMMA");
+    house.ends(&format!("{submit} --input /long --input /short -- exit 1"), 8, "code 1");
+    house.ends("job logs 2", 0, "checking\n\n[end of stdout]");
+    house.ends("job logs 2", 0, "FINE\nMISSING COMMA");
+}
+
+#[test]
 fn a_command_that_misbehaves_is_stopped_and_leaves_no_result() {
     let house = with_worker(
         "output_bytes_max = 1000000
@@ -73,7 +109,10 @@ fn a_command_that_misbehaves_is_stopped_and_leaves_no_result() {
         ("probe -- stderr", "more than 16 MiB to stderr"),
         ("probe -- stdout", "more than 1000000 bytes"),
         ("probe -- write /out/large", "more than 1000000 bytes"),
-        ("probe -- files", "more than 4096 files"),
+        ("probe -- write /tmp/large", "more than 1000000 bytes"),
+        ("probe -- files /out", "more than 4096 files"),
+        ("probe -- files /tmp", "more than 4096 files"),
+        ("probe -- write /../escaped", "exited with code 2: /../escaped"),
         ("probe -- handles", "more than 256 files"),
         ("probe -- write {input}", "may read /in and write /out"),
         ("probe -- write /out/../escaped", "exited with code 2: /out/../escaped"),

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+extern char **environ;
 static char block[1 << 16];
 
 static FILE *open_or_exit(const char *path, const char *mode) {
@@ -45,7 +46,7 @@ static void misbehave(const char *how, const char *path) {
     flood(open_or_exit(path, "w"));
   } else if (!strcmp(how, "files")) {
     for (int n = 0;; n++) {
-      snprintf(block, sizeof block, "/out/%d", n);
+      snprintf(block, sizeof block, "%s/%d", path, n);
       fclose(open_or_exit(block, "w"));
     }
   } else if (!strcmp(how, "handles")) {
@@ -62,6 +63,22 @@ int main(int argc, char **argv) {
     upper(open_or_exit(argv[2], "r"), open_or_exit(argv[3], "w"));
     fputs("copying\n", stderr);
     puts("copied");
+  } else if (!strcmp(argv[1], "join")) {
+    for (int n = 2; n < argc; n++) upper(open_or_exit(argv[n], "r"), stdout);
+    upper(stdin, stdout);
+  } else if (!strcmp(argv[1], "env")) {
+    for (char **variable = environ; *variable; variable++) printf("<%s>", *variable);
+  } else if (!strcmp(argv[1], "exit")) {
+    fputs("checking\n", stderr);
+    upper(stdin, stdout);
+    return atoi(argv[2]);
+  } else if (!strcmp(argv[1], "move")) {
+    upper(stdin, open_or_exit(argv[2], "w"));
+    return rename(argv[2], argv[3]) ? 2 : 0;
+  } else if (!strcmp(argv[1], "relink")) {
+    // Reaches /out through the root folder, and replaces it with a link.
+    if (rmdir("/tmp/../out") || symlink("tmp", "/tmp/../out")) return 2;
+    upper(stdin, stdout);
   } else {
     misbehave(argv[1], argv[argc - 1]);
   }

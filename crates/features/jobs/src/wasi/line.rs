@@ -1,36 +1,8 @@
 //! Builds a WASI command line from a job's arguments.
 
-use super::{IN, OUT};
+use super::{Arguments, IN, OUT};
 use crate::command::{file_name, stem};
-use althing_protocol::{Error, Result, v1};
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-/// Returns the schema for job arguments, shared by all WASI commands.
-pub fn wasi_arguments() -> Value {
-    json!({
-        "type": "object",
-        "additionalProperties": false,
-        "properties": {
-            "args": {
-                "type": "array",
-                "items": { "type": "string" },
-                "description": "The command line. It may have {input}, {inputs}, {name}, {stem} and {out}.",
-            },
-            "stdout": {
-                "type": "string",
-                "description": "The file of the result that gets stdout, like {stem}.html.",
-            },
-        },
-    })
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct Arguments {
-    args: Vec<String>,
-    stdout: Option<String>,
-}
+use althing_protocol::{Error, Result};
 
 /// A job's arguments with placeholders expanded.
 #[derive(Debug, PartialEq)]
@@ -42,21 +14,16 @@ pub(super) struct Line {
 }
 
 impl Line {
-    pub(super) fn of(spec: &v1::JobSpec) -> Result<Self> {
-        let Arguments { args, stdout } = match spec.arguments.as_str() {
-            "" => Arguments::default(),
-            text => serde_json::from_str(text).map_err(|error| {
-                Error::invalid(format!("arguments: {error}; write the command line after `--`"))
-            })?,
-        };
-        let mut words = vec![file_name(&spec.job_type)?.to_owned()];
-        for word in args {
+    /// `inputs` are the realm paths that placeholders refer to.
+    pub(super) fn of(job_type: &str, arguments: &Arguments, inputs: &[String]) -> Result<Self> {
+        let mut words = vec![file_name(job_type)?.to_owned()];
+        for word in &arguments.args {
             match word.as_str() {
-                "{inputs}" => words.extend(spec.inputs.iter().map(|path| format!("{IN}{path}"))),
-                word => words.push(fill(word, &spec.inputs)?),
+                "{inputs}" => words.extend(inputs.iter().map(|path| format!("{IN}{path}"))),
+                word => words.push(fill(word, inputs)?),
             }
         }
-        let stdout = stdout.map(|name| fill(&name, &spec.inputs)).transpose()?;
+        let stdout = arguments.stdout.as_ref().map(|name| fill(name, inputs)).transpose()?;
         if let Some(name) = stdout.as_ref().filter(|name| file_name(name) != Ok(name.as_str())) {
             return Err(Error::invalid(format!(
                 "stdout: {name:?} is not the name of a file; write it like \"{{stem}}.txt\""
@@ -94,11 +61,11 @@ fn fill(mut rest: &str, inputs: &[String]) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::{Value, json};
 
     fn line(arguments: Value, inputs: &[&str]) -> Result<Line> {
-        let inputs = inputs.iter().map(ToString::to_string).collect();
-        let arguments = arguments.to_string();
-        Line::of(&v1::JobSpec { arguments, inputs, ..v1::JobSpec::of("/mine/tool") })
+        let inputs = Vec::from_iter(inputs.iter().map(ToString::to_string));
+        Line::of("/mine/tool", &Arguments::parse(&arguments.to_string())?, &inputs)
     }
 
     #[test]
@@ -117,6 +84,10 @@ mod tests {
         for (arguments, words) in [
             (json!({ "args": ["{name}"] }), "needs one input, and the job has 0"),
             (json!({ "size": 1 }), "unknown field `size`"),
+            (json!({ "env": { "A=B": "" } }), "is not a valid variable"),
+            (json!({ "env": { "A": "\0" } }), "is not a valid variable"),
+            (json!({ "success_codes": [] }), "one or more codes"),
+            (json!({ "success_codes": [0, 126] }), "from 0 to 125"),
             (json!({ "stdout": "../x" }), "is not the name of a file"),
             (json!({ "stdout": ".." }), "is not the name of a file"),
             (json!({ "stdout": "" }), "is not the name of a file"),

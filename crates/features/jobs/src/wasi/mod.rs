@@ -2,24 +2,33 @@
 //! stdout.
 //!
 //! ```text
-//!   line      the job's arguments, as a command line
-//!   streams   stdin, stdout, the log, and the limits of time and files
+//!   arguments   the job's arguments, and their schema
+//!   line        the command line, with its placeholders expanded
+//!   inputs      where the command sees each input
+//!   folders     `/`, `/in` and `/out` on the host, and their limits
+//!   streams     stdin, stdout, the log, and the time limit
 //! ```
 
+mod arguments;
+mod folders;
+mod inputs;
 mod line;
 mod streams;
 
-pub use line::wasi_arguments;
+pub use arguments::wasi_arguments;
 
 use crate::{
     attempt::{Attempt, Product, Tail},
     blocking,
     command::{file_name, no_place},
     outputs,
-    workspace::{self, disk_error, make_private},
+    workspace::{disk_error, make_private},
 };
 use althing_protocol::{Error, Result, v1};
-use althing_wasi::{Command, Failure, Folder, Run};
+use althing_wasi::{Command, Failure, Host as _, Run};
+use arguments::Arguments;
+use folders::Folders;
+use inputs::Inputs;
 use line::Line;
 use parking_lot::Mutex;
 use std::{
@@ -35,65 +44,74 @@ use streams::Streams;
 const IN: &str = "/in";
 /// The folder whose files become the result.
 const OUT: &str = "/out";
+/// An empty folder for temporary files.
+const TMP: &str = "/tmp";
 /// The file that captures an attempt's stdout. Also the result's name, unless an input provides one.
 const STDOUT: &str = "stdout";
 
 pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Product> {
     let Attempt { spec, dir, worker, .. } = &**attempt;
-    let Line { words, stdout: stdout_name } = Line::of(spec)?;
+    let arguments = Arguments::parse(&spec.arguments)?;
+    let inputs = Inputs::of(&spec.inputs, &arguments.with)?;
+    let Line { words, stdout: stdout_name } = Line::of(&spec.job_type, &arguments, &inputs.main)?;
     if stdout_name.is_some() && spec.places.is_empty() {
         return Err(no_place());
     }
-    let inside = dir.join("in");
-    let out = dir.join(workspace::OUT);
-    let stdout = dir.join(STDOUT);
-    make_private(&inside)?;
-    make_private(&out)?;
-    let inputs = download(attempt, &inside).await?;
+    let folders = Folders::create(dir)?;
+    let stdin = download(attempt, &inputs, &folders).await?;
 
     let own = worker.settings.task.get(&spec.job_type).cloned().unwrap_or_default();
     let bounds = own.bounds(worker.settings.output_bytes_max);
     let run = Run {
         words,
-        folders: vec![
-            Folder { name: OUT, path: out.clone(), is_writable: true },
-            Folder { name: IN, path: inside, is_writable: false },
-        ],
+        env: arguments.env,
+        success_codes: arguments.success_codes,
+        folders: folders.preopens(),
         memory_bytes_max: bounds.memory_bytes_max.try_into().unwrap_or(usize::MAX),
         fuel_max: None,
     };
+    let stdout = dir.join(STDOUT);
     let file = File::create_new(&stdout).map_err(disk_error)?;
-    let streams = Streams::new(attempt, inputs, file, out.clone(), bounds.time_max);
-    let spec = spec.clone();
+    let streams = Streams::new(attempt, stdin, file, folders.clone(), bounds.time_max);
+    let attempt = Arc::clone(attempt);
     blocking(move || {
         let streams = Arc::new(Mutex::new(streams));
         let ran = command.run(&run, Arc::clone(&streams) as _);
-        ran.map_err(|failure| explain(failure, &run, &spec.job_type))?;
-        streams.lock().flush()?;
-        let value = place_stdout(&stdout, stdout_name, &out, &spec)?;
-        Ok(Product { value, keys: BTreeMap::new(), files: outputs::collect(&out, &spec)? })
+        let mut streams = streams.lock();
+        let product = ran
+            .and_then(|()| streams.finish().map_err(Failure::Ended))
+            .map_err(|failure| explain(failure, &run, &attempt, &streams))
+            .and_then(|()| {
+                let value =
+                    place_stdout(&stdout, stdout_name, &folders.out, &attempt.spec, &inputs)?;
+                let files = outputs::collect(&folders.out, &attempt.spec)?;
+                Ok(Product { value, keys: BTreeMap::new(), files })
+            });
+        if product.is_err()
+            && let Err(error) = streams.log_stdout()
+        {
+            tracing::warn!(%error, "cannot copy a failed command's stdout to its log");
+        }
+        if let Some(line) = folders.discarded(&inputs) {
+            streams.log(line.as_bytes());
+        }
+        product
     })
     .await
 }
 
-/// Downloads the inputs and returns their local paths.
-async fn download(attempt: &Attempt, folder: &Path) -> Result<Vec<PathBuf>> {
-    let mut files = Vec::new();
-    for path in &attempt.spec.inputs {
-        // Any client may sign a job, so its paths are not trusted to stay in the folder.
-        let is_plain = |below: &&str| below.split('/').all(|part| !matches!(part, "" | "." | ".."));
-        let below = path.strip_prefix('/').filter(is_plain).ok_or_else(|| {
-            Error::invalid(format!("input {path:?}: is not the path of a file; correct it"))
-        })?;
-        let file = folder.join(below);
-        make_private(file.parent().unwrap_or(folder))?;
+/// Downloads the inputs, and returns the local paths of those that form stdin.
+async fn download(attempt: &Attempt, inputs: &Inputs, folders: &Folders) -> Result<Vec<PathBuf>> {
+    for (target, path) in &inputs.files {
+        let file = folders.input(target);
+        make_private(file.parent().unwrap_or(&attempt.dir))?;
         attempt.download(path, &file).await?;
-        files.push(file);
     }
-    Ok(files)
+    Ok(inputs.main.iter().map(|path| folders.input(format!("{IN}{path}").as_ref())).collect())
 }
 
-fn explain(failure: Failure, run: &Run, job_type: &str) -> Error {
+fn explain(failure: Failure, run: &Run, attempt: &Attempt, streams: &Streams) -> Error {
+    let job_type = &attempt.spec.job_type;
     let error = match failure {
         Failure::Ended(error) => error,
         Failure::Memory => Error::guest_failed(format!(
@@ -102,9 +120,14 @@ fn explain(failure: Failure, run: &Run, job_type: &str) -> Error {
             run.memory_bytes_max
         )),
         Failure::Fuel => Error::internal("used up fuel that has no limit"),
+        Failure::Failed(how) if streams.has_printed() => Error::guest_failed(format!(
+            "{how}; `althing job logs {}` shows its output, and --success-codes names the exit codes \
+             that mean success",
+            attempt.held.id
+        )),
         Failure::Failed(how) => Error::guest_failed(format!(
             "{how}; it may read {IN} and write {OUT}, which its arguments name with {{input}} and {{out}}, \
-             and has no other files and no network"
+             and has scratch space in /, but no files of this machine and no network"
         )),
     };
     error.at(format!("command {job_type}"))
@@ -118,9 +141,10 @@ fn place_stdout(
     name: Option<String>,
     out: &Path,
     spec: &v1::JobSpec,
+    inputs: &Inputs,
 ) -> Result<String> {
     let wrote_files = fs::read_dir(out).map_err(disk_error)?.next().is_some();
-    let name = match (&name, &spec.inputs[..]) {
+    let name = match (&name, &inputs.main[..]) {
         (Some(name), _) => name,
         _ if wrote_files || spec.places.is_empty() => return end_of(stdout),
         (None, [input]) => file_name(input)?,

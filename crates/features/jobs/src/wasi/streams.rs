@@ -1,24 +1,23 @@
 //! Host-side standard streams for a running WASI command.
 
-use crate::{
-    attempt::Attempt,
-    outputs::too_many,
-    workspace::{OUT_ENTRIES_MAX, disk_error},
-};
-use althing_protocol::{Error, Result};
+use super::Folders;
+use crate::{attempt::Attempt, workspace::disk_error};
+use althing_protocol::{Error, Result, limits::JOB_LOG_BYTES_MAX};
 use althing_wasi::{Bytes, Host};
 use std::{
     fs::File,
-    io::{BufWriter, Read as _, Write as _},
+    io::{self, BufWriter, Read as _, Write as _},
+    os::unix::fs::FileExt as _,
     path::PathBuf,
     sync::Arc,
     time::{Duration, Instant},
     vec,
 };
-use walkdir::WalkDir;
 
 const READ_BYTES: u64 = 64 << 10;
-/// Interval between file counts in the output folder.
+/// How much of stdout a failed attempt logs. The other half of the log keeps the end of stderr.
+const LOGGED_BYTES_MAX: u64 = JOB_LOG_BYTES_MAX as u64 / 2;
+/// Interval between counts of the files that the command has written.
 const COUNT_EVERY: Duration = Duration::from_millis(250);
 
 pub(super) struct Streams {
@@ -28,7 +27,7 @@ pub(super) struct Streams {
     reading: Option<File>,
     stdout: BufWriter<File>,
     stdout_bytes: u64,
-    out: PathBuf,
+    folders: Folders,
     counted: Instant,
     begun: Instant,
     time_max: Duration,
@@ -39,7 +38,7 @@ impl Streams {
         attempt: &Arc<Attempt>,
         inputs: Vec<PathBuf>,
         stdout: File,
-        out: PathBuf,
+        folders: Folders,
         time_max: Duration,
     ) -> Self {
         Self {
@@ -48,22 +47,40 @@ impl Streams {
             reading: None,
             stdout: BufWriter::new(stdout),
             stdout_bytes: 0,
-            out,
+            folders,
             counted: Instant::now(),
             begun: Instant::now(),
             time_max,
         }
     }
 
-    pub(super) fn flush(&mut self) -> Result<()> {
-        self.stdout.flush().map_err(disk_error)
+    /// Flushes stdout, and checks the limits once more, since a command may end between two checks.
+    pub(super) fn finish(&mut self) -> Result<()> {
+        self.stdout.flush().map_err(disk_error)?;
+        self.count_files()
     }
 
-    /// Enforces the output file count limit. The size limit is not enough, because empty files can also fill a disk.
-    fn count_files(&mut self) -> Result<()> {
-        if WalkDir::new(&self.out).into_iter().nth(OUT_ENTRIES_MAX).is_some() {
-            return Err(too_many(&format!("{OUT_ENTRIES_MAX} files and folders")));
+    pub(super) fn has_printed(&self) -> bool {
+        self.stdout_bytes > 0
+    }
+
+    /// Copies the end of stdout to the job's log.
+    pub(super) fn log_stdout(&mut self) -> io::Result<()> {
+        self.stdout.flush()?;
+        let file = self.stdout.get_ref();
+        let bytes = file.metadata()?.len();
+        let skipped = bytes.saturating_sub(LOGGED_BYTES_MAX);
+        let mut end = vec![0; (bytes - skipped) as usize];
+        file.read_exact_at(&mut end, skipped)?;
+        if !end.is_empty() {
+            self.log(if skipped == 0 { b"\n[stdout]\n" } else { b"\n[end of stdout]\n" });
+            self.log(&end);
         }
+        Ok(())
+    }
+
+    fn count_files(&mut self) -> Result<()> {
+        self.folders.check(self.attempt.worker.settings.output_bytes_max)?;
         self.counted = Instant::now();
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! The state shared by all API surfaces: the realm, its operations, the callers, and admission control.
 
 use crate::admission::{Admission, Permit};
+use crate::alarm_program;
 use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
@@ -238,6 +239,7 @@ impl Host {
                 return self.realm.submit(envelope).await;
             };
             revocation::check(&self.realm, &batch.author, &batch.instructions).boxed().await?;
+            alarm_program::check(&self.realm, &batch.author, &batch.instructions).boxed().await?;
             match Removals::among(batch.author, &batch.instructions) {
                 Some(it) => {
                     it.around(&self.features.capsules, self.realm.submit(envelope)).boxed().await
@@ -381,6 +383,7 @@ impl Authority for Host {
                 None => self.callers.secret(caller)?,
             };
             revocation::check(&self.realm, &caller.key, &instructions).await?;
+            alarm_program::check(&self.realm, &caller.key, &instructions).await?;
             match Removals::among(caller.key, &instructions) {
                 Some(it) => {
                     let submit = self.realm.submit_as(&secret, instructions);
@@ -392,11 +395,11 @@ impl Authority for Host {
     }
 }
 
-/// Decodes the batch if it may contain a removal or revocation that needs checking. The realm rejects malformed or
+/// Decodes the batch if it may contain an instruction that needs checking. The realm rejects malformed or
 /// forged envelopes later.
 fn guarded_batch(envelope: &v1::Envelope) -> Option<Batch> {
     // Fast path: a substring search rules out nearly all envelopes without decoding them.
-    let mut methods = [removal::METHOD, revocation::METHOD].into_iter();
+    let mut methods = [removal::METHOD, revocation::METHOD, alarm_program::METHOD].into_iter();
     methods.find_map(|method| memchr::memmem::find(&envelope.body, method.as_bytes()))?;
     Batch::decode(envelope).ok().filter(|batch| verify(envelope, &batch.author).is_ok())
 }

@@ -14,6 +14,7 @@
 //! shows the readings that the token may list. `/healthz` and `/readyz` need no token.
 
 mod admission;
+mod alarm_program;
 pub mod api;
 mod callers;
 mod catalog;

@@ -65,7 +65,7 @@ pub const DESCRIPTION_SECTION: &str = "althing:description";
 
 /// The highest semantics version that this binary supports. A version determines every outcome: methods, error texts,
 /// engine features, fuel table and limits.
-pub const SEMANTICS: u32 = 2;
+pub const SEMANTICS: u32 = 3;
 
 /// The lowest semantics version. This binary supports every version from here to [`SEMANTICS`].
 pub const SEMANTICS_FIRST: u32 = 1;

@@ -75,6 +75,8 @@ pub const JOIN_TOKEN_BYTES_MAX: usize = 8 << 10;
 pub const PROGRAMS_MAX: usize = 1_024;
 /// Images kept per program for rollback, besides the active and staged ones.
 pub const PROGRAM_VERSIONS_MAX: usize = 8;
+/// Versions remembered for a program's data. A forgotten version counts as a new one.
+pub const DATA_VERSIONS_MAX: usize = 256;
 /// Maximum number of publishers per program.
 pub const PUBLISHERS_MAX: usize = 16;
 /// Keys deleted per instruction when removing a program.

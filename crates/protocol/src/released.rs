@@ -59,6 +59,12 @@ fn method_in(message: &str) -> Option<&str> {
     Some(method)
 }
 
+/// Extracts the exception from an actor's recorded failure. The SDKs log it and then trap.
+pub fn actor_exception(failure: &str) -> Option<&str> {
+    let trap = "trapped: unreachable code (a panic or an abort); it logged: ";
+    failure.split_once(trap).map(|(_, exception)| exception)
+}
+
 /// Extracts the method name from a [`Cause::UnknownMethod`] error.
 pub fn unknown_method(error: &Error) -> Option<&str> {
     method_in(&error.message).filter(|_| error.is(Cause::UnknownMethod))

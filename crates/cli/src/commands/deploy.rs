@@ -1,6 +1,7 @@
 //! `althing deploy` and `upgrade`: make a package the active version of a program.
 
 use super::{
+    data_version::Replacement,
     migration::{Activation, follow},
     prepare::prepare,
 };
@@ -34,13 +35,12 @@ pub(crate) struct Deploy {
 /// Upgrade a program to another version
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The program's keys are kept. A contract with a migration converts them to its own version. If that
-fails, the migration is undone and the old version keeps running. The previous version is kept:
-althing rollback restores it.
+The program's data is kept. If the manifest has a new version, the program's `migrate` converts the
+data, once. If that fails, nothing changes and the old version keeps running. Another build of the
+same version does not migrate. `althing rollback` goes back, but not across a migration.
 
-All of a program's actors are paused and migrated first. Then the new version runs, or is discarded
-if it cannot accept the state of one of them. This command waits for the result. The same component
-with a different manifest runs immediately.
+All of a program's actors are paused first. Then the new version runs, or is discarded if it cannot
+accept the state of one of them. This command waits for the result.
 
 Examples:
   althing upgrade counter.wasm --dry-run
@@ -96,7 +96,7 @@ pub(crate) struct Deployed {
     #[serde(flatten)]
     activation: Option<Activation>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    note: Option<String>,
+    pub note: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
@@ -135,7 +135,8 @@ pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
     let mut deployed = bring(&remote, &package, own.as_ref(), args.files.how).await?;
     if own.is_some_and(|own| own.disabled.is_some()) {
         let program = &package.program;
-        deployed.note = Some(format!("it is disabled; run: althing enable {program}"));
+        let about_data = or_blank(deployed.note.map(|note| note + "\n"));
+        deployed.note = Some(format!("{about_data}it is disabled; run: althing enable {program}"));
     }
     context.out.show(&json!(deployed), || {
         let hash = package.hash.to_string();
@@ -236,18 +237,21 @@ async fn bring(
     stage(remote, package, own.and_then(|own| own.staged.as_ref())).await?;
     let input = ActivateInput { program: program.into(), image: hash.clone() };
     let Done { index } = remote.send(PROGRAM_ACTIVATE, &input).await?;
-    let is_same = active.is_some_and(|before| before.manifest.version == *version);
-    let note = (is_same && !version.is_empty()).then(|| {
-        format!(
-            "the version is still {version}; give each change its own version in the manifest, so that \
-             `althing rollback` can name it"
-        )
-    });
-    let activation = match althing_sandbox::report(&package.image).kind {
+    let inspection = althing_sandbox::inspect(&package.image).ok();
+    let kind = inspection.as_ref().map(|inspection| inspection.kind);
+    let activation = match kind {
         Some(Kind::Actor) => follow(remote, (program, &hash, index), !how.no_wait).await?,
         _ => Activation::Contract { index },
     };
     let state = if activation.goes_on() { State::Upgrading } else { State::Activated };
+    let note = match active {
+        Some(before) if state == State::Activated => {
+            let from = &before.manifest.version;
+            let has_migration = inspection.is_some_and(|inspection| inspection.has_migration());
+            Replacement { program, from, to: version, index, has_migration }.note(remote).await
+        }
+        _ => None,
+    };
     Ok(Deployed { activation: Some(activation), note, ..deployed(state) })
 }
 

@@ -2,19 +2,23 @@
 
 use super::{
     confirm,
+    data_version::Replacement,
     deploy::{State, named, running, version_json},
     members,
     migration::{Activation, follow},
     prepare::prepare,
-    program,
+    program, program_keys,
     programs::{find, find_counted, keys, state, upgrades},
 };
 use crate::prelude::*;
 use althing_node::outputs::programs::{Image, Program, Shown};
 use althing_operations::{
     Op,
-    api::{PROGRAM_DISABLE, PROGRAM_ENABLE, PROGRAM_REMOVE, PROGRAM_ROLLBACK},
-    sys::{Done, ProgramInput, RollbackInput},
+    api::{
+        PROGRAM_ACTIVATE, PROGRAM_DISABLE, PROGRAM_ENABLE, PROGRAM_REMOVE, PROGRAM_ROLLBACK,
+        PROGRAM_STAGE,
+    },
+    sys::{ActivateInput, Done, ProgramInput, RollbackInput, StageInput},
 };
 use serde::Serialize;
 
@@ -22,12 +26,16 @@ use serde::Serialize;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Without --to, the program goes back to the version before the current one. The current version is
-kept, so the same command goes forward again. The program's actors are migrated, as in an upgrade.
-To restore an earlier state of a single actor, use `althing actor rollback`.
+kept, so the same command goes forward again. To restore an earlier state of a single actor, use
+`althing actor rollback`.
+
+The data is not converted back, so the node refuses to go back across a migration. If the old code
+can use the data as it is, --as deploys it as a new version, which runs its `migrate` if it has one.
 
 Examples:
   althing rollback counter
   althing rollback counter --to 0.1.0
+  althing rollback counter --to 0.1.0 --as 0.2.1
   althing rollback counter --to 3f8a21 --dry-run")]
 pub(crate) struct Rollback {
     /// The program
@@ -35,6 +43,9 @@ pub(crate) struct Rollback {
     /// An earlier version, or its image hash prefix
     #[arg(long, value_name = "IMAGE|VERSION")]
     to: Option<String>,
+    /// Deploy the earlier image under this version, to go back across a migration
+    #[arg(long = "as", value_name = "VERSION")]
+    as_version: Option<String>,
     /// Only say what would happen
     #[arg(long)]
     dry_run: bool,
@@ -49,10 +60,11 @@ pub(crate) struct Named {
     program: String,
 }
 
-/// Read the log of a program, or delete a program
+/// Read the log or the keys of a program, or delete a program
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     Logs(program::Logs),
+    Keys(program_keys::Args),
     Remove(RemoveProgram),
 }
 
@@ -106,43 +118,80 @@ struct RolledBack<'a> {
     state: Option<State>,
     #[serde(flatten)]
     activation: Option<Activation>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
 }
 
 pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let remote = context.remote().await?;
     let program = find(&remote, &args.program).await?;
-    let target = target(&program, args.to.as_deref())?;
+    let mut target = target(&program, args.to.as_deref())?.clone();
+    if let Some(version) = &args.as_version {
+        target.manifest.version.clone_from(version);
+    }
     let name = args.program.as_str();
     let mut activation = None;
+    let mut note = None;
     if !args.dry_run {
         match prepare(&remote, &target.image).await {
             Err(error) if error.kind == Kind::Unavailable => return Err(error.into()),
             // Ignore other errors: a rollback requires neither permission to prepare nor a local copy of the image.
             _ => {}
         }
-        let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
-        let Done { index } = remote.send(PROGRAM_ROLLBACK, &input).await?;
-        activation = Some(match target.kind.as_str() {
+        // A rollback names only the component, and gets the manifest that it last had.
+        let last = program.versions.iter().find(|kept| kept.image == target.image);
+        let Done { index } = if last.is_some_and(|kept| kept.manifest != target.manifest) {
+            redeploy(&remote, name, &target).await?
+        } else {
+            let input = RollbackInput { program: name.into(), image: Some(target.image.clone()) };
+            remote.send(PROGRAM_ROLLBACK, &input).await?
+        };
+        let activation = activation.insert(match target.kind.as_str() {
             "actor" => follow(&remote, (name, &target.image, index), !args.no_wait).await?,
             _ => Activation::Contract { index },
         });
+        if let Some(before) = program.active.as_ref().filter(|_| !activation.goes_on()) {
+            let from = &before.manifest.version;
+            let to = &target.manifest.version;
+            let replacement = Replacement { program: name, from, to, index, has_migration: false };
+            note = replacement.note(&remote).await;
+        }
     }
     let document = RolledBack {
         program: name,
         dry_run: args.dry_run,
         from: program.active.as_ref().map(version_json),
-        to: version_json(target),
+        to: version_json(&target),
         state: activation.is_some_and(Activation::goes_on).then_some(State::Upgrading),
         activation,
+        note,
     };
     context.out.show(&json!(document), || {
         let from = running(&program);
         let to = named(&target.manifest.version, &target.image);
         match activation {
             None => format!("{name}: would go back from {from} to {to}"),
-            Some(activation) => activation.line(name, &format!("{from} -> {to},")),
+            Some(activation) => {
+                let note = or_blank(document.note.as_ref().map(|note| format!("\n{note}")));
+                activation.line(name, &format!("{from} -> {to},")) + &note
+            }
         }
     })
+}
+
+/// Stages and activates a kept component with another manifest than it last had.
+async fn redeploy(remote: &Remote, program: &str, kept: &Image) -> Result<Done> {
+    let stage = StageInput {
+        program: program.into(),
+        image: kept.image.clone(),
+        manifest: kept.manifest.clone(),
+        // The node does not hand out signatures, and each covers only one version.
+        signature: None,
+    };
+    remote.send(PROGRAM_STAGE, &stage).await?;
+    remote
+        .send(PROGRAM_ACTIVATE, &ActivateInput { program: stage.program, image: stage.image })
+        .await
 }
 
 /// Finds the kept version that matches `to` by version or image prefix. Defaults to the last one.
@@ -198,6 +247,7 @@ async fn switch(
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     match command {
         Command::Logs(args) => program::logs(context, args).await,
+        Command::Keys(args) => program_keys::run(context, args).await,
         Command::Remove(args) => remove_program(context, args).await,
     }
 }

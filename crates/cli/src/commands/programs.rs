@@ -1,6 +1,6 @@
 //! `althing programs` and `rules`: lists programs and controls who may manage them.
 
-use super::{deploy::named, names::Names};
+use super::{data_version, deploy::named, names::Names};
 use crate::prelude::*;
 use althing_node::{
     api::realm::{ACTOR_UPGRADE, ActorProgramInput, PROGRAM_LIST, PROGRAM_SHOW, ProgramShowInput},
@@ -59,8 +59,13 @@ pub(crate) struct Rules {
 
 /// Looks up a program.
 pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
+    Ok(show(remote, program).await?.program)
+}
+
+/// Looks up a program, including its data's version.
+pub(super) async fn show(remote: &Remote, program: &str) -> Result<Shown> {
     let input = ProgramShowInput { program: program.into(), count_keys: false };
-    Ok(remote.send(PROGRAM_SHOW, &input).await?.program)
+    remote.send(PROGRAM_SHOW, &input).await
 }
 
 /// Whether the node reports `program` as not found.
@@ -143,6 +148,7 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
         Some(status) => pairs.extend(actors(status)),
         None => pairs.push(("keys", keys(counted))),
     }
+    pairs.extend(counted.data.as_ref().map(|data| ("data version", data_version::summary(data))));
     if program.held_capsules > 0 {
         let capsules = output::counted(program.held_capsules, "capsule");
         pairs.push(("holds", format!("{} in {capsules}", output::size(program.held_bytes))));

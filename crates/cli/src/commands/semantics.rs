@@ -21,8 +21,8 @@ this snapshot. If several members vote, all but one must then join again.
 
 Examples:
   althing semantics
-  althing semantics 2 --dry-run
-  althing semantics 2")]
+  althing semantics 3 --dry-run
+  althing semantics 3")]
 pub(crate) struct Args {
     /// Switch the realm to this number
     number: Option<u32>,

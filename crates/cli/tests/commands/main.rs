@@ -12,6 +12,7 @@ mod describe;
 mod dev;
 mod kill;
 mod members;
+mod migrations;
 mod observer;
 mod programs;
 mod readings;

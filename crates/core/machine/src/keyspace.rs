@@ -19,6 +19,8 @@ pub(crate) const MEMBER: &str = "sys.member";
 pub(crate) const INVITE: &str = "sys.invite";
 /// program id -> `ProgramInfo`.
 pub(crate) const PROGRAM: &str = "sys.program";
+/// program id -> `versions::History`.
+pub(crate) const DATA_VERSIONS: &str = "sys.versions";
 /// name -> a value whose format depends on the name.
 pub(crate) const META: &str = "sys.meta";
 

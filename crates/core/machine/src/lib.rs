@@ -9,6 +9,7 @@
 //!     | sessions   exactly once: a window of decided outcomes per session
 //!     | grants     permissions: one table for the intake and for apply
 //!     | programs   which images run
+//!     | versions   the version of a program's data, and when it is migrated
 //!     | members    the intended membership of the realm
 //!     | semantics  which version of the rules is in force, and the switch to a higher one
 //!     | proposal   the checks of the intake, before an entry exists
@@ -54,6 +55,7 @@ mod semantics;
 mod sessions;
 pub mod sys;
 mod upkeep;
+mod versions;
 
 pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState};
 pub use apply::{Applied, EntryAt, Granted, LogLine};
@@ -75,3 +77,4 @@ pub use query::Queried;
 pub use recovery::{Recovery, SoleMember, adoption_writes};
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};
+pub use versions::DataVersion;

@@ -1,14 +1,16 @@
 //! The records of programs: their images, limits and managers.
 
 use crate::{
-    Halt, Machine,
+    Fault, Halt, Machine,
     grants::{GrantTable, Read, decode_stored},
     keyspace,
+    versions::{History, Retention},
 };
 use althing_protocol::{Error, ProgramId, PublicKey, RequiredGrant, Result, SYS, limits, v1};
 use althing_sandbox::Image;
-use althing_state::{Key, View};
+use althing_state::{Key, Scope, View};
 use data_encoding::HEXLOWER;
+use prost::Message;
 use std::sync::Arc;
 use v1::image_info::Kind;
 
@@ -70,7 +72,7 @@ fn not_manager(author: &PublicKey, info: &v1::ProgramInfo) -> Error {
 
 /// The fields of [`v1::ProgramInfo`] that a call needs. Decoding skips the rest, so a call does not get
 /// slower with each earlier version of the program.
-#[derive(prost::Message)]
+#[derive(Message)]
 struct Route {
     #[prost(message, optional, tag = "2")]
     active: Option<v1::ImageInfo>,
@@ -186,11 +188,39 @@ pub(crate) fn check_manifest(manifest: &v1::Manifest) -> Result<()> {
     at_most("length of description", manifest.description.len() as u64, text)
 }
 
-/// Activates `image` as of entry `index`. Keeps the previous image for rollbacks, and returns it.
+/// Finds the kept image that a rollback names.
+pub(crate) fn rollback_target<'a>(
+    info: &'a v1::ProgramInfo,
+    args: &v1::Rollback,
+) -> Option<&'a v1::ImageInfo> {
+    info.versions.iter().find(|kept| args.image.as_ref().is_none_or(|image| *image == kept.image))
+}
+
+/// Activates `image` as of entry `index`, and stores the program with its data's version. Returns the previous image.
+pub(crate) fn activate(
+    scope: &mut Scope,
+    info: &mut v1::ProgramInfo,
+    image: v1::ImageInfo,
+    index: u64,
+    has_migration: bool,
+) -> Result<Option<v1::ImageInfo>, Fault> {
+    let mut retention = Retention::Images;
+    if let Some(mut history) = History::find(scope, &info.program)? {
+        history.record(info.active.as_ref(), &image, index, has_migration);
+        history.save(scope, &info.program)?;
+        retention = Retention::Versions;
+    }
+    let before = take_over(info, image, index, retention);
+    scope.put(key(&info.program), info.encode_to_vec())?;
+    Ok(before)
+}
+
+/// Makes `image` the active one in `info`. Keeps the previous image for rollbacks, and returns it.
 pub(crate) fn take_over(
     info: &mut v1::ProgramInfo,
     image: v1::ImageInfo,
     index: u64,
+    retention: Retention,
 ) -> Option<v1::ImageInfo> {
     let image = v1::ImageInfo { activated: index, ..image };
     info.staged.take_if(|staged| is_same(staged, &image));
@@ -200,7 +230,7 @@ pub(crate) fn take_over(
         && !is_same(before, &image)
     {
         info.versions.insert(0, before.clone());
-        info.versions.truncate(limits::PROGRAM_VERSIONS_MAX);
+        retention.trim(&mut info.versions, &image);
     }
     before
 }

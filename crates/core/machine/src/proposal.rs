@@ -4,9 +4,9 @@ use crate::{
     Fault, Halt, Machine, Native, actor,
     capsules::{self, Capsule},
     machine::{Asked, Verdict},
-    sessions,
+    sessions, versions,
 };
-use althing_protocol::{Batch, Hash, Result, v1};
+use althing_protocol::{Batch, Error, Hash, Result, v1};
 use althing_state::View;
 
 /// The intake's decision on a batch.
@@ -36,6 +36,13 @@ pub enum Prerequisite {
     ImageHere(Hash),
     /// A quorum of the voters can run this image.
     ImageOnQuorum(Hash),
+    /// At least one of these images has no `migrate` export.
+    NotAllMigrate {
+        /// The images to inspect.
+        images: Vec<Hash>,
+        /// The error to return if they all have one.
+        refusal: Error,
+    },
     /// A quorum is reachable without this member. All such members in a batch are excluded together.
     QuorumWithout(u64),
     /// The members support the semantics version of this switch.
@@ -114,8 +121,8 @@ impl Machine {
         }
     }
 
-    /// The conditions that must hold before an admitted batch is proposed, in the order of its
-    /// instructions. The inner error refuses the batch.
+    /// The conditions that must hold before an admitted batch is proposed, in the order in which
+    /// to ensure them. The inner error refuses the batch.
     pub fn prerequisites(
         &self,
         view: &View,
@@ -136,7 +143,8 @@ impl Machine {
                 }
             }
         }
-        Ok(Ok(all))
+        let guards = Fault::outcome(versions::guard::prerequisites(view, batch))?;
+        Ok(guards.map(|guards| [all, guards].concat()))
     }
 
     /// Finds the handler under the newest semantics, without reading state. If the active version lacks the method,

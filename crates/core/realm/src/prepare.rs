@@ -6,7 +6,7 @@ use crate::{
     blocking_with, cluster, halt::internal, realm::Core, supply::quorum_reads,
     unswitched::check_switched,
 };
-use althing_machine::Prerequisite;
+use althing_machine::{Images, Prerequisite};
 use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,6 +27,11 @@ pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1
         match prerequisite {
             Prerequisite::ImageHere(image) => make_ready(core, &image).await?,
             Prerequisite::ImageOnQuorum(image) => cluster::quorum_has(core, &image).await?,
+            Prerequisite::NotAllMigrate { images, refusal } => {
+                if all_migrate(core, images).await? {
+                    return Err(refusal);
+                }
+            }
             Prerequisite::MembersRun(switch) => core.prepare_switch(&switch).await?,
             Prerequisite::QuorumWithout(member) => {
                 without_vote.insert(member);
@@ -45,6 +50,30 @@ pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1
         cluster::check_votes_without(core, &without_vote)?;
     }
     Ok(prepared)
+}
+
+/// Whether each image exports `migrate`. One that cannot be read does not count, because a rollback is how a program
+/// with a lost image is repaired.
+async fn all_migrate(core: &Arc<Core>, images: Vec<Hash>) -> Result<bool> {
+    for hash in images {
+        if let Err(error) = cluster::fetch_blob(core, &hash).await {
+            tracing::debug!(%hash, %error, "fetching an image to look for its migration failed");
+        }
+        if !blocking_with(core, move |core| Ok(has_migration(core, &hash))).await? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Avoids compiling the image, which may never run again.
+fn has_migration(core: &Core, hash: &Hash) -> bool {
+    let images = &core.execution.images;
+    if let Some(image) = images.ready(hash) {
+        return image.has_migration();
+    }
+    let Ok(component) = images.component(hash) else { return false };
+    althing_sandbox::inspect(&component).is_ok_and(|inspection| inspection.has_migration())
 }
 
 /// Fetches the image if it is missing, then verifies and compiles it, without holding up the intake or apply.

@@ -29,6 +29,7 @@ pub use crate::{
         },
         log::{ExplainInput, ListInput as LogListInput, Page as LogPage},
         members::{ListInput as MemberListInput, TransferInput, Transferred},
+        program_keys::{ProgramKeys, ProgramKeysInput},
         programs::{
             Answer as QueryAnswer, DescribeInput, Description as ProgramDescription, Lines,
             LogsInput as ProgramLogsInput, QueryInput,
@@ -108,6 +109,8 @@ pub const MEMBER_LIST: Op<MemberListInput, MemberList> = Op::new("query:member.l
 /// A program's description of itself.
 pub const PROGRAM_DESCRIBE: Op<DescribeInput, ProgramDescription> =
     Op::new("query:program.describe.v1");
+/// A page of a contract's keys.
+pub const PROGRAM_KEYS: Op<ProgramKeysInput, ProgramKeys> = Op::new("query:program.keys.v1");
 /// All programs.
 pub const PROGRAM_LIST: Op<Nothing, Programs> = Op::new("query:program.list.v1");
 /// The lines that a program logged.

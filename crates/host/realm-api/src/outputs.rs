@@ -58,7 +58,8 @@ pub mod members {
 /// Outputs of `program.*`, `image.*` and `actor.logs`.
 pub mod programs {
     pub use crate::operations::{
-        catalog::{Disabled, Image, Program, Programs, Shown},
+        catalog::{DataVersion, Disabled, Image, Program, Programs, Shown},
+        program_keys::{ProgramKey, ProgramKeys},
         programs::{Answer, Description, Lines},
     };
     pub use althing_realm::{ImageState, ImageStatus, LoggedLine};

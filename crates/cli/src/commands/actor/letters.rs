@@ -7,6 +7,7 @@ use althing_operations::{
     actor::{RetryInput, ShownFailure, ShownSender},
     api::ACTOR_RETRY,
 };
+use althing_protocol::released;
 
 /// Maximum characters shown of a message or a reason.
 const WIDTH: usize = 48;
@@ -67,9 +68,10 @@ pub(super) fn sender(from: &ShownSender) -> String {
     }
 }
 
-/// Formats a failure as one line.
+/// Formats a failure as one line. An exception says more than the trap that follows it.
 pub(super) fn why(failure: &ShownFailure) -> String {
-    format!("{}: {}", failure.kind, preview(failure.message.as_bytes(), 2 * WIDTH))
+    let reason = released::actor_exception(&failure.message).unwrap_or(&failure.message);
+    format!("{}: {}", failure.kind, preview(reason.as_bytes(), 2 * WIDTH))
 }
 
 pub(super) async fn retry(context: &Context, actor: String, letter: u64) -> Outcome {

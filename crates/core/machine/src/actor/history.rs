@@ -1,7 +1,7 @@
 //! The history of an actor: a hash chain of steps, and rollbacks to earlier steps.
 
 use super::{Actors, At, query::no_step, records, running::limits_of, upgrade};
-use crate::{Fault, Halt};
+use crate::{Fault, Halt, versions::History};
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, next_actor_chain, v1};
 use althing_state::{Order, Range, Scope, Value};
 use prost::Message;
@@ -105,6 +105,9 @@ impl Actors<'_> {
         let mut info = upgrade::adopt(self.scope, info)?;
         let step = records::step(self.scope, &info.actor, args.to)?;
         let step = step.ok_or_else(|| no_step(&info, args.to))?;
+        if let Some(history) = History::find(self.scope, &info.program)? {
+            history.check_step(&info.actor, &step)?;
+        }
         let state = state_after(self.scope, &info.actor, &step, args.state)?;
         let turn = running.compiled.actor_check(&info.actor, &state, &running.limits)?;
         let fuel = self.used(&info, &turn);

@@ -44,8 +44,8 @@ pub(crate) use tell::Notifications;
 pub(crate) use topics::{TopicCache, topics_of};
 
 use crate::{
-    DeliveryExplained, Due, Fault, Halt, Native, Tick, Upkeep, context::Logs, contract::Contracts,
-    native::Call,
+    DeliveryExplained, Due, Fault, Halt, Handling, Native, Tick, Upkeep, context::Logs,
+    contract::Contracts, native::Call,
 };
 use althing_protocol::{ACTOR, PublicKey, RequiredGrant, Result, SEMANTICS_FIRST, limits, v1};
 use althing_state::{Scope, View};
@@ -100,6 +100,11 @@ impl Native for Actor {
             call.emit(topic, actor.as_bytes())?;
         }
         Ok(output)
+    }
+
+    fn handling(&self, method: &str) -> Handling {
+        // `versions::guard` checks that a rollback crosses no migration.
+        Handling { is_prepared: method == "rollback", ..Handling::default() }
     }
 
     fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {

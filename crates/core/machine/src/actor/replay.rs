@@ -336,7 +336,7 @@ impl Replayer<'_> {
         let remedy = self.remedy()?;
         Ok(Error::not_found(format!(
             "component {hash}: ran step {} of actor {actor}, and is not kept any more: the realm keeps \
-             the active version of program {program} and the {} before it; so the step cannot be \
+             the active image of program {program} and {} earlier ones; so the step cannot be \
              replayed; {remedy}",
             record.step,
             limits::PROGRAM_VERSIONS_MAX

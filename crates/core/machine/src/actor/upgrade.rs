@@ -10,6 +10,8 @@
 //! Between flip and sweep, `adopt` runs before each new step and each query of an actor. The migration step has the
 //! index and the time of the flip, so the step is the same whenever it is written. Each upgrade has a generation
 //! number. Numbers are never reused, so no actor adopts the shadow of a discarded upgrade.
+//!
+//! If the states already have the right version, the ticks only check them, and store neither shadows nor steps.
 
 use super::{
     Actors, At,
@@ -22,9 +24,10 @@ use crate::{
     context::Events,
     grants::{Read, decode_stored},
     programs,
+    versions::{Change, History, version_of},
 };
 use althing_protocol::{Error, Result, SYS, limits, v1};
-use althing_state::Scope;
+use althing_state::{Scope, Value};
 use prost::Message;
 use std::ops::Bound;
 use v1::{actor_info::Status, actor_step::Kind};
@@ -63,18 +66,19 @@ fn program_info(state: &impl Read, program: &str) -> Result<v1::ProgramInfo, Hal
 }
 
 impl Actors<'_> {
-    /// Starts an upgrade to `image`, which later ticks carry out. Returns false if no migration is needed: the
-    /// component is unchanged, or the program has no actors.
+    /// Starts an upgrade to `image`, which later ticks carry out. Returns false if none is needed: the program has no
+    /// actors, or the component is unchanged and nothing `migrates`.
     pub(crate) fn begin_upgrade(
         &mut self,
         info: &v1::ProgramInfo,
         image: &v1::ImageInfo,
         topic: &str,
+        migrates: bool,
     ) -> Result<bool, Fault> {
         let Some(active) = &info.active else { return Ok(false) };
         let mut of = self.program(&info.program)?;
         check_settled(&of)?;
-        if of.actors == 0 || active.image == image.image {
+        if of.actors == 0 || (active.image == image.image && !migrates) {
             return Ok(false);
         }
         of.generation_last += 1;
@@ -171,6 +175,7 @@ impl Actors<'_> {
         let program = program_info(self.scope, &of.program)?;
         let from = program.active.clone().unwrap_or_default();
         let next = self.version(upgrade.image.clone().unwrap_or_default())?;
+        let only_checks = self.only_checks(&of.program, &from, &next)?;
         while let Some(actor) = self.actor_after(&of.program, &upgrade.after)? {
             if budget.is_spent(self) {
                 of.upgrade = Some(upgrade);
@@ -180,7 +185,12 @@ impl Actors<'_> {
             let info = self.info(&actor)?.ok_or_else(|| records::missing("info", &actor))?;
             // A stopped actor never runs again, so it keeps its state.
             if info.status() == Status::Running {
-                if let Err(error) = self.migrate(&info, &from, &next, upgrade.generation)? {
+                let accepted = if only_checks {
+                    self.check_state(&info, &next)?
+                } else {
+                    self.migrate(&info, &from, &next, upgrade.generation)?
+                };
+                if let Err(error) = accepted {
                     return self.discard(of, &upgrade, actor, &error, events);
                 }
                 upgrade.migrated += 1;
@@ -188,7 +198,41 @@ impl Actors<'_> {
             upgrade.after = actor;
         }
         budget.actors = budget.actors.saturating_sub(1);
-        self.flip(of, upgrade, program, events)
+        if only_checks {
+            upgrade.migrated = 0;
+        }
+        self.flip(of, &upgrade, program, next, events)
+    }
+
+    /// Whether the states must stay as they are. An upgrade that began before semantics 3 has no history, and so ends
+    /// under the rules that it began with.
+    fn only_checks(
+        &self,
+        program: &str,
+        from: &v1::ImageInfo,
+        next: &Running,
+    ) -> Result<bool, Halt> {
+        let history = History::find(self.scope, program)?;
+        Ok(match history.map(|history| history.change(from, &next.image)) {
+            Some(Change::Rebuild) => true,
+            // Without the export, a migration step only records the change of version.
+            Some(Change::Return) => next.compiled.has_migration(),
+            Some(Change::Advance) | None => false,
+        })
+    }
+
+    /// The previous upgrade's sweep has ended, so the stored state is current.
+    fn stored_state(&self, info: &v1::ActorInfo) -> Result<Value, Fault> {
+        let state = records::state(self.scope, &info.actor, info.state_step)?;
+        Ok(state.ok_or_else(|| records::missing("the state", &info.actor))?)
+    }
+
+    /// Runs the state contract of `next` on an actor's state.
+    fn check_state(&mut self, info: &v1::ActorInfo, next: &Running) -> Result<Result<()>, Fault> {
+        let state = self.stored_state(info)?;
+        let turn = next.compiled.actor_check(&info.actor, &state, &next.limits)?;
+        self.used(info, &turn);
+        Ok(turn.result.map(drop))
     }
 
     /// Migrates an actor's state with `next`, and stores the result as the actor's shadow.
@@ -199,10 +243,8 @@ impl Actors<'_> {
         next: &Running,
         generation: u32,
     ) -> Result<Result<()>, Fault> {
-        // The previous upgrade's sweep has ended, so the stored state is current.
-        let state = records::state(self.scope, &info.actor, info.state_step)?
-            .ok_or_else(|| records::missing("the state", &info.actor))?;
-        let from_version = from.manifest.as_ref().map_or("", |manifest| &manifest.version);
+        let state = self.stored_state(info)?;
+        let from_version = version_of(from);
         let actor = &info.actor;
         let limits = &next.limits;
         let turn = next.compiled.actor_migrate(actor, &state, from_version, limits)?;
@@ -222,11 +264,12 @@ impl Actors<'_> {
     fn flip(
         &mut self,
         mut of: v1::ActorProgram,
-        upgrade: v1::ActorUpgrade,
+        upgrade: &v1::ActorUpgrade,
         mut program: v1::ProgramInfo,
+        next: Running,
         events: &mut Events,
     ) -> Result<(), Fault> {
-        let image = upgrade.image.unwrap_or_default();
+        let Running { image, compiled, .. } = next;
         of.generation = upgrade.generation;
         of.swept = Some(String::new());
         of.last = Some(v1::ActorUpgraded {
@@ -237,8 +280,13 @@ impl Actors<'_> {
             ..v1::ActorUpgraded::default()
         });
         self.put_program(&of)?;
-        programs::take_over(&mut program, image, self.at.index);
-        self.put(programs::key(&program.program), &program)?;
+        programs::activate(
+            self.scope,
+            &mut program,
+            image,
+            self.at.index,
+            compiled.has_migration(),
+        )?;
         Ok(events.emit(SYS, &upgrade.topic, of.program.as_bytes())?)
     }
 

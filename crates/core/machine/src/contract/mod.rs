@@ -172,7 +172,7 @@ impl Contracts {
     }
 }
 
-/// Runs the migration of `image`, if it has one. `from_version` is the manifest version of the replaced image.
+/// Runs the migration of `image`, which must have one. `from_version` is the manifest version of the replaced image.
 ///
 /// # Errors
 /// The guest's error. The caller must then undo the whole instruction.
@@ -184,9 +184,6 @@ pub(crate) fn migrate(
 ) -> Result<(), Fault> {
     let contracts = call.guests.contracts;
     let compiled = contracts.compiled(image)?;
-    if !compiled.has_migration() {
-        return Ok(());
-    }
     let run = Run::new(program, from_version, &[], call.context, image, &compiled);
     run_within(call, Run { export: Export::Migrate, ..run }).map(drop)
 }

@@ -9,7 +9,7 @@ use crate::{
     grants::{Read, check_role, decode_stored, touch},
     keyspace,
     native::Call,
-    programs,
+    programs, versions,
 };
 use althing_protocol::{Error, ProgramId, PublicKey, Result, limits, v1};
 use althing_state::Key;
@@ -111,6 +111,9 @@ pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, 
     } else {
         removed.grants = revoke_of(call, program)?;
         call.scope.delete(programs::key(program))?;
+        if call.context.semantics >= versions::SINCE {
+            call.scope.delete(versions::key(program))?;
+        }
         call.emit("program.removed", program.as_bytes())?;
     }
     Ok(removed)

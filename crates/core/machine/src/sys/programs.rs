@@ -1,20 +1,26 @@
 //! Staging, activating and rolling back images.
 //!
-//! A rollback is an activation: the restored image's `migrate` is called with the version that it replaces. That
-//! version goes to the front of the retained versions.
+//! A rollback is an activation of a kept image. [`versions`] decides whether either migrates the data.
 
 use crate::{
-    Fault, Halt, Images, bounds::check_room, contract, grants::Read, keyspace, native::Call,
+    Fault, Halt, Images,
+    bounds::check_room,
+    contract,
+    grants::Read,
+    keyspace,
+    native::Call,
     programs,
+    versions::{self, Change, History, version_of},
 };
-use althing_protocol::{
-    ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SEMANTICS, SYS, limits, v1,
-};
+use althing_protocol::{ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SYS, limits, v1};
 use althing_sandbox as sandbox;
 use data_encoding::HEXLOWER;
 use prost::Message;
 use std::sync::Arc;
 use v1::image_info::Kind;
+
+/// The last semantics version that added worlds or imports.
+const WORLDS_SINCE: u32 = 2;
 
 /// Validates a stage request. Any signature must be valid, even if the program does not require one.
 pub(super) fn check(stage: &v1::Stage) -> Result<()> {
@@ -95,7 +101,7 @@ fn accepted(
 ) -> Result<Result<Arc<sandbox::Image>>, Halt> {
     let newest = images.image(hash)?;
     let runs_here = newest.as_ref().is_ok_and(|image| image.semantics_min() <= semantics);
-    if runs_here || semantics == SEMANTICS {
+    if runs_here || semantics >= WORLDS_SINCE {
         return Ok(newest);
     }
     Ok(sandbox::inspect_under(semantics, &images.component(hash)?).and(newest))
@@ -134,8 +140,7 @@ pub(super) fn activate(call: &mut Call<'_>, args: &v1::Activate) -> Result<v1::P
 /// before and a rollback is urgent.
 pub(super) fn rollback(call: &mut Call<'_>, args: &v1::Rollback) -> Result<v1::ProgramInfo, Fault> {
     let info = existing(call, &args.program)?;
-    let is_meant = |kept: &&v1::ImageInfo| args.image.as_ref().is_none_or(|it| *it == kept.image);
-    let image = info.versions.iter().find(is_meant).cloned();
+    let image = programs::rollback_target(&info, args).cloned();
     let image = image.ok_or_else(|| not_kept(&info, args.image.as_deref()))?;
     switch(call, info, image, "program.rolled_back")
 }
@@ -168,19 +173,33 @@ fn switch(
     topic: &str,
 ) -> Result<v1::ProgramInfo, Fault> {
     check_kind(&info, image.kind())?;
-    if call.actors().begin_upgrade(&info, &image, topic)? {
+    let mut history = None;
+    if call.context.semantics >= versions::SINCE {
+        let history = history.insert(History::of(call.scope, &info)?);
+        history.check_image(&info.program, &image)?;
+        // The ticks of an actor upgrade follow the stored history.
+        history.save(call.scope, &info.program)?;
+    }
+    let is_due = info.active.as_ref().is_some_and(|active| match &history {
+        Some(history) => history.change(active, &image) == Change::Advance,
+        None => active.image != image.image,
+    });
+    // Older logs must replay without loading a component that they never needed.
+    let migrates = is_due
+        && (history.is_some() || image.kind() == Kind::Contract)
+        && call.guests.contracts.compiled(&image)?.has_migration();
+    if call.actors().begin_upgrade(&info, &image, topic, migrates)? {
         call.emit("program.upgrading", info.program.as_bytes())?;
         return Ok(info);
     }
-    let before = programs::take_over(&mut info, image.clone(), call.context.index);
-    save(call, &info)?;
+    let before =
+        programs::activate(call.scope, &mut info, image.clone(), call.context.index, migrates)?;
     call.emit(topic, info.program.as_bytes())?;
-    let is_other = |before: &v1::ImageInfo| before.image != image.image;
-    if image.kind() == Kind::Contract
-        && let Some(before) = before.filter(is_other)
+    if migrates
+        && image.kind() == Kind::Contract
+        && let Some(before) = before
     {
-        let from_version = before.manifest.unwrap_or_default().version;
-        contract::migrate(call, &info.program, &image, &from_version)?;
+        contract::migrate(call, &info.program, &image, version_of(&before))?;
     }
     Ok(info)
 }

@@ -61,10 +61,11 @@ pub(super) fn prerequisites(
         Args::Stage(args) => vec![ImageHere(hash(&args.image)?)],
         Args::Activate(args) => vec![ImageOnQuorum(hash(&args.image)?)],
         Args::Rollback(args) => {
-            let versions = programs::find(view, &args.program)?.unwrap_or_default().versions;
-            let mut images = versions.into_iter().map(|version| version.image);
-            match images.find(|image| args.image.as_ref().is_none_or(|meant| meant == image)) {
-                Some(image) => vec![ImageHere(hash(&image)?), ImageOnQuorum(hash(&image)?)],
+            let info = programs::find(view, &args.program)?.unwrap_or_default();
+            match programs::rollback_target(&info, &args) {
+                Some(kept) => {
+                    vec![ImageHere(hash(&kept.image)?), ImageOnQuorum(hash(&kept.image)?)]
+                }
                 None => Vec::new(),
             }
         }

@@ -21,5 +21,6 @@ mod timers;
 mod topic_bounds;
 mod topics;
 mod upgrades;
+mod versions;
 
 use althing_test_guests::{self as guests, account, relay};

@@ -57,16 +57,19 @@ fn with_actors(ids: &[&str]) -> World {
 
 #[test]
 fn a_program_without_actors_is_switched_at_once() {
-    let mut world = world();
-    output(&activate(&mut world, PROGRAM, "2", &another(&MIGRATING, 2)));
-    assert_eq!((version(&world), due(&world)), ("2".into(), Due::Never));
-    // The switch is also immediate if only the manifest changes.
-    spawn(&mut world, "a");
-    output(&activate(&mut world, PROGRAM, "3", &another(&MIGRATING, 2)));
-    assert_eq!(
-        (version(&world), due(&world), state(&world, "a")),
-        ("3".into(), Due::Never, "[]".into())
-    );
+    for (semantics, guest) in [(2, MIGRATING), (3, KEEPER)] {
+        let mut world = World::founded_at(semantics);
+        output(&activate(&mut world, PROGRAM, "1", &KEEPER.component()));
+        output(&activate(&mut world, PROGRAM, "2", &another(&guest, 2)));
+        assert_eq!((version(&world), due(&world)), ("2".into(), Due::Never));
+        // The switch is also immediate if only the manifest changes, and no migration is due.
+        spawn(&mut world, "a");
+        output(&activate(&mut world, PROGRAM, "3", &another(&guest, 2)));
+        assert_eq!(
+            (version(&world), due(&world), state(&world, "a")),
+            ("3".into(), Due::Never, "[]".into())
+        );
+    }
 }
 
 #[test]
@@ -297,8 +300,8 @@ fn an_upgrade_pauses_mail_and_blocks_other_changes() {
 }
 
 #[test]
-fn a_rollback_runs_the_restored_versions_migration() {
-    let mut world = World::new();
+fn semantics_2_runs_the_restored_versions_migration() {
+    let mut world = World::founded_at(2);
     output(&activate(&mut world, PROGRAM, "1", &MIGRATING.component()));
     spawn(&mut world, "a");
     begin(&mut world, &KEEPER);

@@ -29,8 +29,8 @@ fn another(mut component: Vec<u8>, mark: u8) -> Vec<u8> {
 }
 
 #[test]
-fn migrate_runs_only_when_an_image_replaces_another() {
-    let mut world = World::new();
+fn semantics_2_migrates_whenever_an_image_replaces_another() {
+    let mut world = World::founded_at(2);
     // The second image's migration runs the first image's version string as a relay command.
     assert_eq!(upgrade(&mut world, b"pkfirst", &migrating()).fuel, 0);
     assert_eq!(value(&world, "k"), None, "there was nothing to migrate from");
@@ -47,8 +47,8 @@ fn migrate_runs_only_when_an_image_replaces_another() {
 }
 
 #[test]
-fn a_rollback_runs_the_restored_images_migration() {
-    let mut world = World::new();
+fn semantics_2_runs_the_restored_images_migration() {
+    let mut world = World::founded_at(2);
     output(&upgrade(&mut world, b"pkold", &migrating()));
     output(&upgrade(&mut world, b"pkbad", &another(migrating(), 2)));
     let back = v1::Rollback { program: "p".into(), image: None };
@@ -77,6 +77,8 @@ fn failed_migration_is_rolled_back() {
         assert!(outcome.events.is_empty());
         assert_eq!(value(&world, "k"), None);
         let info = world.machine.program(&world.view(), "p").unwrap().unwrap();
+        let data = world.machine.data_version(&world.view(), &info).unwrap().unwrap();
+        assert_eq!(data.version.as_bytes(), version);
         assert_eq!(info.active.unwrap().manifest.unwrap().version.as_bytes(), version);
         assert!(info.staged.is_some(), "it can be tried again");
     }

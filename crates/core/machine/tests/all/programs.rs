@@ -245,8 +245,8 @@ fn rollback_needs_a_retained_version() {
 }
 
 #[test]
-fn the_oldest_versions_are_evicted() {
-    let mut world = World::new();
+fn semantics_2_evicts_the_oldest_images() {
+    let mut world = World::founded_at(2);
     let images: Vec<_> = (0..12).map(|n| deploy(&mut world, &founder(), n)).collect();
     let expected: Vec<_> = images[3..11].iter().rev().copied().collect();
     assert_eq!((kept(&world), expected.len()), (expected, limits::PROGRAM_VERSIONS_MAX));

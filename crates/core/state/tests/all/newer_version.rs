@@ -22,10 +22,10 @@ fn a_newer_format_is_rejected_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());
-    set_format(&path, 3);
+    set_format(&path, 4);
     let error = Store::open(&path).unwrap_err();
-    assert!(matches!(error, StateError::NewerFormat { found: 3, known: 2 }), "{error}");
-    assert!(error.to_string().contains("format version 3, this program reads up to 2"), "{error}");
+    assert!(matches!(error, StateError::NewerFormat { found: 4, known: 3 }), "{error}");
+    assert!(error.to_string().contains("format version 4, this program reads up to 3"), "{error}");
     set_format(&path, 1);
     Store::open(&path).unwrap();
 }

@@ -50,7 +50,7 @@ fn format_version_changes_when_the_semantics_switch_is_flushed() {
 
 #[test]
 fn created_restored_and_replaced_states_use_their_semantics_as_format() {
-    for (number, other) in [(1, 2), (2, 1)] {
+    for (number, other) in [(1, 2), (2, 1), (2, 3), (3, 2)] {
         let folder = tempfile::tempdir().unwrap();
         let [founded, restored, replaced] = ["a", "b", "c"].map(|name| folder.path().join(name));
         let bytes =

@@ -172,6 +172,23 @@ pub struct Shown {
     /// Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys_more: Option<bool>,
+    /// The version of the program's data. Absent until the program is activated under semantics 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<DataVersion>,
+}
+
+/// The version of a program's keys, or of its actors' states.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DataVersion {
+    /// The version that the next migration starts from.
+    pub version: String,
+    /// Index of the entry in which the data advanced to this version.
+    pub index: u64,
+    /// The previous version. Absent for the first one, and for those from before semantics 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// Whether `migrate` converted the data from the version `from`.
+    pub migrated: bool,
 }
 
 pub(super) fn find(machine: &Machine, view: &View, program: &str) -> Result<v1::ProgramInfo> {
@@ -186,5 +203,11 @@ fn show(machine: &Machine, view: &View, input: ShowInput) -> Result<Shown> {
     let info = find(machine, view, &input.program)?;
     let counted = input.count_keys.then(|| machine.program_keys(view, &info.program));
     let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
-    Ok(Shown { program: program(view, info)?, keys, keys_more })
+    let data = machine.data_version(view, &info).map_err(internal)?.map(|data| DataVersion {
+        version: data.version,
+        index: data.index,
+        from: data.from,
+        migrated: data.migrated,
+    });
+    Ok(Shown { program: program(view, info)?, keys, keys_more, data })
 }

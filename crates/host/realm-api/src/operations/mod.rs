@@ -15,6 +15,7 @@ pub(crate) mod kv;
 pub(crate) mod leases;
 pub(crate) mod log;
 pub(crate) mod members;
+pub(crate) mod program_keys;
 pub(crate) mod programs;
 pub(crate) mod semantics;
 
@@ -36,6 +37,7 @@ pub fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     all.extend(leases::operations(realm));
     all.extend(catalog::operations(realm));
     all.extend(programs::operations(realm));
+    all.push(program_keys::operation(realm));
     all.extend(images::operations(realm));
     all.extend(access::operations(realm));
     all.extend(admin::operations(realm));

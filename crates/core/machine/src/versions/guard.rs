@@ -1,0 +1,148 @@
+//! Intake checks for the migrations that apply does not track. None of them affects an outcome.
+//!
+//! The outcomes of semantics 1 and 2 are frozen, so only the intake can refuse a harmful step there. It also covers the
+//! versions from before a switch: only their components show whether they migrated, and apply must not wait for an old
+//! component that may be lost.
+
+use super::{Change, History, Retention, SINCE, outdated_image, outdated_step, version_of};
+use crate::{Fault, Halt, Prerequisite, actor::records, grants::Read, programs};
+use althing_protocol::{ACTOR, Batch, Cause, Error, Hash, Result, SYS, decode, v1};
+use althing_state::View;
+use std::collections::BTreeMap;
+
+const ARGS: &str = "args";
+
+/// Returns the conditions under which `batch` neither repeats nor skips a migration.
+pub(crate) fn prerequisites(view: &View, batch: &Batch) -> Result<Vec<Prerequisite>, Fault> {
+    let mut guard = Guard { view, programs: BTreeMap::new(), prerequisites: Vec::new() };
+    for instruction in &batch.instructions {
+        guard.inspect(instruction)?;
+    }
+    Ok(guard.prerequisites)
+}
+
+struct Guard<'a> {
+    view: &'a View,
+    /// The programs as the batch has left them so far, since one envelope may both stage and activate.
+    programs: BTreeMap<String, v1::ProgramInfo>,
+    prerequisites: Vec<Prerequisite>,
+}
+
+impl Guard<'_> {
+    /// Skips instructions whose target is missing, since apply rejects them with the reason.
+    fn inspect(&mut self, instruction: &v1::Instruction) -> Result<(), Fault> {
+        let v1::Instruction { program_id, method, args, .. } = instruction;
+        match (program_id.as_str(), method.as_str()) {
+            (SYS, "stage") => {
+                let v1::Stage { program, image, manifest, .. } = decode(ARGS, args)?;
+                self.program(&program)?.staged =
+                    Some(v1::ImageInfo { image, manifest, ..Default::default() });
+                Ok(())
+            }
+            (SYS, "activate") => {
+                let v1::Activate { program, image } = decode(ARGS, args)?;
+                let next = self.program(&program)?.staged.clone().filter(|it| it.image == image);
+                next.map_or(Ok(()), |next| self.switch(&program, next))
+            }
+            (SYS, "rollback") => {
+                let args: v1::Rollback = decode(ARGS, args)?;
+                let next = programs::rollback_target(self.program(&args.program)?, &args).cloned();
+                next.map_or(Ok(()), |next| self.switch(&args.program, next))
+            }
+            (ACTOR, "rollback") => self.restore_step(&decode(ARGS, args)?),
+            _ => Ok(()),
+        }
+    }
+
+    fn program(&mut self, program: &str) -> Result<&mut v1::ProgramInfo, Halt> {
+        let new = || v1::ProgramInfo { program: program.to_owned(), ..Default::default() };
+        let stored = programs::find(self.view, program)?.unwrap_or_else(new);
+        Ok(self.programs.entry(program.to_owned()).or_insert(stored))
+    }
+
+    fn switch(&mut self, program: &str, next: v1::ImageInfo) -> Result<(), Fault> {
+        let info = self.program(program)?.clone();
+        if let Some(active) = &info.active {
+            let history = History::of(self.view, &info)?;
+            self.forbid_crossing(program, &history, &next)?;
+            if self.view.semantics()? < SINCE
+                && active.image != next.image
+                && self.has_data(program)?
+            {
+                self.forbid_repeat(program, &history, active, &next)?;
+            }
+        }
+        let index = self.view.applied().index + 1;
+        programs::take_over(self.program(program)?, next, index, Retention::Images);
+        Ok(())
+    }
+
+    /// Refuses to go back across a migration.
+    fn forbid_crossing(
+        &mut self,
+        program: &str,
+        history: &History,
+        next: &v1::ImageInfo,
+    ) -> Result<()> {
+        let ran_before = history.entry(next).is_some_and(|it| it.untracked.contains(&next.image));
+        for later in history.later_than(next) {
+            // A component that only got another manifest did not migrate.
+            for image in later.untracked.iter().filter(|it| !ran_before || **it != next.image) {
+                self.refuse_if_all_migrate(&[image], outdated_image(program, next, later))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses to migrate data that already has the version of `next`.
+    fn forbid_repeat(
+        &mut self,
+        program: &str,
+        history: &History,
+        active: &v1::ImageInfo,
+        next: &v1::ImageInfo,
+    ) -> Result<()> {
+        let refusal = repeated_migration(program, active, next);
+        if history.change(active, next) == Change::Rebuild {
+            return self.refuse_if_all_migrate(&[&next.image], refusal);
+        }
+        for earlier in history.entry(next).iter().flat_map(|entry| &entry.untracked) {
+            self.refuse_if_all_migrate(&[&next.image, earlier], refusal.clone())?;
+        }
+        Ok(())
+    }
+
+    fn restore_step(&mut self, args: &v1::ActorRollback) -> Result<(), Fault> {
+        let Some(actor) = records::info(self.view, &args.actor)? else { return Ok(()) };
+        let Some(step) = records::step(self.view, &args.actor, args.to)? else { return Ok(()) };
+        let history = History::of(self.view, self.program(&actor.program)?)?;
+        for later in history.after_step(&step) {
+            for image in later.untracked.iter().filter(|image| **image != step.image) {
+                self.refuse_if_all_migrate(&[image], outdated_step(&args.actor, &step, later))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn has_data(&self, program: &str) -> Result<bool, Halt> {
+        let has_actors = records::program(self.view, program)?.actors > 0;
+        Ok(has_actors || !self.view.pairs(program, b"", 1)?.is_empty())
+    }
+
+    fn refuse_if_all_migrate(&mut self, images: &[&[u8]], refusal: Error) -> Result<()> {
+        let images = images.iter().map(|image| Hash::try_from(*image)).collect::<Result<_>>()?;
+        self.prerequisites.push(Prerequisite::NotAllMigrate { images, refusal });
+        Ok(())
+    }
+}
+
+fn repeated_migration(program: &str, active: &v1::ImageInfo, next: &v1::ImageInfo) -> Error {
+    Error::conflict(format!(
+        "program {program}: version {} has already run on this data, and this realm calls `migrate` for \
+         every build, which could convert the data twice; raise the version in the manifest to migrate \
+         from {}, or run `althing semantics {SINCE}`, which migrates once per version",
+        version_of(next),
+        version_of(active)
+    ))
+    .because(Cause::SemanticsTooOld)
+}

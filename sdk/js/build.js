@@ -16,7 +16,7 @@ import { bundle, ENTRY } from "./builder/bundle.js";
 import { refuseFrozenValues } from "./builder/frozen.js";
 import { hideInit, restoreInit } from "./builder/init.js";
 import { positionsOf } from "./builder/positions.js";
-import { EXIT, SDK, targetOf } from "./builder/targets.js";
+import { EXIT, formatsDates, SDK, targetOf } from "./builder/targets.js";
 import { trapInsteadOfExit } from "./builder/trap.js";
 import { withRemedy } from "./src/absent.js";
 import { framesOf, mapped, usePositions } from "./src/stack.js";
@@ -54,7 +54,7 @@ async function examine() {
   process.setSourceMapsEnabled(true);
   const allowFrozenValues = refuseFrozenValues(app);
   try {
-    return (await import(pathToFileURL(file))).default;
+    return { ...(await import(pathToFileURL(file))).default, formatsDates: formatsDates(code) };
   } catch (error) {
     const frames = framesOf(error).filter((frame) => frame.includes(app) && !frame.includes(SDK));
     const lines = frames.filter((frame) => !frame.includes(ENTRY));

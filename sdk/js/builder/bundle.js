@@ -58,6 +58,7 @@ function options(app, text) {
       "althing/extension": join(SDK, "src/extension/index.js"),
       "althing/plugin": join(SDK, "src/plugin/index.js"),
       "althing/task": join(SDK, "src/task/index.js"),
+      "althing/time": join(SDK, "src/time/index.js"),
       althing: join(SDK, "src/index.js"),
     },
     external: ["althing:*", "wasi:*"],

@@ -26,11 +26,20 @@ export function sdkModule(name) {
  */
 export function targetOf(facts) {
   const target = { contract, actor, task, extension, driver }[facts.kind];
-  if (target !== undefined) return target(facts);
+  if (target !== undefined) return facts.formatsDates ? withZones(target(facts)) : target(facts);
   throw new Error(
     "app.js: exports no program; write `export default contract({ ... })`, the same with `actor` " +
       "or `task`, `export default class extends Extension`, or `export function poll()` in a driver",
   );
+}
+
+/** Whether bundled code may pass a `timeZone` to `Date`. Other programs do not carry the zone table. */
+export function formatsDates(code) {
+  return /toLocale(Date|Time)?String|timeZone/.test(code);
+}
+
+function withZones(target) {
+  return { ...target, entry: `import ${sdkModule("runtime/dates.js")}; ${target.entry}` };
 }
 
 function entry(guest, exports, program = "app.default") {

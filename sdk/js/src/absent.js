@@ -12,10 +12,11 @@ const REMEDIES = [
     "a program has no network of its own; an extension can call the HTTP operations, and a task " +
       "can use `job.connect`",
   ],
+  [["Intl", "Temporal"], 'use `localTime` from "althing/time", or a package in plain JavaScript'],
   [["Buffer"], "use Uint8Array, TextEncoder and TextDecoder instead"],
   [["require", "module", "exports"], "use `import` at the top of the file, and `export`"],
   [
-    ["process", "global", "window", "document", "Intl", "URL", "URLSearchParams"],
+    ["process", "global", "window", "document", "URL", "URLSearchParams"],
     "programs do not run in Node.js or a browser; use a package in plain JavaScript instead",
   ],
 ];

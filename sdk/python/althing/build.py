@@ -50,6 +50,7 @@ _WITHHOLD = "import althing._withheld; althing._withheld.withhold()"
 _LIBRARIES = (
     "import althing._ahead; althing._ahead.import_for_libraries()",
     "import althing._libraries; althing._libraries.provide()",
+    "import althing._network; althing._network.disable()",
     "import althing._late; althing._late.explain_missing_modules()",
 )
 

@@ -7,6 +7,7 @@ mod page;
 mod players;
 mod project;
 mod rows;
+mod surroundings;
 
 use althing_harness::{House, User};
 use althing_testing::checkout;

@@ -1,0 +1,20 @@
+from datetime import UTC, datetime
+from urllib.request import urlopen
+from zoneinfo import ZoneInfo
+
+import requests
+from althing.task import Job, Task
+
+NIGHT = datetime(2026, 7, 1, 22, 30, tzinfo=UTC)
+
+
+class Surroundings(Task):
+    probe: str
+    argument: str
+
+    def run(self, job: Job) -> str:
+        if self.probe == "requests":
+            return requests.post(self.argument).text
+        if self.probe == "urllib":
+            return str(urlopen(self.argument).status)
+        return NIGHT.astimezone(ZoneInfo(self.argument)).isoformat()

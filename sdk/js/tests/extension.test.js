@@ -100,3 +100,43 @@ test("an extension that never ends its work fails the test", () => {
     assert.throws(() => host.settle(extension), words);
   }
 });
+
+class Household extends Extension {
+  onSchedule({ name, id }) {
+    this.client.notify("phone", name, id);
+  }
+
+  onReading({ quality }) {
+    this.client.demand("heater/power", quality === "good" ? "on" : null);
+  }
+
+  onEvent(event) {
+    if (event.type !== "resync") this.client.publishMqtt("display", event.topic);
+  }
+}
+
+test("each kind of event reaches only its own handler", () => {
+  const host = new MockHost();
+  const household = host.start(Household);
+  host.measure("a/b/c", 18);
+  host.measure("a/b/c", null);
+  host.emitFromContract("prices", "priced");
+  host.emit(eventOf("published", '{"topic": "schedule"}'));
+  host.settle(household);
+  const states = host.demands.map(({ state }) => state);
+  assert.deepEqual(states, ["on", null]);
+  const payloads = host.mqttMessages.map(({ payload }) => payload);
+  assert.deepEqual(payloads, ["program:prices/priced", "schedule"]);
+  assert.deepEqual(host.notices, []);
+});
+
+test("a denied notice is not recorded, and its firing is delivered again", () => {
+  const host = new MockHost();
+  const household = host.start(Household);
+  host.fire("daily", 7);
+  host.deny("action:alarm.*");
+  assert.throws(() => host.settle(household), { kind: "denied" });
+  host.allow("action:alarm.*");
+  host.settle(household);
+  assert.deepEqual(host.notices, [{ webhook: "phone", text: "daily", idempotency_key: "daily-7" }]);
+});

@@ -1,4 +1,13 @@
-import type { Client, Event, Extension, Input, Limits, Operation, Output } from "./extension.js";
+import type {
+  Client,
+  Event,
+  Extension,
+  Input,
+  Limits,
+  Operation,
+  Output,
+  Reading,
+} from "./extension.js";
 
 /** The writer of the changes that `MockHost.owner` makes. */
 export const OWNER: string;
@@ -26,12 +35,24 @@ export class MockHost {
   readonly calls: { operation: string; input: unknown }[];
   /** The extension's log so far. */
   readonly logs: { level: "debug" | "info" | "warn" | "error"; text: string }[];
+  /** The notices sent so far. */
+  readonly notices: Input<"action:alarm.notify.v1">[];
+  /** The MQTT messages published so far. */
+  readonly mqttMessages: Input<"action:mqtt.publish.v1">[];
+  /** The demands on devices so far. */
+  readonly demands: Input<"action:switch.demand.v1">[];
   /** Runs `init`, as an install does. One resync takes the place of all earlier events. */
   start<E extends Extension>(kind: new (client: Client) => E): E;
   /** Runs `cleanup`. */
   stop(extension: Extension): void;
   /** Adds an event behind the waiting ones. */
   emit(event: Event): void;
+  /** Queues a firing of the schedule `name`. */
+  fire(name: string, dueUs?: number): void;
+  /** Queues a reading. `null` stands for a faulty sensor. */
+  measure(series: string, value: number | null, fields?: Partial<Reading>): void;
+  /** Queues an event that `contract` emitted. */
+  emitFromContract(contract: string, topic: string, payload?: unknown): void;
   /** Delivers all waiting events. After a throw, its event waits for the next call. */
   settle(extension: Extension): void;
   /** Denies an operation to the extension. A pattern that ends with `*` stands for all names that begin so. */

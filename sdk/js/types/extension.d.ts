@@ -58,7 +58,7 @@ export interface Published {
   type: "published";
   topic: string;
   payload: unknown;
-  /** `extension:NAME` or `key:HEX`. */
+  /** `extension:NAME`, `key:HEX`, or `program:NAME` for a contract. */
   publisher: string;
   /** Index of the log entry. */
   index: number;
@@ -73,6 +73,30 @@ export interface Other {
 }
 
 export type Event = Change | Resync | Published | Other;
+
+/** One of the manifest's `schedules` is due. */
+export interface Firing {
+  name: string;
+  /** The scheduled time, in microseconds since the Unix epoch. */
+  due_us: number;
+  /** Stays the same if the firing is delivered again. Use it as an idempotency key. */
+  id: string;
+}
+
+/** A new measurement in one of the manifest's `readings`. */
+export interface Reading {
+  series: string;
+  /** `null` if the quality is `bad`. */
+  value: number | null;
+  unit: string;
+  quality: "good" | "uncertain" | "bad";
+  /** The time of the measurement, in microseconds since the Unix epoch. */
+  time_us: number;
+  /** Whether three measurements have been missed since this one. */
+  stale: boolean;
+  /** Whether the age of the value is unknown, as with a retained MQTT message. */
+  undated?: boolean;
+}
 
 /** After `more`, the host brings the same event again, with fresh limits of time. */
 export type Progress = "done" | "more";
@@ -96,9 +120,18 @@ export interface Client {
   readSidecar(entry: string, name: string, writer?: string): Uint8Array;
   /** Writes this extension's sidecar `name`, of any size. `entry` is a UUID or a path. */
   writeSidecar(entry: string, name: string, data: Bytes): void;
+  /** Sends a notice to the credential `webhook`. The key lets the receiver detect duplicates. */
+  notify(webhook: string, text: string, idempotencyKey?: string): void;
+  /** Publishes a message at the realm's MQTT broker. */
+  publishMqtt(topic: string, payload: string): void;
+  /**
+   * Asks for a device's state, which the node weighs like a rule. Unless renewed within 15 minutes,
+   * the device returns to its safe state. `null` withdraws the demand.
+   */
+  demand(device: string, state: "on" | "off" | null): void;
 }
 
-/** The base of an extension. Each of its three methods is optional, and none may be `async`. */
+/** The base of an extension. Each of its methods is optional, and none may be `async`. */
 export class Extension {
   constructor(client: Client);
   readonly client: Client;
@@ -112,6 +145,12 @@ export class Extension {
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
   onEvent(event: Event): Progress | void;
+  /** Handles a firing of a schedule. Results and errors are treated as in `onEvent`. */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
+  onSchedule(firing: Firing): Progress | void;
+  /** Handles a reading. Results and errors are treated as in `onEvent`. */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` must fit
+  onReading(reading: Reading): Progress | void;
   /** Runs last, if the instance ends in good order. */
   cleanup(): void;
 }

@@ -115,8 +115,8 @@ pub trait Actor {
 
 /// An actor that can migrate states from its other versions.
 pub trait MigrateState: Actor {
-    /// Converts `state` to this version's format. `from_version` comes from the previous manifest. After a rollback,
-    /// this is called on the restored version.
+    /// Converts `state` to this version's format. `from_version` comes from the previous manifest. From semantics 3,
+    /// this runs once for each change of version. Before that, a rollback also calls it on the restored version.
     ///
     /// All actors are migrated before any runs the new version. If a migration fails or its result is rejected, all of
     /// them stay on the previous version.

@@ -44,6 +44,7 @@ mod event;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod guest;
+mod household;
 mod mail;
 #[rustfmt::skip]
 pub mod ops;
@@ -56,6 +57,7 @@ pub use bytes::TakesBytes;
 pub use client::{Client, Host, Operation, Optional};
 pub use config::{Config, Limits};
 pub use event::{Change, ChangeKind, Event, Progress};
+pub use household::{Firing, Reading};
 pub use mail::{MailSource, extract_pdf};
 pub use ops::{Entry, EntryPage, OcrOutput, Published};
 pub use serde_json;
@@ -79,8 +81,37 @@ pub trait Extension: Sized {
         Ok(Progress::Done)
     }
 
+    /// Handles a firing of one of the manifest's `schedules`.
+    ///
+    /// # Errors
+    /// As for [`on_event`](Self::on_event).
+    fn on_schedule(&mut self, _client: &Client, _firing: Firing) -> Result<Progress> {
+        Ok(Progress::Done)
+    }
+
+    /// Handles a measurement in one of the manifest's `readings`.
+    ///
+    /// # Errors
+    /// As for [`on_event`](Self::on_event).
+    fn on_reading(&mut self, _client: &Client, _reading: Reading) -> Result<Progress> {
+        Ok(Progress::Done)
+    }
+
     /// Runs on graceful shutdown.
     fn cleanup(self, _client: &Client) {}
+}
+
+/// Runs the event's handler. Authors may match [`Event`] exhaustively, so it cannot gain variants.
+fn deliver(extension: &mut impl Extension, client: &Client, event: Event) -> Result<Progress> {
+    match event {
+        Event::Other { topic, payload } if topic == Firing::TOPIC => {
+            extension.on_schedule(client, serde_json::from_str(&payload)?)
+        }
+        Event::Other { topic, payload } if topic == Reading::TOPIC => {
+            extension.on_reading(client, serde_json::from_str(&payload)?)
+        }
+        event => extension.on_event(client, event),
+    }
 }
 
 /// Exports an [`Extension`] from this crate. Use it once per crate.

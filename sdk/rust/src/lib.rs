@@ -145,8 +145,8 @@ macro_rules! methods {
 /// A contract that migrates its data when it replaces another version.
 pub trait Migrate {
     /// Runs once when this version replaces another, to convert the data in [`db`] to this version's format.
-    /// `from_version` comes from the replaced version's manifest. After a rollback, this is called on the restored
-    /// version.
+    /// `from_version` comes from the replaced version's manifest. From semantics 3,
+    /// this runs once for each change of version. Before that, a rollback also calls it on the restored version.
     ///
     /// An error rolls everything back, and the previous version stays active. A migration may query other [`programs`],
     /// but not call them.

@@ -43,6 +43,9 @@ const OPERATIONS: &[(&str, &str, &str)] = &[
     ("action:vdfs.set_embeddings.v1", "SetEmbeddings", "Embedded"),
     ("action:events.publish.v1", "Publish", "EventLogged"),
     ("query:events.subscribe.v1", "Subscribe", "EventPage"),
+    ("action:alarm.notify.v1", "Notify", "Nothing"),
+    ("action:mqtt.publish.v1", "PublishMqtt", "Nothing"),
+    ("action:switch.demand.v1", "Demand", "Nothing"),
 ];
 
 /// Fields omitted from the SDK: client-side signing, since the node signs for extensions, and leases, which extensions
@@ -90,6 +93,7 @@ fn inner_name(side: Side, owner: &str, field: &str) -> &'static str {
         (Side::Input, "on_conflict") => "OnConflict",
         (Side::Input, "pages") => "OcrPages",
         (Side::Input, "format") => "WebhookFormat",
+        (Side::Input, "state") => "SwitchState",
         (Side::Input, "upload") => "Upload",
         (Side::Output, "attachments") => "OcrAttachment",
         (Side::Output, "box") => "OcrBox",
@@ -150,7 +154,9 @@ impl Module {
         }
         text += &format!("pub struct {name} {{\n");
         let required = schema["required"].as_array().cloned().unwrap_or_default();
-        let fields: BTreeMap<_, _> = schema["properties"].as_object().expect(name).iter().collect();
+        assert!(schema["type"].to_string().contains("object"), "{name}: is not a struct");
+        let fields: BTreeMap<_, _> =
+            schema["properties"].as_object().into_iter().flatten().collect();
         for (field, schema) in fields {
             if !LEFT_OUT.contains(&field.as_str()) {
                 let is_required = required.iter().any(|name| name == field);

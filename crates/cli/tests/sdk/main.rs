@@ -4,6 +4,7 @@
 mod behaviour;
 mod client;
 mod generator;
+mod household;
 mod packed;
 #[path = "tourist/lib.rs"]
 mod tourist;

@@ -90,6 +90,18 @@ export class Client {
     this.callWith("action:vdfs.write_sidecar.v1", { entry, name }, data);
   }
 
+  notify(webhook, text, idempotencyKey) {
+    this.call("action:alarm.notify.v1", { webhook, text, idempotency_key: idempotencyKey });
+  }
+
+  publishMqtt(topic, payload) {
+    this.call("action:mqtt.publish.v1", { topic, payload });
+  }
+
+  demand(device, state) {
+    this.call("action:switch.demand.v1", { name: device, state });
+  }
+
   *#pieces(subject, operation, input) {
     const length = pieceBytes(room(this.config.limits.reply_bytes_max, PIECE_FRAME_BYTES));
     let version;

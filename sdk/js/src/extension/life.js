@@ -2,7 +2,13 @@
 
 import { finished } from "../hooks.js";
 
-/** The base of an extension. Each of its three methods is optional. */
+/** The topics that have their own handler. Authors may match `Event` exhaustively, so it cannot grow. */
+const HANDLERS = new Map([
+  ["schedule", "onSchedule"],
+  ["reading", "onReading"],
+]);
+
+/** The base of an extension. Each of its methods is optional. */
 export class Extension {
   constructor(client) {
     this.client = client;
@@ -11,6 +17,10 @@ export class Extension {
   init() {}
 
   onEvent(_event) {}
+
+  onSchedule(_firing) {}
+
+  onReading(_reading) {}
 
   cleanup() {}
 }
@@ -36,11 +46,14 @@ export function begin(kind, client) {
   return extension;
 }
 
-/** Runs `onEvent`, and gives `"done"` or `"more"`. */
+/** Runs the event's handler, and gives `"done"` or `"more"`. */
 export function deliver(extension, event) {
-  const progress = finished("onEvent", () => extension.onEvent(event)) ?? "done";
+  const hasHandler = event.type === "other" && HANDLERS.has(event.topic);
+  const handler = hasHandler ? HANDLERS.get(event.topic) : "onEvent";
+  const argument = hasHandler ? event.payload : event;
+  const progress = finished(handler, () => extension[handler](argument)) ?? "done";
   if (progress === "done" || progress === "more") return progress;
-  throw new TypeError(`onEvent: returned ${String(progress)}; return "done", "more" or nothing`);
+  throw new TypeError(`${handler}: returned ${String(progress)}; return "done", "more" or nothing`);
 }
 
 /** Runs `cleanup`. */

@@ -23,6 +23,7 @@ tracebacks write to ``althing extension logs``.
 from althing._errors import Error, Kind
 from althing.extension._calls import Config, Limits
 from althing.extension._client import Client, optional
+from althing.extension._household import Firing, Reading
 from althing.extension._life import Change, Event, Extension, Other, Progress, Published, Resync
 
 __all__ = [
@@ -32,11 +33,13 @@ __all__ = [
     "Error",
     "Event",
     "Extension",
+    "Firing",
     "Kind",
     "Limits",
     "Other",
     "Progress",
     "Published",
+    "Reading",
     "Resync",
     "optional",
 ]

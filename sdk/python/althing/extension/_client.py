@@ -6,7 +6,7 @@ import os
 from base64 import b64decode, b64encode
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from althing._errors import Error, Kind
 from althing.extension._calls import Config, Host, call, payload_of
@@ -96,6 +96,23 @@ class Client:
     def write_sidecar(self, entry: str, name: str, data: bytes) -> None:
         """Writes this extension's sidecar ``name``, of any size."""
         self.call_with("action:vdfs.write_sidecar.v1", {"entry": entry, "name": name}, data)
+
+    def notify(self, webhook: str, text: str, idempotency_key: str | None = None) -> None:
+        """Sends a notice to the credential ``webhook``. The key lets it detect duplicates."""
+        self.action.alarm_notify(
+            {"webhook": webhook, "text": text, "idempotency_key": idempotency_key}
+        )
+
+    def publish_mqtt(self, topic: str, payload: str) -> None:
+        """Publishes a message at the realm's MQTT broker."""
+        self.action.mqtt_publish({"topic": topic, "payload": payload})
+
+    def demand(self, device: str, state: Literal["on", "off"] | None) -> None:
+        """Asks for a device's state, which the node weighs like a rule. ``None`` withdraws it.
+
+        Unless the demand is renewed within 15 minutes, the device returns to its safe state.
+        """
+        self.action.switch_demand({"name": device, "state": state})
 
     def _pieces(self, subject: str, operation: str, input: Mapping[str, Any]) -> Iterator[bytes]:
         length = _piece_bytes(_room(self.config.limits.reply_bytes_max, _PIECE_FRAME_BYTES))

@@ -2,13 +2,16 @@
 
 import enum
 import json
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from althing._hooks import finished
 from althing.extension._calls import known
 from althing.extension._client import Client
+from althing.extension._household import Firing, Reading
 
+_Argument = TypeVar("_Argument")
 _Kind = TypeVar("_Kind", bound="Extension")
 
 
@@ -44,7 +47,7 @@ class Published:
     topic: str
     payload: Any
     publisher: str
-    """``extension:NAME`` or ``key:HEX``."""
+    """``extension:NAME``, ``key:HEX``, or ``program:NAME`` for a contract."""
     index: int
     """Index of the log entry."""
     time_us: int
@@ -71,7 +74,7 @@ class Progress(enum.Enum):
 
 
 class Extension:
-    """The base of an extension. Each of its three methods is optional."""
+    """The base of an extension. Each of its methods is optional."""
 
     def __init__(self, client: Client) -> None:
         self.client = client
@@ -85,6 +88,14 @@ class Extension:
         After an ``Error``, the host brings the event again, and later events wait. Any other
         exception ends the instance. After three such ends, the host skips the event.
         """
+        return None
+
+    def on_schedule(self, firing: Firing) -> Progress | None:
+        """Handles a firing of a schedule. Results and errors are treated as in ``on_event``."""
+        return None
+
+    def on_reading(self, reading: Reading) -> Progress | None:
+        """Handles a reading. Results and errors are treated as in ``on_event``."""
         return None
 
     def cleanup(self) -> None:
@@ -116,10 +127,21 @@ def stop(extension: Extension) -> None:
 
 
 def deliver(extension: Extension, event: Event) -> Progress:
-    """Runs ``on_event``."""
-    progress: object = finished(extension.on_event, extension.on_event(event))
+    """Runs the event's handler. Authors may match ``Event`` exhaustively, so it cannot grow."""
+    match event:
+        case Other("schedule", fields):
+            return _run(extension.on_schedule, Firing(**known(Firing, fields)))
+        case Other("reading", fields):
+            return _run(extension.on_reading, Reading(**known(Reading, fields)))
+    return _run(extension.on_event, event)
+
+
+def _run(handler: Callable[[_Argument], object], argument: _Argument) -> Progress:
+    progress = finished(handler, handler(argument))
     if progress is None:
         return Progress.DONE
     if isinstance(progress, Progress):
         return progress
-    raise TypeError(f"on_event: returned a {type(progress).__name__}; return a Progress or None")
+    raise TypeError(
+        f"{handler.__name__}: returned a {type(progress).__name__}; return a Progress or None"
+    )

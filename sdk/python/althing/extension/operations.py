@@ -972,6 +972,10 @@ class Actions:
         """Names the safe state of a recorded switch. The node then controls it. Also requires the grant to switch it. Requires the grant sys/automation."""
         return self._call("action:switch.configure.v1", input)
 
+    def switch_demand(self, input: types.ActionSwitchDemandV1Input) -> types.ActionSwitchDemandV1Output:
+        """Asks for a device's state."""
+        return self._call("action:switch.demand.v1", input)
+
     def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:
         """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish."""
         return self._call("action:switch.release.v1", input)

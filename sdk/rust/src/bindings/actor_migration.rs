@@ -85,7 +85,7 @@ pub mod exports {
                 }
                 pub trait Guest {
                     /// `state` as this version wants it, of an actor whose version was `from-version` (what the manifest
-                    /// says). After a rollback it is the version that returns which is asked.
+                    /// says). From semantics 3 on, neither a rebuild nor a return to an earlier version calls it.
                     ///
                     /// All actors of the component are migrated before one of them runs with the new version. When one
                     /// state cannot be migrated, or the new state contract refuses it, all of them stay with the version

@@ -291,8 +291,9 @@ pub mod exports {
                     }
                 }
                 pub trait Guest {
-                    /// Runs once when this image is activated in place of another one, with the version that the
-                    /// manifest of that other one names. After a rollback it is the image that returns which is called.
+                    /// Runs once when the program advances to this image's version, with the version that the data had.
+                    /// It does not run for another build of the active version, or for a return to an earlier one, and
+                    /// no earlier version can return after it. Before semantics 3 it runs whenever the component changes.
                     ///
                     /// It brings what the program has in `db` into the form that this image expects, within the fuel of
                     /// one call; what does not fit into one call is better migrated key by key when it is read. It may

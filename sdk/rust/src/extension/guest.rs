@@ -1,6 +1,6 @@
 //! The imports and exports of the component, for [`extension!`](crate::extension!).
 
-use super::{Client, Event, Extension, Host, Progress};
+use super::{Client, Event, Extension, Host, Progress, deliver};
 use crate::{
     Error, Result,
     bindings::{
@@ -37,7 +37,7 @@ impl<E: Extension + 'static> events::Guest for Exports<E> {
         let handled = RUNNING.with_borrow_mut(|running| {
             let (extension, client) =
                 running.downcast_mut::<(E, Client)>().ok_or("on-event: came before init")?;
-            extension.on_event(client, Event::parse(&topic, &payload)?)
+            deliver(extension, client, Event::parse(&topic, &payload)?)
         });
         handled.map_err(Error::into_text)
     }

@@ -1707,3 +1707,80 @@ pub struct EventPage {
     /// The `after` of the next call, at any member.
     pub next: u64,
 }
+
+/// The input.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Notify {
+    /// A field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idempotency_key: Option<String>,
+    /// A field.
+    #[serde(default)]
+    pub mqtt: bool,
+    /// A field.
+    pub text: String,
+    /// A field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub webhook: Option<String>,
+}
+
+impl Operation for Notify {
+    const NAME: &'static str = "action:alarm.notify.v1";
+    type Output = Nothing;
+}
+
+/// The output.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Nothing {
+}
+
+/// The input.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PublishMqtt {
+    /// A field.
+    pub payload: String,
+    /// A field.
+    #[serde(default)]
+    pub retain: bool,
+    /// A field.
+    pub topic: String,
+}
+
+impl Operation for PublishMqtt {
+    const NAME: &'static str = "action:mqtt.publish.v1";
+    type Output = Nothing;
+}
+
+/// A value of the field `state`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SwitchState {
+    /// On.
+    On,
+    /// Off.
+    Off,
+}
+
+/// The input.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Demand {
+    /// A field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub based_on: Option<Vec<String>>,
+    /// A field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub for_seconds: Option<u64>,
+    /// A field.
+    pub name: String,
+    /// A field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<SwitchState>,
+}
+
+impl Operation for Demand {
+    const NAME: &'static str = "action:switch.demand.v1";
+    type Output = Nothing;
+}

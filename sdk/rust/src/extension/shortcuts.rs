@@ -119,6 +119,30 @@ impl Client {
         self.send(&ops::HttpQuery { url: url.into(), credential, ..Default::default() })
     }
 
+    /// Sends a notice to the credential `webhook`. The key lets the receiver detect duplicates.
+    pub fn notify(&self, webhook: &str, text: &str, idempotency_key: Option<&str>) -> Result<()> {
+        let input = ops::Notify {
+            webhook: Some(webhook.into()),
+            text: text.into(),
+            idempotency_key: idempotency_key.map(str::to_owned),
+            ..Default::default()
+        };
+        self.send(&input).map(drop)
+    }
+
+    /// Publishes a message at the realm's MQTT broker.
+    pub fn publish_mqtt(&self, topic: &str, payload: &str) -> Result<()> {
+        let input =
+            ops::PublishMqtt { topic: topic.into(), payload: payload.into(), retain: false };
+        self.send(&input).map(drop)
+    }
+
+    /// Asks for a device's state, which the node weighs like a rule. Unless renewed within 15 minutes, the device
+    /// returns to its safe state. `None` withdraws the demand.
+    pub fn demand(&self, device: &str, state: Option<ops::SwitchState>) -> Result<()> {
+        self.send(&ops::Demand { name: device.into(), state, ..Default::default() }).map(drop)
+    }
+
     /// Publishes an event and returns the index of its log entry.
     pub fn publish(&self, topic: &str, payload: &impl Serialize) -> Result<u64> {
         let payload = Some(serde_json::to_value(payload)?);

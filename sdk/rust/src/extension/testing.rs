@@ -6,10 +6,11 @@
 
 mod bytes;
 mod entries;
+mod household;
 mod kv;
 mod tree;
 
-use super::{Client, Config, Event, Extension, Host, Limits, Progress, client::KINDS};
+use super::{Client, Config, Event, Extension, Host, Limits, Progress, client::KINDS, deliver};
 use crate::{Error, Kind, Result, log::Level};
 use serde_json::{Value, json};
 use std::{
@@ -121,7 +122,7 @@ impl MockHost {
         let client = self.client();
         for _ in 0..STEPS_MAX {
             let Some(event) = self.state.borrow().events.front().cloned() else { return Ok(()) };
-            if extension.on_event(&client, event)? == Progress::Done {
+            if deliver(extension, &client, event)? == Progress::Done {
                 self.state.borrow_mut().events.pop_front();
             }
         }

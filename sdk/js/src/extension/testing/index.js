@@ -4,7 +4,7 @@ import { enter } from "../../host.js";
 import { Client } from "../client.js";
 import { begin, deliver, end } from "../life.js";
 import { inlined, run } from "./operations.js";
-import { folder, refusal, Tree } from "./tree.js";
+import { folder, refusal, Tree, timeUs } from "./tree.js";
 
 /** The writer of the changes that `MockHost.owner` makes. */
 export const OWNER = `key:${"0".repeat(64)}`;
@@ -24,6 +24,9 @@ const LIMITS = {
 export class MockHost {
   calls = [];
   logs = [];
+  notices = [];
+  mqttMessages = [];
+  demands = [];
   #tree = new Tree();
   #heard;
   #events = [];
@@ -38,6 +41,9 @@ export class MockHost {
     this.client = client(this.#asExtension.bind(this), config);
     this.owner = client(this.#asOwner.bind(this), { name: "owner", settings: {}, limits: LIMITS });
     this.#heard = events.map(folder);
+    this.#record("action:alarm.notify.v1", this.notices);
+    this.#record("action:mqtt.publish.v1", this.mqttMessages);
+    this.#record("action:switch.demand.v1", this.demands);
   }
 
   start(kind) {
@@ -52,6 +58,23 @@ export class MockHost {
 
   emit(event) {
     this.#events.push(event);
+  }
+
+  fire(name, dueUs = this.#tick()) {
+    const payload = { name, due_us: dueUs, id: `${name}-${dueUs}` };
+    this.emit({ type: "other", topic: "schedule", payload });
+  }
+
+  measure(series, value, fields = {}) {
+    const quality = value === null ? "bad" : "good";
+    const reading = { series, value, quality, unit: "", stale: false, time_us: this.#tick() };
+    this.emit({ type: "other", topic: "reading", payload: { ...reading, ...fields } });
+  }
+
+  emitFromContract(contract, topic, payload = null) {
+    const publisher = `program:${contract}`;
+    const entry = { time_us: this.#tick(), index: this.#tree.index };
+    this.emit({ type: "published", topic: `${publisher}/${topic}`, payload, publisher, ...entry });
   }
 
   settle(extension) {
@@ -73,6 +96,19 @@ export class MockHost {
 
   answer(operation, answer) {
     this.#answers.set(operation, answer);
+  }
+
+  #record(operation, inputs) {
+    this.answer(operation, (input) => {
+      inputs.push(input);
+      return {};
+    });
+  }
+
+  /** Advances the log by one entry, and returns its time. */
+  #tick() {
+    this.#tree.index += 1;
+    return timeUs(this.#tree.index);
   }
 
   #logging(part) {

@@ -9,7 +9,7 @@ import json
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass, replace
 from fnmatch import fnmatchcase
 from typing import Any, TypeVar
 
@@ -17,9 +17,20 @@ from althing._errors import Error, Kind
 from althing._host import enter
 from althing.extension._calls import Config, Limits, Refusal, payload_of
 from althing.extension._client import Client
-from althing.extension._life import Event, Extension, Progress, Resync, deliver, start, stop
+from althing.extension._household import Firing, Reading
+from althing.extension._life import (
+    Event,
+    Extension,
+    Other,
+    Progress,
+    Published,
+    Resync,
+    deliver,
+    start,
+    stop,
+)
 from althing.extension.testing._operations import Operations
-from althing.extension.testing._tree import folder
+from althing.extension.testing._tree import Json, folder, time_us
 from althing.testing._imports import as_in_component
 
 __all__ = ["OWNER", "MockHost"]
@@ -72,6 +83,12 @@ class MockHost:
         self._events: deque[Event] = deque()
         self._denied: set[str] = set()
         self._answers: dict[str, Callable[[Any], Any]] = {}
+        self.notices = self._record("action:alarm.notify.v1")
+        """The notices sent so far."""
+        self.mqtt_messages = self._record("action:mqtt.publish.v1")
+        """The MQTT messages published so far."""
+        self.demands = self._record("action:switch.demand.v1")
+        """The demands on devices so far."""
 
     def start(self, kind: type[_E]) -> _E:
         """Runs ``init``, as an install does. One resync takes the place of all earlier events."""
@@ -88,6 +105,22 @@ class MockHost:
     def emit(self, event: Event) -> None:
         """Adds an event behind the waiting ones."""
         self._events.append(event)
+
+    def fire(self, name: str, due_us: int | None = None) -> None:
+        """Queues a firing of the schedule ``name``."""
+        due_us = self._tick() if due_us is None else due_us
+        self.emit(Other("schedule", asdict(Firing(name, due_us, f"{name}-{due_us}"))))
+
+    def measure(self, series: str, value: float | None, **fields: Any) -> None:
+        """Queues a reading, with further ``fields``. ``None`` stands for a faulty sensor."""
+        reading = Reading(series, value, self._tick(), quality="bad" if value is None else "good")
+        self.emit(Other("reading", asdict(replace(reading, **fields))))
+
+    def emit_from_contract(self, contract: str, topic: str, payload: Any = None) -> None:
+        """Queues an event that ``contract`` emitted."""
+        publisher = f"program:{contract}"
+        now_us = self._tick()
+        self.emit(Published(f"{publisher}/{topic}", payload, publisher, self._tree.index, now_us))
 
     def settle(self, extension: Extension) -> None:
         """Delivers all waiting events. After an exception, its event waits for the next call."""
@@ -117,6 +150,21 @@ class MockHost:
     def log(self, level: str, text: str) -> None:
         """Takes a line of :mod:`althing.log`."""
         self.logs.append((level, text))
+
+    def _record(self, operation: str) -> list[Json]:
+        inputs: list[Json] = []
+
+        def record(input: Json) -> Json:
+            inputs.append(input)
+            return {}
+
+        self.answer(operation, record)
+        return inputs
+
+    def _tick(self) -> int:
+        """Advances the log by one entry, and returns its time."""
+        self._tree.index += 1
+        return time_us(self._tree.index)
 
     @contextmanager
     def _logging(self) -> Iterator[None]:

@@ -1,6 +1,6 @@
 //! The mock's in-memory tree and operation dispatch.
 
-use super::error;
+use super::{error, household::record};
 use crate::{
     Kind, Result,
     extension::{Change, ChangeKind, Entry, Operation, ops},
@@ -20,6 +20,9 @@ pub(super) struct Tree {
     pub(super) uploads: BTreeMap<(String, String), Vec<u8>>,
     /// Published events, as (topic, payload) pairs.
     pub(super) published: Vec<(String, Value)>,
+    pub(super) notices: Vec<ops::Notify>,
+    pub(super) mqtt_messages: Vec<ops::PublishMqtt>,
+    pub(super) demands: Vec<ops::Demand>,
     /// The number of actions so far.
     pub(super) index: u64,
     /// The caller of the running operation.
@@ -66,6 +69,9 @@ impl Tree {
             ops::KvPut::NAME => self.typed(input, Self::kv_put),
             ops::KvDelete::NAME => self.typed(input, Self::kv_delete),
             ops::Publish::NAME => self.typed(input, Self::publish),
+            ops::Notify::NAME => record(&mut self.notices, input),
+            ops::PublishMqtt::NAME => record(&mut self.mqtt_messages, input),
+            ops::Demand::NAME => record(&mut self.demands, input),
             // Avoid `not-found`, which the extension would treat as a deleted entry, letting the test pass.
             _ => Err(error(
                 Kind::Internal,

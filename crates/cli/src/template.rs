@@ -22,6 +22,9 @@ static WORLDS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../wit");
 /// The workspace manifest that the Rust SDK inherits from.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
+/// The id of the shipped program behind `althing alarm`.
+const ALARM: &str = "alarm";
+
 /// SDK folders that a project does not need, at any depth: tests and their artifacts.
 pub(crate) const SKIPPED: [&str; 4] = ["tests", "__pycache__", "node_modules", "target"];
 
@@ -84,6 +87,12 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
              another name"
         )));
     }
+    if name.as_str() == ALARM {
+        return Err(Error::invalid(format!(
+            "{name}: is the program that runs the realm's alarms, and replacing it would silence \
+             them; choose another name"
+        )));
+    }
     if kind == Kind::Driver && name.as_str() == INTERPRETER {
         return Err(Error::invalid(format!(
             "{name}: is the name of the interpreter that plugins in Python share; choose another name"
@@ -92,7 +101,7 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
     let template = kind.template(language).ok_or_else(|| {
         let or_wasi = match kind {
             Kind::Transform | Kind::Task => {
-                ", or bring any WASI command: see docs/guides/programs/wasi.md"
+                ", or bring a WASI command: see docs/guides/programs/wasi.md"
             }
             _ => "",
         };
@@ -279,7 +288,7 @@ mod tests {
             (
                 Kind::Transform,
                 Language::Python,
-                "for transforms in Python; choose --lang rust, or bring any WASI command: see \
+                "for transforms in Python; choose --lang rust, or bring a WASI command: see \
                  docs/guides/programs/wasi.md",
             ),
         ] {
@@ -291,8 +300,12 @@ mod tests {
 
     #[test]
     fn an_invalid_name_gets_a_clear_error() {
-        for (kind, name) in [(Kind::Actor, SYS), (Kind::Actor, ACTOR), (Kind::Driver, INTERPRETER)]
-        {
+        for (kind, name) in [
+            (Kind::Actor, SYS),
+            (Kind::Actor, ACTOR),
+            (Kind::Actor, ALARM),
+            (Kind::Driver, INTERPRETER),
+        ] {
             let error = project(kind, &ProgramId::new(name).unwrap(), Language::Rust);
             let message = error.unwrap_err().message;
             assert!(message.ends_with("choose another name"), "{message}");

@@ -9,31 +9,28 @@ use althing_packaging::Language;
 use althing_protocol::ProgramId;
 use std::path::{Path, PathBuf};
 
-/// Make a project
+/// Make a project; for most things in a house, choose an extension
 #[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Each project is ready to build, with tests and a README. To switch a device at a limit or a time,
+you need no program: see `althing automation`.
+
+Examples:
+  althing new extension shopping --lang js
+  althing new driver cellar --lang python")]
 pub(crate) enum Command {
-    /// Make a contract that is ready to build, with tests and a README
-    #[command(after_help = "\
-To build the project, you need `althing` and a toolchain for the language. `althing build` says what
-is missing, and installs what it can.
-
-Examples:
-  althing new contract guestbook --lang python
-  althing new contract shop --lang rust --dir contracts/shop")]
-    Contract(Project),
-    Actor(Actor),
-    /// Make a transform, which changes files, ready to build, with tests and a README
-    #[command(after_help = "\
-Only Rust has an SDK for transforms. In another language, write a WASI command that reads stdin and
-writes stdout. To build the project, you need `althing` and a toolchain for Rust. `althing build`
-says what is missing, and installs what it can.
-
-Examples:
-  althing new transform shrink --lang rust
-  althing new transform shrink --lang rust --dir transforms/shrink")]
-    Transform(Project),
+    /// React to readings, schedules or files; send notices and switch devices
     Extension(Extension),
-    /// Make a task, which does the work of jobs, ready to build, with tests and a README
+    /// Read a sensor or drive a display
+    #[command(after_help = "\
+The new driver reads an AHT20 thermometer, which the simulated board has. Its tests need no node and
+no hardware. To build the project, you need `althing` and a toolchain for the language.
+
+Examples:
+  althing new driver cellar --lang python
+  althing new driver cellar --lang rust --dir drivers/cellar")]
+    Driver(Project),
+    /// Do heavy work on another machine
     #[command(after_help = "\
 The new task keeps the lines of its inputs that contain a text. To build the project, you need
 `althing` and a toolchain for the language.
@@ -51,16 +48,28 @@ Examples:
         #[arg(long, value_name = "DIR")]
         dir: Option<PathBuf>,
     },
-    /// Make a driver, which reads a sensor, with types, tests and a README
+    /// Change files as they are written or read
     #[command(after_help = "\
-The new driver reads an AHT20 thermometer, which the simulated board has. Its tests need no node and
-no hardware. To build the project, you need `althing` and a toolchain for the language.
+Only Rust has an SDK for transforms. In another language, write a WASI command that reads stdin and
+writes stdout. To build the project, you need `althing` and a toolchain for Rust. `althing build`
+says what is missing, and installs what it can.
 
 Examples:
-  althing new driver cellar --lang python
-  althing new driver cellar --lang rust --dir drivers/cellar")]
-    Driver(Project),
-    /// Make a placement program, which decides where files are stored, with tests and a README
+  althing new transform shrink --lang rust
+  althing new transform shrink --lang rust --dir transforms/shrink")]
+    Transform(Project),
+    /// Enforce rules on data that several people change
+    #[command(after_help = "\
+To build the project, you need `althing` and a toolchain for the language. `althing build` says what
+is missing, and installs what it can.
+
+Examples:
+  althing new contract guestbook --lang python
+  althing new contract shop --lang rust --dir contracts/shop")]
+    Contract(Project),
+    /// Keep many small states, each with a history
+    Actor(Actor),
+    /// Choose the machines that store a file
     #[command(after_help = "\
 The new program gives small files 3 copies, and large ones 2+1 shards. To build the project, you
 need `althing` and a toolchain for Rust.
@@ -97,9 +106,9 @@ pub(crate) struct Actor {
 /// Make an extension that is ready to build, with tests and a README
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The new extension counts the words of the files under /notes. To build the project, you need
-`althing` and a toolchain for the language. `althing build` says what is missing, and installs what
-it can.
+The new extension counts the words of the files under /notes. For readings, schedules and notices,
+see docs/tutorial/shopping-list.md. To build the project, you need `althing` and a toolchain for the
+language. `althing build` says what is missing, and installs what it can.
 
 Examples:
   althing extension new wordcount

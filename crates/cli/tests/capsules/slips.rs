@@ -162,5 +162,5 @@ fn wrong_install_command_suggests_the_right_one() {
     house.ends(&format!("plugins install {}", counter.display()), 2, "althing deploy");
     house.user.write("project/althing.toml", "");
     house.ends("deploy project", 2, "althing build");
-    house.ends("new transform shout --lang js", 2, "any WASI command");
+    house.ends("new transform shout --lang js", 2, "a WASI command");
 }

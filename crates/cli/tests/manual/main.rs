@@ -50,6 +50,7 @@ pages! {
     contract_files: "docs/guides/programs/contract-files.md",
     keys_and_values: "docs/guides/programs/keys-and-values.md",
     leases: "docs/guides/programs/leases.md",
+    migrations: "docs/guides/programs/migrations.md",
     programs: "docs/guides/programs/programs.md",
     wasi: "docs/guides/programs/wasi.md",
     writing_programs: "docs/guides/programs/writing-programs.md",
@@ -73,6 +74,7 @@ pages! {
     api: "docs/reference/api.md",
     configuration: "docs/reference/configuration.md",
     tutorial: "docs/tutorial/README.md",
+    shopping_list: "docs/tutorial/shopping-list.md",
 }
 
 #[test]
@@ -82,4 +84,16 @@ fn every_page_with_commands_is_tested() {
             assert!(PAGES.contains(&name.as_str()), "{name}: add it to `pages!`");
         }
     }
+}
+
+#[test]
+fn shopping_list_is_shown_in_full_and_has_under_60_lines() {
+    let page = read("docs/tutorial/shopping-list.md");
+    let mut lines = 0;
+    for name in ["althing.toml", "app.js", "tests/app.test.js"] {
+        let source = read(&format!("docs/examples/shopping/{name}"));
+        assert!(page.contains(&source), "{name}: differs from the tutorial");
+        lines += source.lines().count();
+    }
+    assert!(lines < 60, "{lines} lines");
 }

@@ -119,6 +119,14 @@ sh() {
     esac
 }
 
+# So does the stand-in for a phone.
+node() {
+    case "$1" in
+    docs/examples/phone.mjs) in_background node "$@" ;;
+    *) command node "$@" ;;
+    esac
+}
+
 # An answer that is an error fails the page.
 curl() {
     case " $*" in

@@ -13,6 +13,27 @@ const KNOWN_MAX: usize = 16_384;
 const UNKNOWN: Duration = Duration::from_millis(1);
 /// Cap on measured costs. A slower call was probably waiting for its image.
 const COST_MAX: Duration = Duration::from_secs(1);
+/// A call above this cost is slow. Cheaper calls rely on a full pipeline, and would lose more by a pause than writers
+/// would gain.
+const CHEAP_MAX: Duration = Duration::from_micros(300);
+
+/// The estimated cost of an envelope.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Cost {
+    pub(super) time: Duration,
+    /// Whether any of its calls is slow.
+    pub(super) is_slow: bool,
+}
+
+impl Cost {
+    pub(super) fn of_call(time: Duration) -> Self {
+        Self { time, is_slow: time > CHEAP_MAX }
+    }
+
+    fn plus(self, other: Self) -> Self {
+        Self { time: self.time + other.time, is_slow: self.is_slow || other.is_slow }
+    }
+}
 
 /// Measured costs by author, program and method, so that one author's slow calls do not affect another's estimates.
 #[derive(Default)]
@@ -31,8 +52,10 @@ impl Costs {
         self.known.get(&self.key(author, instruction)).copied().unwrap_or(guess)
     }
 
-    pub(super) fn of_batch(&self, batch: &Batch) -> Duration {
-        batch.instructions.iter().map(|instruction| self.of(&batch.author, instruction)).sum()
+    pub(super) fn of_batch(&self, batch: &Batch) -> Cost {
+        let times =
+            batch.instructions.iter().map(|instruction| self.of(&batch.author, instruction));
+        times.map(Cost::of_call).fold(Cost::default(), Cost::plus)
     }
 
     /// Splits an entry's apply time among its instructions in proportion to their fuel.
@@ -72,7 +95,7 @@ mod tests {
             Batch { realm: RealmId([0; 32]), author, session: 1, sequence: 1, instructions };
         let outcomes = [300, 0, 100, 0].map(|fuel| v1::Outcome { fuel, ..Default::default() });
         let mut costs = Costs::default();
-        assert_eq!(costs.of_batch(&batch), 3 * UNKNOWN);
+        assert_eq!(costs.of_batch(&batch).time, 3 * UNKNOWN);
 
         costs.learn(&batch, &outcomes, Duration::from_millis(40));
         let millis = batch.instructions.iter().map(|it| costs.of(&author, it).as_millis());

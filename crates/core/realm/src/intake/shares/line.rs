@@ -4,6 +4,7 @@
 //! replicated. The size adapts to that idle time: a few milliseconds on a fast disk, more on an SD card or over Wi-Fi.
 //! Each write queued behind guest work shrinks the window, balancing writers against callers.
 
+use super::{costs::Cost, pause::Pause};
 use althing_protocol::{Batch, PublicKey};
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -17,9 +18,9 @@ const IDLE_SHARE: f64 = 0.1;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct EnvelopeId {
-    author: PublicKey,
-    session: u64,
-    sequence: u64,
+    pub(super) author: PublicKey,
+    pub(super) session: u64,
+    pub(super) sequence: u64,
 }
 
 impl EnvelopeId {
@@ -37,10 +38,11 @@ pub(super) struct Line {
     worked: Duration,
     /// Window size in excess of [`LENGTH_MIN`].
     extension: Duration,
+    pub(super) pause: Pause,
 }
 
 struct Flight {
-    cost: Duration,
+    cost: Cost,
     began: Instant,
     worked_before: Duration,
 }
@@ -71,10 +73,13 @@ impl Line {
     }
 
     /// Marks an envelope as in flight. Returns false for a duplicate, which will not run a guest.
-    pub(super) fn enter(&mut self, id: EnvelopeId, cost: Duration, now: Instant) -> bool {
+    pub(super) fn enter(&mut self, id: EnvelopeId, cost: Cost, now: Instant) -> bool {
         let Entry::Vacant(place) = self.flights.entry(id) else { return false };
         place.insert(Flight { cost, began: now, worked_before: self.worked });
-        self.work += cost;
+        self.work += cost.time;
+        if cost.is_slow {
+            self.pause.enter(cost.time);
+        }
         true
     }
 
@@ -86,9 +91,9 @@ impl Line {
     pub(super) fn finish(&mut self, id: EnvelopeId, now: Instant) {
         if let Some(flight) = self.flights.get(&id) {
             let busy = (self.worked - flight.worked_before).div_duration_f64(now - flight.began);
-            self.adapt(flight.cost, 1.0 - busy.min(1.0));
+            self.adapt(flight.cost.time, 1.0 - busy.min(1.0));
         }
-        self.leave(id);
+        self.leave(id, now);
     }
 
     /// Adjusts the window by a fraction of the envelope's cost. Larger steps would oscillate.
@@ -103,8 +108,12 @@ impl Line {
     }
 
     /// Removes an envelope that was applied or abandoned.
-    pub(super) fn leave(&mut self, id: EnvelopeId) {
-        self.work -= self.flights.remove(&id).map_or(Duration::ZERO, |flight| flight.cost);
+    pub(super) fn leave(&mut self, id: EnvelopeId, now: Instant) {
+        let Some(Flight { cost, .. }) = self.flights.remove(&id) else { return };
+        self.work -= cost.time;
+        if cost.is_slow {
+            self.pause.leave(cost.time, now);
+        }
     }
 }
 
@@ -129,7 +138,7 @@ mod tests {
             while line.has_room() {
                 sequence += 1;
                 let id = EnvelopeId { author: PublicKey([1; 32]), session: 1, sequence };
-                assert!(line.enter(id, CALL, now));
+                assert!(line.enter(id, Cost::of_call(CALL), now));
                 proposed.push_back((id, now + commit));
             }
             let (id, committed) = proposed.pop_front().unwrap();
@@ -149,7 +158,7 @@ mod tests {
         line.shrink_for_write();
         assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(16));
         let id = EnvelopeId { author: PublicKey([1; 32]), session: 1, sequence: 1 };
-        assert!(line.enter(id, CALL, Instant::now()));
+        assert!(line.enter(id, Cost::of_call(CALL), Instant::now()));
         line.shrink_for_write();
         assert_eq!(line.length(), LENGTH_MIN + Duration::from_millis(8));
     }

@@ -5,27 +5,32 @@
 //! Envelopes that come from nodes or do not run a guest only queue behind the same author's.
 //!
 //! ```text
-//!   costs   how long each author's calls have taken
-//!   turns   fair queue of pending envelopes
-//!   line    window of proposed but unapplied work
+//!   costs     how long each author's calls have taken
+//!   turns     fair queue of pending envelopes
+//!   line      window of proposed but unapplied work
+//!   pause     the writers' turn between rounds of slow calls
+//!   schedule  moves envelopes from the queue into the window
 //! ```
 //!
 //! Scheduling only affects the order of entries, not how they execute.
 
 mod costs;
 mod line;
+mod pause;
+mod schedule;
 mod turns;
 
 use super::Arrival;
 use althing_protocol::{Batch, PublicKey, v1};
 use costs::Costs;
-use line::{EnvelopeId, Line};
+use line::EnvelopeId;
 use parking_lot::Mutex;
+use schedule::{Pending, Schedule};
 use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::sync::Notify;
+use tokio::{sync::Notify, time::timeout};
 use turns::Turns;
 
 /// Pipeline depth: one envelope being flushed, one being applied and one being answered.
@@ -45,8 +50,7 @@ pub(crate) struct Shares {
 #[derive(Default)]
 struct State {
     costs: Costs,
-    turns: Turns<Arrival>,
-    line: Line,
+    schedule: Schedule<Arrival>,
     is_closed: bool,
 }
 
@@ -65,7 +69,7 @@ pub(crate) struct Place {
 impl Drop for Place {
     fn drop(&mut self) {
         let mut state = self.shares.state.lock();
-        state.line.leave(self.id);
+        state.schedule.line.leave(self.id, Instant::now());
         self.shares.wake(&state);
     }
 }
@@ -78,51 +82,43 @@ impl Shares {
         is_node: impl Fn(&PublicKey) -> bool,
     ) -> Vec<Admitted> {
         let mut state = self.state.lock();
-        let State { costs, turns, line, is_closed: false } = &mut *state else { return Vec::new() };
-        let mut admitted = Vec::with_capacity(arrivals.len());
-        for arrival in arrivals {
-            let author = arrival.batch.author;
-            let cost = costs.of_batch(&arrival.batch);
-            if !turns.has(&author) && (cost.is_zero() || is_node(&author)) {
-                line.shrink_for_write();
-                admitted.push(self.enter(line, arrival, cost));
-            } else {
-                turns.push(author, cost, arrival);
-            }
-        }
-        while line.has_room()
-            && let Some((cost, arrival)) = turns.pop()
-        {
-            admitted.push(self.enter(line, arrival, cost));
-        }
-        admitted
-    }
-
-    fn enter(self: &Arc<Self>, line: &mut Line, arrival: Arrival, cost: Duration) -> Admitted {
-        let id = EnvelopeId::of(&arrival.batch);
-        let has_place = !cost.is_zero() && line.enter(id, cost, Instant::now());
-        Admitted { arrival, place: has_place.then(|| Place { shares: Arc::clone(self), id }) }
+        let State { costs, schedule, is_closed: false } = &mut *state else { return Vec::new() };
+        let arrivals = arrivals.into_iter().map(|arrival| Pending {
+            id: EnvelopeId::of(&arrival.batch),
+            cost: costs.of_batch(&arrival.batch),
+            item: arrival,
+        });
+        let released = schedule.admit(arrivals, is_node, Instant::now());
+        let place = |id| Place { shares: Arc::clone(self), id };
+        released
+            .into_iter()
+            .map(|it| Admitted { arrival: it.item, place: it.in_line.map(place) })
+            .collect()
     }
 
     /// Drops all queued and future envelopes. Their callers get a shutdown error.
     pub(super) fn close(&self) {
         let mut state = self.state.lock();
         state.is_closed = true;
-        state.turns = Turns::default();
+        state.schedule.turns = Turns::default();
     }
 
     /// Returns the number of queued envelopes.
     pub(super) fn waiting(&self) -> usize {
-        self.state.lock().turns.len()
+        self.state.lock().schedule.turns.len()
     }
 
     /// Waits until the window may have capacity for a queued envelope.
     pub(super) async fn room(&self) {
-        self.has_room.notified().await;
+        let deadline = self.state.lock().schedule.deadline();
+        let woken = self.has_room.notified();
+        let Some(deadline) = deadline else { return woken.await };
+        // A timeout means that the pause is over.
+        let _ = timeout(deadline.saturating_duration_since(Instant::now()), woken).await;
     }
 
     fn wake(&self, state: &State) {
-        if state.turns.len() > 0 && state.line.has_room() {
+        if state.schedule.turns.len() > 0 && state.schedule.line.has_room() {
             self.has_room.notify_one();
         }
     }
@@ -135,28 +131,28 @@ impl Shares {
         instructions: impl Iterator<Item = &'a v1::Instruction>,
     ) -> Vec<f64> {
         let state = self.state.lock();
-        let envelope = state.line.length() / ENVELOPES_IN_LINE;
+        let envelope = state.schedule.line.length() / ENVELOPES_IN_LINE;
         let weight = |it| state.costs.of(author, it).div_duration_f64(envelope);
         instructions.map(weight).collect()
     }
 
     /// Returns the maximum number of entries per apply batch.
     pub(crate) fn entries_per_answer(&self) -> usize {
-        let cost = self.state.lock().line.mean_cost();
+        let cost = self.state.lock().schedule.line.mean_cost();
         cost.map_or(usize::MAX, |cost| WORK_PER_ANSWER.div_duration_f64(cost) as usize)
     }
 
     /// Returns whether this node has calls in flight and their mean cost is low.
     pub(crate) fn has_short_calls(&self) -> bool {
-        self.state.lock().line.mean_cost().is_some_and(|cost| cost <= SHORT_CALLS_MAX)
+        self.state.lock().schedule.line.mean_cost().is_some_and(|cost| cost <= SHORT_CALLS_MAX)
     }
 
     /// Records an entry's apply time. Runs on every node, so that a new leader already has cost estimates.
     pub(crate) fn applied(&self, entry: &v1::Entry, outcomes: &[v1::Outcome], took: Duration) {
         let mut state = self.state.lock();
-        state.line.note_work(took);
+        state.schedule.line.note_work(took);
         // Fast path: most entries do not run a guest, so skip decoding them again.
-        if state.line.is_empty() && outcomes.iter().all(|outcome| outcome.fuel == 0) {
+        if state.schedule.line.is_empty() && outcomes.iter().all(|outcome| outcome.fuel == 0) {
             return;
         }
         let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), .. })) =
@@ -166,7 +162,7 @@ impl Shares {
         };
         if let Ok(batch) = Batch::decode(envelope) {
             state.costs.learn(&batch, outcomes, took);
-            state.line.finish(EnvelopeId::of(&batch), Instant::now());
+            state.schedule.line.finish(EnvelopeId::of(&batch), Instant::now());
             self.wake(&state);
         }
     }

@@ -9,11 +9,14 @@ use std::{
     time::Duration,
 };
 
+/// How many envelopes are searched for one that is ready. The search holds a lock that the apply thread needs.
+const SEARCHED_MAX: usize = 256;
+
 pub(super) struct Turns<T> {
     waiting: BTreeMap<Due, Waiting<T>>,
     /// Virtual finish time of each author's last queued envelope.
     last: HashMap<PublicKey, Due>,
-    /// Virtual clock: the finish time of the most recently dequeued envelope.
+    /// Virtual clock: the latest finish time of any dequeued envelope.
     now: Duration,
     pushes: u64,
 }
@@ -27,7 +30,6 @@ struct Due {
 
 struct Waiting<T> {
     author: PublicKey,
-    cost: Duration,
     item: T,
 }
 
@@ -47,20 +49,34 @@ impl<T> Turns<T> {
     }
 
     pub(super) fn push(&mut self, author: PublicKey, cost: Duration, item: T) {
-        let begins = self.last.get(&author).map_or(self.now, |last| last.at);
+        let begins = self.last.get(&author).map_or(self.now, |last| last.at.max(self.now));
         self.pushes += 1;
         let due = Due { at: begins + cost, push: self.pushes };
         self.last.insert(author, due);
-        self.waiting.insert(due, Waiting { author, cost, item });
+        self.waiting.insert(due, Waiting { author, item });
     }
 
-    pub(super) fn pop(&mut self) -> Option<(Duration, T)> {
-        let (due, Waiting { author, cost, item }) = self.waiting.pop_first()?;
-        self.now = due.at;
+    /// Removes the first envelope that is ready and has none of the same author before it.
+    pub(super) fn pop(&mut self, is_ready: impl Fn(&T) -> bool) -> Option<T> {
+        let due = self.first_ready(is_ready)?;
+        let Waiting { author, item } = self.waiting.remove(&due)?;
+        self.now = self.now.max(due.at);
         if self.last.get(&author) == Some(&due) {
             self.last.remove(&author);
         }
-        Some((cost, item))
+        Some(item)
+    }
+
+    fn first_ready(&self, is_ready: impl Fn(&T) -> bool) -> Option<Due> {
+        let mut held_back = Vec::new();
+        for (due, Waiting { author, item }) in self.waiting.iter().take(SEARCHED_MAX) {
+            if !is_ready(item) {
+                held_back.push(author);
+            } else if !held_back.contains(&author) {
+                return Some(*due);
+            }
+        }
+        None
     }
 }
 
@@ -75,7 +91,7 @@ mod tests {
     }
 
     fn take(turns: &mut Turns<char>, count: usize) -> String {
-        iter::from_fn(|| turns.pop()).take(count).map(|(_, name)| name).collect()
+        iter::from_fn(|| turns.pop(|_| true)).take(count).collect()
     }
 
     #[test]
@@ -95,5 +111,16 @@ mod tests {
         push(&mut turns, 'n', 1);
         assert_eq!(take(&mut turns, 9), "naaaA");
         assert!(turns.last.is_empty());
+    }
+
+    #[test]
+    fn an_envelope_that_is_not_ready_holds_back_only_its_author() {
+        let mut turns = Turns::default();
+        push(&mut turns, 'A', 1);
+        push(&mut turns, 'a', 1);
+        push(&mut turns, 'b', 9);
+        assert_eq!(turns.pop(char::is_ascii_lowercase), Some('b'));
+        assert_eq!(turns.pop(char::is_ascii_lowercase), None);
+        assert_eq!(take(&mut turns, 9), "Aa");
     }
 }

@@ -14,23 +14,30 @@ impl Session {
     /// Makes the project `mine`, and returns once it is installed.
     fn begin(house: &House, kind: &str, language: &str, flags: &[&str]) -> Self {
         house.says(&format!("new {kind} mine --lang {language}"));
-        let dir = house.user.path("mine");
-        share_rust_builds(&dir);
-        let dev = house.user.start_for_people(&[&["dev", dir.to_str().unwrap()], flags].concat());
-        let mut session = Self { dir, dev };
+        let mut session = Self::start(house, flags);
         session.prints("mine: installed");
         session
     }
 
-    /// Edits `file` and saves it atomically, like an editor.
+    fn start(house: &House, flags: &[&str]) -> Self {
+        let dir = house.user.path("mine");
+        share_rust_builds(&dir);
+        let dev = house.user.start_for_people(&[&["dev", dir.to_str().unwrap()], flags].concat());
+        Self { dir, dev }
+    }
+
     fn save(&self, file: &str, edit: impl FnOnce(&str) -> String) {
-        let path = self.dir.join(file);
-        let draft = self.dir.join(".draft");
-        let old = fs::read_to_string(&path).unwrap();
+        let old = fs::read_to_string(self.dir.join(file)).unwrap();
         let new = edit(&old);
         assert_ne!(new, old, "{file}");
-        fs::write(&draft, new).unwrap();
-        fs::rename(draft, path).unwrap();
+        self.write(file, &new);
+    }
+
+    /// Writes `file` atomically, like an editor.
+    fn write(&self, file: &str, text: &str) {
+        let draft = self.dir.join(".draft");
+        fs::write(&draft, text).unwrap();
+        fs::rename(draft, self.dir.join(file)).unwrap();
     }
 
     /// Reads output until a line contains `text`. Panics on an unexpected failure.
@@ -64,6 +71,46 @@ fn contract_is_upgraded_on_save_and_survives_a_broken_build() {
     session.prints("mine: installed");
     house.ends(sign, 0, "3");
     session.prints("signs");
+}
+
+#[test]
+fn files_that_javascript_imports_are_watched_wherever_they_are() {
+    let house = House::new();
+    let mut session = Session::begin(&house, "contract", "js", &[]);
+    fs::write(session.dir.join("../shared.json"), "100").unwrap();
+    session.save("app.js", |text| {
+        let text = text.replacen(
+            "const number = ",
+            "const number = console.log(`sum ${own + shared}`) ?? ",
+            1,
+        );
+        format!("import own from './own.json';\nimport shared from '../shared.json';\n{text}")
+    });
+    session.prints("not installed");
+    for (file, number, logged) in [
+        ("own.json", "1", "sum 101"),
+        ("own.json", "2", "sum 102"),
+        ("../shared.json", "200", "sum 202"),
+    ] {
+        session.write(file, number);
+        session.prints("mine: installed");
+        house.says(r#"call mine sign {"text":"hello"}"#);
+        session.prints(logged);
+    }
+}
+
+#[test]
+fn a_file_that_python_reads_is_watched() {
+    let house = House::new();
+    house.says("new contract mine --lang python");
+    // Both builds fail early, which saves compiling an interpreter.
+    let app = "import pathlib\nint(pathlib.Path(__file__).with_name('limit.txt').read_text())\n";
+    house.user.write("mine/app.py", app);
+    house.user.write("mine/limit.txt", "many");
+    let mut session = Session::start(&house, &[]);
+    session.prints("not installed");
+    house.user.write("mine/limit.txt", "few");
+    session.prints("not installed");
 }
 
 #[test]
@@ -113,5 +160,14 @@ fn policy_is_updated_on_each_save_of_a_transform_in_rust() {
         house.json("policy get /drafts")["policy"]["transform"].as_array().unwrap().len(),
         1
     );
+
+    fs::write(session.dir.join("word.txt"), "salt").unwrap();
+    session.save("src/lib.rs", |text| {
+        text.replacen("line.to_ascii_uppercase()", r#"include_bytes!("../word.txt")"#, 1)
+    });
+    session.prints("mine: installed");
+    session.save("word.txt", |_| "rice".into());
+    session.prints("mine: installed");
+    house.ends("file get /drafts/a.txt", 0, "rice");
     house.ends("dev mine", 2, "--prefix");
 }

@@ -44,6 +44,10 @@ fn name_and_place(command: &Command) -> String {
 
 fn name(command: &Command) -> String {
     let program = command.get_program();
+    // In our messages, "node" means a node of the realm.
+    if program == "node" {
+        return "Node.js".to_owned();
+    }
     Path::new(program).file_name().unwrap_or(program).to_string_lossy().into_owned()
 }
 
@@ -58,5 +62,13 @@ mod tests {
         assert_eq!(name_and_place(python.current_dir("guests/counter")), "python in counter");
         assert_eq!(name_and_place(python.current_dir(temporary.path())), "python");
         Ok(())
+    }
+
+    #[test]
+    fn node_js_is_not_called_node() {
+        let mut node = Command::new("node");
+        assert_eq!(name_and_place(&node), "Node.js");
+        let error = run(node.env("PATH", "/nonexistent"), "install it").unwrap_err();
+        assert!(error.message.starts_with("Node.js: "), "{error}");
     }
 }

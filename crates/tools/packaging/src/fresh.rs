@@ -3,9 +3,13 @@
 //! Builds of Python and JavaScript are slow and not reproducible. So a hash of a component's inputs is stored beside
 //! the component, in `NAME.inputs`.
 
-use crate::{Project, project::write_if_changed};
+use crate::{
+    Project,
+    inputs::{is_modified_since, recorded},
+    project::write_if_changed,
+};
 use althing_protocol::{Error, Hash, Result, file_error, if_exists};
-use std::{fs, path::Path};
+use std::{fs, path::Path, time::SystemTime};
 use walkdir::{DirEntry, WalkDir};
 
 /// Directories that are never inputs of a build.
@@ -35,27 +39,33 @@ pub(crate) fn unless_fresh(
     build: impl FnOnce() -> Result<&'static str>,
 ) -> Result<()> {
     let kept = component.with_extension("inputs");
-    if component.is_file() && is_fresh(project, tools, &kept)? {
+    if component.is_file() && is_fresh(project, tools, component, &kept)? {
         return Ok(());
     }
     // An interrupted build must not leave the old hash beside a new component.
     if_exists(fs::remove_file(&kept)).map_err(|e| file_error(&kept, &e))?;
     notify(&format!("building {}, in {}", project.name(), project.language().title()));
+    let start = SystemTime::now();
     let world = build()?;
-    let mark = format!("{world} {}", inputs(project, tools, world)?);
+    let mark = format!("{world} {}", inputs(project, tools, component, world)?);
+    // A file that was saved during the build is in the hash, but may not be in the component.
+    if recorded(project, component).iter().any(|path| is_modified_since(path, start)) {
+        return Ok(());
+    }
     write_if_changed(&kept, mark.as_bytes())
 }
 
 /// Whether the hash in the file `kept` matches the current inputs. The world in the file can be trusted, because a
 /// change of world is a change of the sources too.
-fn is_fresh(project: &Project, tools: &str, kept: &Path) -> Result<bool> {
+fn is_fresh(project: &Project, tools: &str, component: &Path, kept: &Path) -> Result<bool> {
     let mark = fs::read_to_string(kept).unwrap_or_default();
     let Some((world, hash)) = mark.split_once(' ') else { return Ok(false) };
-    Ok(project.wit().join(world).is_dir() && inputs(project, tools, world)?.to_string() == hash)
+    Ok(project.wit().join(world).is_dir()
+        && inputs(project, tools, component, world)?.to_string() == hash)
 }
 
 /// The hash of everything that goes into the component.
-fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
+fn inputs(project: &Project, tools: &str, component: &Path, world: &str) -> Result<Hash> {
     let mut list = format!("{tools}\n");
     let sdk = project.sdk();
     let wit = project.wit();
@@ -75,6 +85,13 @@ fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
                 list.push_str(&format!("{} {}\n", Hash::of(&bytes), name.display()));
             }
         }
+    }
+    // A build can also read files outside these folders, or through links.
+    let read = recorded(project, component);
+    list.push_str(&format!("{} read\n", read.len()));
+    for path in read {
+        let hash = fs::read(path).map(|bytes| Hash::of(&bytes).to_string());
+        list.push_str(&format!("{}\n", hash.unwrap_or_default()));
     }
     Ok(Hash::of(list.as_bytes()))
 }
@@ -132,5 +149,19 @@ mod tests {
         write("app.py", "3");
         build("2", false);
         assert_eq!(build("2", true), 8, "a build that was cut short");
+
+        write("build/x.sources", "tests/list.json");
+        assert_eq!((build("2", true), build("2", true)), (9, 9));
+        write("tests/list.json", "1");
+        assert_eq!(build("2", true), 10, "a file that the build has read");
+
+        let save_meanwhile = || {
+            let file = fs::File::create(path("tests/list.json")).unwrap();
+            file.set_modified(SystemTime::now()).unwrap();
+            Ok("contract")
+        };
+        let project = Project::open(dir.path()).unwrap();
+        unless_fresh(&project, "3", &component, |_| {}, save_meanwhile).unwrap();
+        assert_eq!(build("3", true), 11, "a file was saved during the build");
     }
 }

@@ -4,7 +4,7 @@
 use crate::{
     Project, Tools,
     command::run,
-    description,
+    description, inputs,
     install::{npm, provide_npm},
     project::write_if_changed,
     world::{self, folder},
@@ -66,10 +66,14 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         install(project, tools)?;
     }
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
+    let tracer = made.path().join("trace.cjs");
+    write_if_changed(&tracer, inputs::JS_TRACER.as_bytes())?;
     let mut build = Command::new("node");
-    build.arg(project.sdk().join("build.js"));
+    build.arg("--require").arg(tracer).arg(project.sdk().join("build.js"));
     build.arg(project.dir()).arg(project.wit()).arg(modules).arg(made.path());
-    run(&mut build, "fix the errors above")?;
+    let built = run(&mut build, "fix the errors above");
+    inputs::record(project, made.path(), component)?;
+    built?;
     let new = made.path().join("component.wasm");
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);

@@ -12,6 +12,7 @@
 mod command;
 mod description;
 mod fresh;
+mod inputs;
 mod install;
 mod js;
 mod manifest;
@@ -26,6 +27,7 @@ mod single_file;
 mod transform;
 mod world;
 
+pub use inputs::is_modified_since;
 pub use install::Tools;
 pub use manifest::{ManifestFile, read_manifest};
 pub use patience::Patience;

@@ -3,7 +3,7 @@
 use crate::{
     Tools,
     command::run,
-    fresh, is_extension, is_task, js,
+    fresh, inputs, is_extension, is_task, js,
     manifest::{FILE, ManifestFile},
     plugin::is_driver,
     python, rust, script,
@@ -181,7 +181,7 @@ impl Project {
         fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
         // Make the path absolute, because compilers run in the project directory.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
-        let component = out.join(format!("{}.wasm", self.name()));
+        let component = self.component(&out);
         let notify = |text: &str| tools.notify(text);
         match self.language {
             Language::Rust => rust::build(self, tools, &component)?,
@@ -207,6 +207,19 @@ impl Project {
             self.manifest.check_is_for_program()?;
         }
         Ok(Built { component, manifest, is_extension, is_task, is_driver: is_driver(&image) })
+    }
+
+    /// Returns the files and folders that the last build into `out` has read, without installed packages. Some may not
+    /// exist, and a failed build may not have reached all of them.
+    pub fn inputs(&self, out: &Path) -> Vec<PathBuf> {
+        match self.language {
+            Language::Rust => rust::inputs(self, out),
+            Language::Python | Language::Js => inputs::recorded(self, &self.component(out)),
+        }
+    }
+
+    fn component(&self, out: &Path) -> PathBuf {
+        out.join(format!("{}.wasm", self.name()))
     }
 
     /// Builds a Python plugin into the directory `out`, and returns the path of `NAME.py`.

@@ -8,19 +8,21 @@
 use crate::{
     Project, Tools,
     command::run,
-    description,
+    description, inputs,
     install::{require, venv},
     project::write_if_changed,
     world::{self, folder},
 };
 use althing_protocol::{Error, Hash, Result, file_error, if_exists};
 use std::{
+    collections::BTreeSet,
     env,
     ffi::OsString,
     fs,
     path::{Path, PathBuf},
     process::Command,
 };
+use walkdir::WalkDir;
 
 /// The build tools and their versions, which count as inputs of a component. componentize-py brings the interpreter,
 /// tzdata the time zones.
@@ -44,15 +46,18 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let python = with_tools(tools)?;
     let made = tempfile::tempdir().map_err(|e| file_error(env::temp_dir(), &e))?;
     let mut paths = vec![project.sdk(), made.path().to_owned()];
-    paths.extend(requirements(project, tools)?);
+    let packages = requirements(project, tools)?;
+    paths.extend(packages.clone());
 
     let mut look = isolated(&python);
-    look.args(["-m", "althing.build"])
+    look.args(["-c", inputs::PYTHON_TRACER])
         .arg(project.dir())
         .arg(made.path())
         .current_dir(made.path())
         .env("PYTHONPATH", joined(&paths)?);
-    run(&mut look, "fix the Python errors above")?;
+    let looked = run(&mut look, "fix the Python errors above");
+    inputs::record(project, made.path(), component)?;
+    looked?;
     let world = world::read(made.path())?;
 
     let new = made.path().join("component.wasm");
@@ -68,11 +73,37 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let none = made.path().join("lib/python3/site-packages");
     fs::create_dir_all(&none).map_err(|e| file_error(&none, &e))?;
     componentize.current_dir(made.path()).env("VIRTUAL_ENV", made.path());
-    run(&mut componentize, "fix the errors above")?;
+    run(&mut componentize, &remedy(packages.as_deref()))?;
     let mut bytes = fs::read(&new).map_err(|e| file_error(&new, &e))?;
     description::attach(project.name(), tools, &mut bytes, description::read(made.path())?);
     write_if_changed(component, &bytes)?;
     Ok(folder(&world))
+}
+
+/// The remedy for a program that loads in native Python but not in a component. Packages with native code are not
+/// refused outright, because many fall back to pure Python.
+fn remedy(packages: Option<&Path>) -> String {
+    let native = Vec::from_iter(packages.map(with_native_code).unwrap_or_default());
+    let subject = match native.as_slice() {
+        [] => return "fix the errors above".to_owned(),
+        [only] => format!("the package {only} has"),
+        several => format!("the packages {} have", several.join(", ")),
+    };
+    format!(
+        "{subject} native code, which a program cannot load; if an import failed above, replace what \
+         needs that code in {REQUIREMENTS} with a package in pure Python"
+    )
+}
+
+/// Returns the names of the packages in the folder `packages` that contain a shared library.
+fn with_native_code(packages: &Path) -> BTreeSet<String> {
+    let package_of = |file: &Path| {
+        let top = file.strip_prefix(packages).ok()?.iter().next()?;
+        top.to_str()?.split('.').next().map(str::to_owned)
+    };
+    let files = WalkDir::new(packages).into_iter().flatten();
+    let libraries = files.filter(|file| file.path().extension().is_some_and(|it| it == "so"));
+    libraries.filter_map(|file| package_of(file.path())).collect()
 }
 
 /// The command that runs the unit tests of `project`, natively.
@@ -221,5 +252,18 @@ mod tests {
         for error in [tested.unwrap_err(), built.unwrap_err()] {
             assert!(error.message.starts_with("requirements.txt: cannot be used"), "{error}");
         }
+    }
+
+    #[test]
+    fn the_remedy_names_packages_with_native_code() {
+        let dir = tempfile::tempdir().unwrap();
+        let install = |package: &str, file: &str| {
+            fs::create_dir(dir.path().join(package)).unwrap();
+            fs::write(dir.path().join(package).join(file), "").unwrap();
+            remedy(Some(dir.path()))
+        };
+        assert_eq!(install("pydantic", "__init__.py"), remedy(None));
+        let said = install("pydantic_core", "_pydantic_core.cpython-311-x86_64-linux-gnu.so");
+        assert!(said.starts_with("the package pydantic_core has native code"), "{said}");
     }
 }

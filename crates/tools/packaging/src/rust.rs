@@ -15,6 +15,7 @@ use crate::{
     Project, Tools,
     command::{run, works},
     description,
+    inputs::of_dep_info,
     install::{debian_has, debian_install},
     prepare::prepared,
     project::write_if_changed,
@@ -24,6 +25,7 @@ use althing_protocol::{Error, Result, file_error};
 use serde::Deserialize;
 use standard::{Target, USE_WASI};
 use std::{
+    collections::BTreeSet,
     env, fs,
     io::{IsTerminal as _, stderr},
     path::{Path, PathBuf},
@@ -38,7 +40,8 @@ const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "l
 /// Builds the component of `project`, or the module of a transform.
 pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Result<()> {
     let target_dir = target_dir(component.parent().unwrap_or(component));
-    let Library { name, target } = Library::of(project)?;
+    let library = Library::of(project)?;
+    let target = library.target;
     let mut cargo = match target {
         Target::Bare => tools.toolchain()?.cargo(),
         Target::Wasi => cargo_for_wasi(tools)?,
@@ -63,7 +66,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
         );
         error.reworded(format!("{}; {advice}", error.message))
     })?;
-    let module = target_dir.join(target.name()).join("release").join(format!("{name}.wasm"));
+    let module = library.module(&target_dir);
     let mut module = fs::read(&module).map_err(|e| {
         let error = file_error(&module, &e).message;
         Error::invalid(format!(
@@ -84,6 +87,24 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let mut bytes = component_of(project.name(), &module, target)?;
     description::attach(project.name(), tools, &mut bytes, description);
     write_if_changed(component, &bytes)
+}
+
+/// Returns the files that cargo last read for `project`, including those of path dependencies.
+pub(crate) fn inputs(project: &Project, out: &Path) -> Vec<PathBuf> {
+    let Ok(library) = Library::of(project) else { return Vec::new() };
+    let dep_info = library.module(&target_dir(out)).with_extension("d");
+    let mut files = of_dep_info(&fs::read_to_string(dep_info).unwrap_or_default());
+    // Build scripts generate sources there.
+    files.retain(|file| !file.starts_with(out));
+    // Cargo lists neither manifests nor its configuration.
+    let folders: BTreeSet<_> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
+    let settings: Vec<_> = folders
+        .iter()
+        .flat_map(|folder| [folder.join("Cargo.toml"), folder.join(".cargo/config.toml")])
+        .filter(|file| file.is_file())
+        .collect();
+    files.extend(settings);
+    files
 }
 
 /// The command that runs the tests of `project`, natively.
@@ -137,6 +158,10 @@ struct Library {
 }
 
 impl Library {
+    fn module(&self, target_dir: &Path) -> PathBuf {
+        target_dir.join(self.target.name()).join("release").join(format!("{}.wasm", self.name))
+    }
+
     fn of(project: &Project) -> Result<Self> {
         #[derive(Deserialize)]
         struct Cargo {

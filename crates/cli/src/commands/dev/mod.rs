@@ -90,7 +90,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         let installed = match built {
             Ok(version) if running.as_ref() == Some(&version) => Ok(version),
             Ok(version) => install(context, &remote, &version, &args).await.map(|()| version),
-            Err(error) => Err(error.into()),
+            Err(error) => {
+                saves.note_failed_build();
+                Err(error.into())
+            }
         };
         match installed {
             Ok(version) => {
@@ -160,7 +163,11 @@ async fn install(context: &Context, remote: &Remote, version: &Version, args: &A
     let Version { name, route, file, .. } = version;
     match route {
         Route::Program => {
-            deploy_package(remote, &Package::unsigned(file, None, None)?).await?;
+            let deployed = deploy_package(remote, &Package::unsigned(file, None, None)?).await?;
+            if let Some(note) = &deployed.note {
+                let document = json!({ "program": name, "note": note });
+                context.out.item(&document, || format!("{name}: {note}"))?;
+            }
         }
         Route::Extension => {
             context.refuse_key("changes of extensions")?;

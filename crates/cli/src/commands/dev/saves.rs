@@ -1,20 +1,28 @@
-//! Watches a project's source files for changes.
+//! Watches a project's sources, and whatever else its last build has read.
 
 use crate::{commands::build, prelude::*};
-use althing_ingest::{Touched, Watch};
-use althing_packaging::Project;
-use std::path::{Path, PathBuf};
+use althing_ingest::{Reach, Touched, Watch};
+use althing_packaging::{Project, is_modified_since};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::{Duration, SystemTime},
+};
 
-/// Outside `src`, only these extensions and names trigger a rebuild, since the command's own output may be redirected
+/// Outside `src`, only these extensions and names count as sources, since the command's own output may be redirected
 /// to a file there.
 const FILE_EXTENSIONS: [&str; 7] = ["rs", "toml", "wit", "py", "js", "mjs", "ts"];
 const NAMES: [&str; 2] = ["requirements.txt", "package.json"];
 /// Build and test output directories, which are ignored.
 const BUILD_FOLDERS: [&str; 2] = ["target", "node_modules"];
+/// Other inputs are polled, because they may be anywhere, behind links, or missing.
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 pub(in crate::commands) struct Saves {
     dir: PathBuf,
     watch: Watch,
+    build_start: SystemTime,
+    has_failed: bool,
 }
 
 impl Saves {
@@ -23,25 +31,71 @@ impl Saves {
         let dir = project.dir().to_owned();
         let watch = Watch::start(&dir, Some(build::out(project)))?;
         out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
-        Ok(Self { dir, watch })
+        Ok(Self { dir, watch, build_start: SystemTime::now(), has_failed: false })
     }
 
-    /// Waits for a source change. Returns immediately if one occurred since the last call.
+    /// Makes any new file count as the next change, because the failed build may have missed it.
+    pub(in crate::commands) fn note_failed_build(&mut self) {
+        self.has_failed = true;
+    }
+
+    /// Waits for a change. Returns immediately if one occurred since the last call.
     pub(in crate::commands) async fn next(&mut self) -> Result<()> {
+        let others = self.other_inputs();
+        let modified = until_modified(&others, self.build_start);
+        tokio::select! {
+            saved = self.until_saved() => saved?,
+            () = modified => {}
+        }
+        self.build_start = SystemTime::now();
+        self.has_failed = false;
+        Ok(())
+    }
+
+    async fn until_saved(&mut self) -> Result<()> {
         loop {
             let Touched::Paths(paths) = self.watch.next().await? else { return Ok(()) };
-            if paths.keys().filter_map(|path| path.strip_prefix(&self.dir).ok()).any(is_source) {
-                return Ok(());
+            for (path, reach) in &paths {
+                let Ok(relative) = path.strip_prefix(&self.dir) else { continue };
+                let is_new = *reach == Reach::Below && !is_ignored(relative);
+                if is_source(relative) || (self.has_failed && is_new) {
+                    return Ok(());
+                }
             }
         }
     }
+
+    /// Returns the inputs of the last build that are not watched as sources.
+    fn other_inputs(&self) -> Vec<PathBuf> {
+        // The project may have been renamed. If it cannot be opened, only a change of its sources helps.
+        let Ok(project) = Project::open(&self.dir) else { return Vec::new() };
+        let is_watched = |real: PathBuf| real.strip_prefix(&self.dir).is_ok_and(is_source);
+        let mut inputs = project.inputs(&build::out(&project));
+        inputs.retain(|path| !path.canonicalize().is_ok_and(is_watched));
+        inputs
+    }
+}
+
+/// Waits until one of `paths` has been modified since `start`, or appears or disappears.
+async fn until_modified(paths: &[PathBuf], start: SystemTime) {
+    let times = || paths.iter().map(|path| fs::metadata(path).and_then(|it| it.modified()).ok());
+    let first: Vec<_> = times().collect();
+    if paths.iter().any(|path| is_modified_since(path, start)) {
+        return;
+    }
+    while times().eq(first.iter().copied()) {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn is_ignored(path: &Path) -> bool {
+    let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
+    is_hidden || BUILD_FOLDERS.iter().any(|folder| path.starts_with(folder))
 }
 
 fn is_source(path: &Path) -> bool {
-    let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
-    let is_made = BUILD_FOLDERS.iter().any(|folder| path.starts_with(folder));
     let has_ending = FILE_EXTENSIONS.iter().any(|ending| path.extension() == Some(ending.as_ref()));
     let has_name = NAMES.iter().any(|name| path == Path::new(name));
     let is_in_src = path.parent().is_some_and(|parent| parent.starts_with("src"));
-    !is_hidden && !is_made && (has_ending || has_name || is_in_src)
+    !is_ignored(path) && (has_ending || has_name || is_in_src)
 }

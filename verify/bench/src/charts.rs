@@ -4,6 +4,8 @@ use anyhow::{Context, Result};
 use std::{fmt::Write as _, fs, path::Path};
 
 const TABLES: &str = "docs/internals/bench.md";
+/// Holds only generated files, so that a chart cannot overwrite a drawing.
+const DIR: &str = "docs/pictures/charts";
 
 /// Pixel widths of the label column and of a bar with ratio 1.
 const LABEL_WIDTH: f64 = 370.0;
@@ -33,7 +35,7 @@ const fn compared(work: &'static str) -> (&'static str, Source) {
 
 const CHARTS: [Chart; 3] = [
     Chart {
-        file: "docs/pictures/programs.svg",
+        file: "programs.svg",
         title: "Calls of a durable counter, as a multiple of workerd's",
         bars: &[
             compared("an actor in Rust, 64 clients"),
@@ -46,7 +48,7 @@ const CHARTS: [Chart; 3] = [
         ],
     },
     Chart {
-        file: "docs/pictures/writes.svg",
+        file: "writes.svg",
         title: "Writes a second, as a multiple of etcd's",
         bars: &[
             (
@@ -76,7 +78,7 @@ const CHARTS: [Chart; 3] = [
         ],
     },
     Chart {
-        file: "docs/pictures/files.svg",
+        file: "files.svg",
         title: "Speed with files, as a multiple of the peer's",
         bars: &[
             (
@@ -112,8 +114,8 @@ const CHARTS: [Chart; 3] = [
 pub(crate) fn write(root: &Path) -> Result<()> {
     let tables = fs::read_to_string(root.join(TABLES)).context(TABLES)?;
     for chart in &CHARTS {
-        fs::write(root.join(chart.file), chart.draw(&tables)?).context(chart.file)?;
-        println!("{}", chart.file);
+        fs::write(root.join(DIR).join(chart.file), chart.draw(&tables)?).context(chart.file)?;
+        println!("{DIR}/{}", chart.file);
     }
     Ok(())
 }
@@ -183,7 +185,7 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let tables = fs::read_to_string(root.join(TABLES))?;
         for chart in &CHARTS {
-            let stored = fs::read_to_string(root.join(chart.file))?;
+            let stored = fs::read_to_string(root.join(DIR).join(chart.file))?;
             assert_eq!(stored, chart.draw(&tables)?, "run `cargo xtask bench charts`");
         }
         Ok(())

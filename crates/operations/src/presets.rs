@@ -1,5 +1,9 @@
-//! Role presets, which are installed when a role is first assigned, and helpers to grant and revoke a token's
+//! Role presets, which are installed when a role is first used, and helpers to grant and revoke a token's
 //! permissions.
+
+mod role;
+
+pub use role::{Addition, OWN_ROLE, ReadyMade};
 
 use crate::shown::preview;
 use althing_protocol::{
@@ -41,6 +45,10 @@ const WORKS: [PresetGrant; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", So
 const SUBMITS: PresetGrant =
     (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
 const LOCKS: PresetGrant = (SYS, "leases.hold|leases.read", None);
+
+/// The roles that have a preset.
+const ROLES: [&str; 7] =
+    ["household", "reader", "writer", "operator", "worker", "submitter", "locker"];
 
 /// The initial grants of each role.
 fn preset(role: &str) -> Vec<PresetGrant> {
@@ -121,7 +129,7 @@ pub fn copies(grants: &[(u64, Grant)], role: &str, path: &str, now_us: u64) -> R
     } else if own.is_empty() {
         own = drafts(role, preset(role));
     }
-    own.retain(|grant| grant.is_live(now_us));
+    own.retain(|grant| grant.is_live(now_us) && !role::is_mark(grant));
     for (_, reserved) in grants.iter().filter(|(_, it)| it.exclusive && it.is_live(now_us)) {
         // A copy has a longer prefix than its source, so it would bypass the reservation.
         let is_closed = |method: &&str| {
@@ -164,7 +172,7 @@ mod tests {
 
     #[test]
     fn every_preset_is_valid() {
-        for role in ["household", "reader", "writer", "operator", "worker", "submitter", "locker"] {
+        for role in ROLES {
             let may = preset(role);
             assert!(!may.is_empty());
             assert!(may.iter().all(|(_, methods, _)| methods.len() <= limits::METHOD_BYTES_MAX));

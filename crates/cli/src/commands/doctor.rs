@@ -17,9 +17,9 @@ use std::{
 /// Check a running or stopped node, and suggest a fix for each problem
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The checks cover quorum, clocks, disk, versions, ports, certificates, images, capsules and the last
-backup. If the node is stopped, the command reads its data directory: all of the state and all of
-the log. The exit code is 1 if there is a finding.
+The checks cover quorum, clocks, disk, versions, ports, certificates, images, capsules, roles and
+the last backup. If the node is stopped, the command reads its data directory: all of the state and
+all of the log. The exit code is 1 if there is a finding.
 
 Examples:
   althing doctor

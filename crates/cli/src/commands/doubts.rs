@@ -1,8 +1,8 @@
 //! Warnings about grants that probably do not do what the user intends. The realm itself accepts any grant.
 
-use super::{names::Names, rights::Rights};
+use super::{names::Names, rights::Rights, token::lifetime};
 use crate::context::Remote;
-use althing_operations::presets::{self, ON_KEYS};
+use althing_operations::presets::{self, ON_KEYS, ReadyMade};
 use althing_operations::{Nothing, api::OPERATION_LIST};
 use althing_protocol::SYS;
 
@@ -29,9 +29,19 @@ pub(super) fn of_empty_list(prefix: &str) -> Option<&'static str> {
     prefix.contains('*').then_some("a * is not a wildcard in a list; name the folder without it")
 }
 
-/// Warns if `role` has no grants, since the realm accepts any role name.
+/// Warns if `role` has no grants, since the realm accepts any role name, or if it lacks some of its preset.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
     let rights = Rights::of(remote).await.ok()?;
+    if let Some(ready_made) = ReadyMade::named(role) {
+        let gaps = ready_made.gaps(&rights.grants, lifetime::now_us(remote).await);
+        let gaps: Vec<_> = gaps.iter().map(ToString::to_string).collect();
+        return (!gaps.is_empty()).then(|| {
+            format!(
+                "role {role} lacks {}; `althing grant role:{role}` adds grants",
+                gaps.join(", ")
+            )
+        });
+    }
     let lacks_grants = rights.granted_to(format!("role:{role}")).next().is_none();
     lacks_grants.then(|| match role {
         presets::GUEST => presets::GUEST_NEEDS_FOLDER.into(),

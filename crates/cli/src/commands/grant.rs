@@ -1,12 +1,18 @@
 //! `althing grant`, `revoke` and `grants`: permission management.
 
 use super::{
-    automation::authors, doubts, names::Names, private, programs, rights::Rights, token::lifetime,
+    automation::authors,
+    doubts,
+    names::Names,
+    private, programs,
+    rights::{self, Rights},
+    token::lifetime,
 };
 use crate::{prelude::*, values};
 use althing_node::{api::realm::GRANT_LIST, outputs::admin};
 use althing_operations::{
     api::{GRANT_ADD, GRANT_REVOKE},
+    presets::{Addition, OWN_ROLE, ReadyMade},
     sys::{AddInput, AddOutput, RevokeInput},
     text::{encode_base64, optional_bytes},
 };
@@ -16,10 +22,12 @@ use std::time::Duration;
 /// Let a key, a role or a program use a method of a program
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
+The first grant to a ready-made role also gives it its ready-made grants: `althing role --help`.
+
 Examples:
   althing grant camera sys/put --prefix /photos
   althing grant desktop 'sys/put|delete' --prefix /processed_photos --exclusive
-  althing grant role:reader sys/get --expires 30d
+  althing grant role:visitor sys/get --expires 30d
   althing grant any counter/value")]
 pub(crate) struct Grant {
     /// A key by its name (of your keystore, a token or a machine) or as key:HEX; else role:NAME,
@@ -37,6 +45,9 @@ pub(crate) struct Grant {
     /// End the grant after this time: 90s, 12h, 30d
     #[arg(long, value_name = "DURATION", value_parser = values::duration)]
     expires: Option<Duration>,
+    /// Define this role yourself: never add the grants of the ready-made role of the same name
+    #[arg(long)]
+    own_role: bool,
 }
 
 /// Revoke a grant
@@ -81,7 +92,21 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let exclusive = args.exclusive;
     let draft = draft(&subject, program, method);
     let wanted = admin::Grant { prefix: Some(prefix.clone()), exclusive, expires_us, ..draft };
+    if args.own_role {
+        let role = subject.strip_prefix("role:").ok_or_else(|| {
+            Error::invalid(
+                "--own-role: is for roles; name the subject as role:NAME, or leave it out",
+            )
+        })?;
+        notes.extend(rights::mark_role(&remote, role).await?);
+    }
+    let preset = preset_due(&remote, &wanted).await?;
     let output = add(&remote, &wanted).await?;
+    match output.json["note"].as_str() {
+        Some(note) => notes.push(printable(note).into_owned()),
+        // The node adds no preset if it is older, or if this client signs with its own key.
+        None => notes.extend(rights::add(&remote, preset).await?),
+    }
     doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
     if !has_program(&remote, program).await {
         notes.push(format!(
@@ -100,6 +125,16 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
     }
     show_with_notes(context.out, output.json, format!("grant {}", output.output.id), notes)
+}
+
+/// Returns the preset that `grant` brings with it. `None` if the caller may not list grants, and so cannot tell.
+async fn preset_due(remote: &Remote, grant: &admin::Grant) -> Result<Option<Addition>> {
+    let is_mark = grant.program == SYS && grant.method == OWN_ROLE;
+    let Some(role) = ReadyMade::of_subject(&grant.subject).filter(|_| !is_mark) else {
+        return Ok(None);
+    };
+    let rights = none_if(&[Kind::Denied], Rights::of(remote).await)?;
+    Ok(rights.and_then(|rights| rights.preset_due(role)))
 }
 
 /// Prints the result of a change. The text form is `done`, followed by the `notes`.
@@ -210,6 +245,9 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         }
     }
     notes.extend(private::keep(&remote, &rights, &[args.id]).await);
+    let mark = ReadyMade::on_revocation(&rights.grants, args.id);
+    // A caller who may not grant must still be able to revoke.
+    notes.extend(rights::add(&remote, mark).await.unwrap_or_default());
     let output = remote.answer(GRANT_REVOKE, &RevokeInput { id: args.id }).await?;
     show_with_notes(context.out, output.json, format!("revoked grant {}", args.id), notes)
 }

@@ -10,7 +10,7 @@ use althing_node::{
 };
 use althing_operations::{
     api::INSTRUCTION_SUBMIT,
-    presets::{self, member},
+    presets::{Addition, ReadyMade, member},
     sys::{Instruction, SubmitInput},
     text::encode_base64,
 };
@@ -101,6 +101,15 @@ impl Rights {
         self.roles.get(key).into_iter().flatten()
     }
 
+    pub(super) fn has_members(&self, role: &str) -> bool {
+        self.roles.values().any(|roles| roles.contains(role))
+    }
+
+    /// Returns the preset that a grant to `role` brings with it.
+    pub(super) fn preset_due(&self, role: ReadyMade) -> Option<Addition> {
+        role.on_first_use(&self.grants, self.has_members(role.name()))
+    }
+
     /// Whether `key` has any grant or role.
     pub(super) fn names(&self, key: &PublicKey) -> bool {
         self.roles.contains_key(key) || self.grants_of(key).next().is_some()
@@ -147,12 +156,20 @@ impl Rights {
 pub(super) async fn prepare_role(remote: &Remote, role: &str) -> Result<Option<String>> {
     // Skip the preset if listing is denied: `role add` must work with only `sys/role_add`.
     let Some(rights) = none_if(&[Kind::Denied], Rights::of(remote).await)? else { return Ok(None) };
-    let grants = presets::lacking(&rights.grants, role);
-    let required =
-        |it: &v1::Grant| RequiredGrant::new(&it.program, &it.method).at(it.prefix.clone());
-    let may: Vec<_> = grants.iter().map(|it| required(it).to_string()).collect();
-    let index = submit(remote, &grants.iter().map(sys::grant).collect::<Vec<_>>()).await?;
-    Ok(index.map(|_| format!("role {role} is new, and may use {}", may.join(", "))))
+    add(remote, ReadyMade::named(role).and_then(|role| role.preset(&rights.grants))).await
+}
+
+/// Marks `role` as the owner's own, if it has a preset. Returns a note if it did.
+pub(super) async fn mark_role(remote: &Remote, role: &str) -> Result<Option<String>> {
+    let Some(role) = ReadyMade::named(role) else { return Ok(None) };
+    add(remote, role.mark(&Rights::if_shown(remote).await?.grants)).await
+}
+
+/// Submits the grants of `addition`, and returns its note.
+pub(super) async fn add(remote: &Remote, addition: Option<Addition>) -> Result<Option<String>> {
+    let Some(addition) = addition else { return Ok(None) };
+    submit(remote, &addition.instructions).await?;
+    Ok(Some(addition.note))
 }
 
 /// Whether `grant` covers a method of `sys` that takes no path.

@@ -11,7 +11,7 @@ use althing_operations::{
 /// Assign roles to keys; a key holds all grants of its roles
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-These roles are ready to use. The realm gets their grants when somebody first has the role.
+These roles are ready to use. Each gets its grants with its first member or its first grant.
   household  reads and changes all files and keys but the private ones, and sees the house
   guest      reads one folder; only for `althing token new NAME --role guest --prefix FOLDER`
   reader     sees everything, and in the log also the names and values of private folders

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   running, stopped    collect data from a running node, or from a data directory
-//!   clocks, disk, ports, members, contents, backup    turn that data into findings
+//!   clocks, disk, ports, members, contents, backup, roles    turn that data into findings
 //!   last_run            prevents startup after the clock has jumped forward
 //! ```
 //!
@@ -17,6 +17,7 @@ mod disk;
 pub(crate) mod last_run;
 mod members;
 mod ports;
+mod roles;
 mod running;
 mod stopped;
 

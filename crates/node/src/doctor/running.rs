@@ -8,6 +8,7 @@ use super::{
     disk::{self, Probe},
     members::{self, Members},
     ports::{self, Maker},
+    roles,
 };
 use crate::{
     api,
@@ -48,7 +49,7 @@ pub struct ClockAccepted {
 enum Depth {
     /// Cheap checks, run on every cluster status request.
     Quick,
-    /// Also writes to the disk, hashes images, dials ports and checks the backup destination.
+    /// Also writes to the disk, hashes images, dials ports, reads all grants and checks the backup destination.
     Thorough,
 }
 
@@ -206,6 +207,9 @@ impl Doctor {
                 ("capsules", contents::capsules(capsules)),
                 ("backup", self.backup(house, capsules.paths, depth).await?),
             ];
+            if depth == Depth::Thorough {
+                of_member.push(("roles", roles::check(&self.realm).await?));
+            }
         }
         ports::name(&mut ports, &self.features.address);
         let of_each_node = [

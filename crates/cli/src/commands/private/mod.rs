@@ -12,7 +12,7 @@ use super::{
     token::lifetime,
 };
 use crate::prelude::*;
-use althing_operations::text::shell_word;
+use althing_operations::{presets::ReadyMade, text::shell_word};
 use althing_protocol::{
     SYS,
     grant::{NOBODY, OPENED, PAST},
@@ -70,8 +70,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             let mut notes = vec![format!("{path} is private, until: {}", opener(&path))];
             notes.extend(holders.iter().filter_map(|holder| doubts::of_subject(&names, holder)));
             let roles = holders.iter().filter_map(|holder| holder.strip_prefix("role:"));
-            let empty =
-                roles.filter(|role| !rights.roles.values().any(|roles| roles.contains(*role)));
+            for role in ReadyMade::all().filter(|it| roles.clone().any(|name| name == it.name())) {
+                notes.extend(rights::add(&remote, rights.preset_due(role)).await?);
+            }
+            let empty = roles.filter(|role| !rights.has_members(role));
             notes.extend(empty.map(|role| {
                 format!("role {role} has no member yet: althing role add {role} NAME")
             }));

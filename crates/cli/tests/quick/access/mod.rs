@@ -4,6 +4,7 @@ mod issued;
 mod leaks;
 mod links;
 mod probe;
+mod roles;
 mod rules;
 mod safeguards;
 mod steps;

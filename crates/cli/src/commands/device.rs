@@ -8,8 +8,8 @@ use super::{
 };
 use crate::prelude::*;
 use althing_automations::api::{
-    DeviceInput, DeviceRule, DeviceSetInput, DeviceShown, Position, SWITCH_CONFIGURE, SWITCH_LIST,
-    SWITCH_RELEASE, SWITCH_SHOW, SafeState,
+    DeviceExtension, DeviceInput, DeviceRule, DeviceSetInput, DeviceShown, Position,
+    SWITCH_CONFIGURE, SWITCH_LIST, SWITCH_RELEASE, SWITCH_SHOW, SafeState,
 };
 use althing_node::api::Titles;
 use std::io::{IsTerminal as _, Write as _, stderr, stdin};
@@ -208,7 +208,19 @@ fn in_words(device: &DeviceShown, titles: &Titles) -> String {
         let wants = rule.wants.map_or("nothing".to_owned(), word);
         vec![rule.automation.clone(), wants, titles::in_text(titles, &rule.why)]
     };
-    let rules =
+    let mut rules =
         table(&["AUTOMATION", "WANTS", "BECAUSE"], device.rules.iter().map(row), "no automations");
+    if !device.extensions.is_empty() {
+        rules += &format!("\n\n{}", extensions(&device.extensions));
+    }
     format!("{}\n\n{rules}\n\n{}", fields(&lines), events(&device.history, titles, "no history"))
+}
+
+fn extensions(demands: &[DeviceExtension]) -> String {
+    Columns::of(demands.iter())
+        .column("EXTENSION", |it| it.extension.clone())
+        .column("WANTS", |it| it.wants.map_or("nothing".to_owned(), word))
+        .column("EXPIRY", |it| or_blank(it.until_ms.map(|ms| time(ms.saturating_mul(1_000)))))
+        .column("BECAUSE", |it| it.why.clone())
+        .or("")
 }

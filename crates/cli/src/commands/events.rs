@@ -24,6 +24,7 @@ An event is an entry of the log. Each subscriber of its topic gets it, in the or
 Examples:
   althing events publish door/opened '{\"room\": \"hall\"}'
   althing events subscribe door
+  althing events subscribe program:counter
   althing events subscribe door --after 0 --no-wait")]
 pub(crate) enum Command {
     /// Publish an event
@@ -39,7 +40,7 @@ pub(crate) enum Command {
 /// Print the events of a topic and of the topics below it, until Ctrl-C
 #[derive(Debug, clap::Args)]
 pub(crate) struct Subscribe {
-    /// The topic [default: all topics]
+    /// The topic, or program:NAME[/TOPIC] for a contract [default: all published events]
     topic: Option<String>,
     /// Start after this log entry [default: now]
     #[arg(long, value_name = "INDEX")]

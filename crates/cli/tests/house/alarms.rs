@@ -13,18 +13,18 @@ use std::{
 const SERIES: &str = "cellar/freezer/temperature";
 
 /// A mock webhook receiver whose responses are controlled by the test.
-struct Webhook {
-    url: String,
-    requests: Receiver<Request>,
+pub(crate) struct Webhook {
+    pub(crate) url: String,
+    pub(crate) requests: Receiver<Request>,
 }
 
-struct Request {
+pub(crate) struct Request {
     body: Value,
     stream: TcpStream,
 }
 
 impl Webhook {
-    fn stored_by(user: &User) -> Self {
+    pub(crate) fn stored_by(user: &User) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/hook", listener.local_addr().unwrap());
         let (sender, requests) = mpsc::channel();
@@ -37,7 +37,7 @@ impl Webhook {
         Self { url, requests }
     }
 
-    fn next(&self) -> Request {
+    pub(crate) fn next(&self) -> Request {
         self.requests.recv_timeout(althing_testing::PATIENCE).expect("no notice came")
     }
 
@@ -64,7 +64,7 @@ impl Request {
         Some(Self { body, stream })
     }
 
-    fn answer(mut self, status: &str) -> Value {
+    pub(crate) fn answer(mut self, status: &str) -> Value {
         write!(self.stream, "HTTP/1.1 {status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n")
             .unwrap();
         self.body

@@ -14,16 +14,16 @@ const HEAT: &str =
     "--series room/value --below 19 --release 21 --on 'switch plug on' --off 'switch plug off'";
 
 /// Fixture with one smart plug, representing a heater or valve, whose safe state is off.
-struct Home {
-    house: House,
-    witness: Witness,
+pub(crate) struct Home {
+    pub(crate) house: House,
+    pub(crate) witness: Witness,
     plug: Plug,
 }
 
 impl Home {
     /// Creates the fixture. Each sensor records topic `NAME` as series `NAME/value`, and has its last will on
     /// `NAME/status`.
-    async fn with(sensors: &[&str]) -> Self {
+    pub(crate) async fn with(sensors: &[&str]) -> Self {
         Self::at(Mosquitto::open().await, sensors).await
     }
 
@@ -40,12 +40,12 @@ impl Home {
         Self { house, witness, plug }
     }
 
-    async fn send(&self, topic: &str, payload: &str) {
+    pub(crate) async fn send(&self, topic: &str, payload: &str) {
         self.house.broker.publish(topic, &["-m", payload]).await;
     }
 
     /// Runs the simulated plug until the output of `althing device show` contains `words`.
-    async fn shows(&mut self, words: &str) {
+    pub(crate) async fn shows(&mut self, words: &str) {
         let says_so = async || {
             self.plug.follow(&self.house.broker, &self.witness).await;
             let shown = self.house.says("device show plug");
@@ -55,11 +55,11 @@ impl Home {
         until(words, says_so).await;
     }
 
-    async fn reports(&self, words: &str) {
+    pub(crate) async fn reports(&self, words: &str) {
         until(words, async || self.house.problems().contains(words)).await;
     }
 
-    fn openings(&self) -> usize {
+    pub(crate) fn openings(&self) -> usize {
         self.witness.all("plug/set").iter().filter(|command| *command == "ON").count()
     }
 }

@@ -6,6 +6,8 @@ mod authors;
 mod automations;
 mod control;
 mod devices;
+mod examples;
+mod extensions;
 mod fourth_release;
 mod import;
 mod mayhem;

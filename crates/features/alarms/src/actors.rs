@@ -17,9 +17,9 @@ use tokio::sync::Mutex;
 use v1::image_info::Kind::Actor;
 
 /// The id of the shipped program.
-pub(crate) const PROGRAM: &str = "alarm";
+pub const PROGRAM: &str = "alarm";
 /// The manifest description, used to identify the program because its image hash varies between build machines.
-pub(crate) const DESCRIPTION: &str = "Keeps the alarms that people set on readings";
+pub const DESCRIPTION: &str = "Keeps the alarms that people set on readings";
 /// The command that deploys the program.
 pub const INSTALL: &str = "althing packages install alarm";
 /// Prefix of alarm actor ids, followed by `/NAME`.

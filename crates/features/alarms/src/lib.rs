@@ -43,7 +43,7 @@ mod watch;
 mod words;
 
 pub use access::{grants, missing_grants};
-pub use actors::INSTALL;
+pub use actors::{DESCRIPTION, INSTALL, PROGRAM};
 pub use input::check_name;
 pub use problems::feed::ProblemSubscription;
 pub use receivers::Receivers;

@@ -34,7 +34,12 @@ pub(crate) fn operation(alarms: &Arc<Alarms>) -> Operation {
         if !input.mqtt && input.webhook.is_none() {
             return Err(Error::invalid("notice: has no receiver; give webhook or mqtt"));
         }
-        Ok(RequiredGrant::new(SYS, MANAGE).at(NAME))
+        // A grant at `notice/CREDENTIAL` allows just that webhook, and one at `notice` allows all receivers.
+        let path = match &input.webhook {
+            Some(credential) if !input.mqtt => format!("{NAME}/{credential}"),
+            _ => NAME.to_owned(),
+        };
+        Ok(RequiredGrant::new(SYS, MANAGE).at(path))
     };
     let grant = Requirement::new(SYS, MANAGE).at_path(NAME);
     Operation::local_action(

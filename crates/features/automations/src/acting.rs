@@ -4,10 +4,16 @@
 //! That key is granted only what its actions need.
 
 use crate::automation::{Author, Automation};
-use crate::{Automations, api::SWITCH_TURN, rule::Action};
+use crate::{
+    Automations,
+    api::{SWITCH_DEMAND, SWITCH_TURN},
+    rule::Action,
+};
 use althing_alarms::series;
-use althing_context::access::RESERVED;
-use althing_operations::{Authority, Caller, Context, Freshness, OperationKind, RequiredGrant};
+use althing_context::{access::RESERVED, words::quoted};
+use althing_operations::{
+    Authority, Caller, Context, Freshness, OperationKind, RequiredGrant, api::PROGRAM_CALL,
+};
 use althing_protocol::{
     Error, Kind, PublicKey, Result, SYS, SecretKey, TOKEN_ROLE, is_prefix, sys, v1,
 };
@@ -142,14 +148,13 @@ pub(crate) async fn check(
     for action in automation.rule.actions() {
         let ActionGrants { operation: for_operation, instructions: for_instructions } =
             ActionGrants::of(automations, action)?;
-        let kind = node.registry().resolve(&action.operation)?.descriptor().kind;
+        let descriptor = node.registry().resolve(&action.operation)?.descriptor();
         // Rules may not use the manual switch operation, which would override other rules.
-        let is_by_hand =
-            node.registry().resolve(&action.operation)?.descriptor().name == SWITCH_TURN.name();
-        if is_by_hand {
+        if descriptor.name == SWITCH_TURN.name() {
             return Err(automation.rule.invalid("only a person switches by hand; publish the device's command instead, as `switch DEVICE on` does"));
         }
-        let is_supported = kind == OperationKind::Action
+        let is_supported = descriptor.kind == OperationKind::Action
+            && descriptor.name != SWITCH_DEMAND.name()
             && !for_operation.as_ref().is_some_and(has_unplanned_instructions)
             && for_instructions.iter().all(may_be_granted);
         if !is_supported {
@@ -162,9 +167,27 @@ pub(crate) async fn check(
         if let Some(credential) = action.webhook() {
             automations.alarms.check_webhook(credential).await?;
         }
+        if descriptor.name == PROGRAM_CALL.name()
+            && let Some(program) = action.input.get("program").and_then(|it| it.as_str())
+        {
+            check_is_deployed(automations, program.to_owned()).await?;
+        }
         for_key.extend(for_instructions);
     }
     Ok(for_key)
+}
+
+async fn check_is_deployed(automations: &Automations, program: String) -> Result<()> {
+    let realm = Arc::clone(&automations.node.realm);
+    let checked = automations.node.read(Freshness::Linearizable, move |view| {
+        realm.program(view, &program)?.map(drop).ok_or_else(|| {
+            Error::not_found(format!(
+                "program {}: does not exist; deploy it first, or look up its name with `althing programs`",
+                quoted(&program)
+            ))
+        })
+    });
+    checked.await
 }
 
 /// Whether the operation builds its instructions at run time, so their grants cannot be issued in advance.

@@ -3,8 +3,8 @@
 pub use crate::{
     device::{
         Position, SafeState,
-        operations::{DeviceInput, DeviceSetInput, DeviceSwitchInput},
-        shown::{DeviceList, DeviceRule, DeviceShown},
+        operations::{DeviceDemandInput, DeviceInput, DeviceSetInput, DeviceSwitchInput},
+        shown::{DeviceExtension, DeviceList, DeviceRule, DeviceShown},
     },
     operations::PauseInput,
     rule::{Action, AutomationRule, Condition, Silent, When, Window},
@@ -38,3 +38,5 @@ pub const SWITCH_CONFIGURE: Op<DeviceSetInput, DeviceShown> = Op::new("action:sw
 pub const SWITCH_TURN: Op<DeviceSwitchInput, DeviceShown> = Op::new("action:switch.turn.v1");
 /// Returns a device to automatic control.
 pub const SWITCH_RELEASE: Op<DeviceInput, DeviceShown> = Op::new("action:switch.release.v1");
+/// Records an extension's demand on a device.
+pub const SWITCH_DEMAND: Op<DeviceDemandInput, Nothing> = Op::new("action:switch.demand.v1");

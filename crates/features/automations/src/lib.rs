@@ -78,6 +78,8 @@ impl Automations {
     ) -> Arc<Self> {
         // Use a short MQTT lease whenever automations exist, since they may depend on MQTT inputs.
         mqtt.prefer_short_lease(|view| Ok(!records::names(view, stored::PREFIX, 1)?.is_empty()));
+        // Likewise for devices, which an extension may control.
+        mqtt.prefer_short_lease(|view| Ok(!records::names(view, device::PREFIX, 1)?.is_empty()));
         let automations = Arc::new(Self {
             devices: node.records(device::PREFIX),
             mqtt: Arc::clone(mqtt),

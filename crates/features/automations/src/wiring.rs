@@ -4,7 +4,7 @@
 //! so that it can follow topic changes.
 
 use crate::automation::Automation;
-use crate::device::{Demand, Device, Ground, Position};
+use crate::device::{Assessed, Demand, Device, Ground, Position, Source, assess};
 use crate::rule::Action;
 use crate::{Automations, acting};
 use althing_mqtt::{Command, Input, InputKind, Inputs, NODE};
@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 pub(crate) struct Wiring {
     pub(crate) inputs: Inputs,
     pub(crate) devices: BTreeMap<String, Device>,
+    pub(crate) extension_demands: Vec<Assessed>,
 }
 
 /// The effect of an action on a recorded switch.
@@ -35,9 +36,14 @@ impl Wiring {
     pub(crate) async fn read(automations: &Automations, read: Freshness) -> Result<Self> {
         let devices = automations.devices.all(read).await?;
         Ok(Self {
+            extension_demands: assess(automations, &devices).await?,
             devices,
             inputs: automations.node.read(Freshness::Local, althing_mqtt::inputs).await?,
         })
+    }
+
+    pub(crate) fn extensions_of(&self, switch: &str) -> impl Iterator<Item = &Assessed> {
+        self.extension_demands.iter().filter(move |it| it.switch == switch)
     }
 
     pub(crate) fn input_of(&self, series: &str) -> Option<&Input> {
@@ -161,7 +167,7 @@ impl Wiring {
         };
         let is_sensor = |series: &&String| self.kind_of(series) != Some(InputKind::Button);
         Some(Demand {
-            automation: rule.name.clone(),
+            source: Source::Automation(rule.name.clone()),
             position,
             ground,
             is_in_hours: automation.is_in_hours(now_ms),
@@ -214,13 +220,16 @@ impl House {
     ) -> Vec<Demand> {
         let demand =
             |it| self.wiring.demand(it, acting::denial(automations, it).is_some(), switch, now_ms);
-        self.rules_of(switch).filter_map(demand).collect()
+        let safe = self.wiring.safe_position(switch);
+        let of_extensions = self.wiring.extensions_of(switch).filter_map(|it| it.demand(safe));
+        self.rules_of(switch).filter_map(demand).chain(of_extensions).collect()
     }
 
-    /// Returns the switch's command, falling back to a rule's copy if its input was removed.
+    /// Returns the switch's command, falling back to a rule's or extension's copy if its input was removed.
     pub(crate) fn command_of(&self, switch: &str) -> Option<&Command> {
         self.wiring
             .command_of(switch)
             .or_else(|| self.rules.values().find_map(|it| it.switches.get(switch)))
+            .or_else(|| self.wiring.devices.get(switch)?.remembered_command())
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::{
     Extensions, Limits, Manifest,
+    flood::FloodGuard,
     gate::{self, Gate},
     letter::Interests,
     raw,
@@ -40,6 +41,7 @@ pub(crate) struct Code {
     pub(crate) config: String,
     /// Stored here so that a trap does not reset the rate limit.
     rate: RateLimit,
+    pub(crate) flood: FloodGuard,
 }
 
 impl Code {
@@ -63,6 +65,7 @@ impl Code {
             compiled: extensions.compile(turn, &version.manifest, bytes).await?,
             version: Arc::new(version.clone()),
             config: json!({"name": name, "realm": realm, "member": member, "settings": record.settings(), "limits": limits}).to_string(),
+            flood: FloodGuard::default(),
             rate: RateLimit::per_minute(NonZeroU32::new(limits.calls_per_minute).unwrap_or(NonZeroU32::MIN)),
         }))
     }
@@ -110,10 +113,11 @@ impl Extensions {
                 .map_err(|error| error.reworded(format!("component: {}; {REMEDY}", error.message)))
         });
         let compiled = compiled.await?;
-        if compiled.on_event.is_none() && !Interests::of(manifest).is_empty() {
+        let has_events = !Interests::of(manifest).is_empty() || !manifest.schedules.is_empty();
+        if compiled.on_event.is_none() && has_events {
             return Err(Error::invalid(
                 "extension: does not export on-event (plugin_on_event in a core module); add it, or remove \
-                 `events` and `topics` from the manifest",
+                 `events`, `topics`, `readings` and `schedules` from the manifest",
             ));
         }
         Ok(compiled)

@@ -12,6 +12,12 @@ use v1::op::Op;
 /// The program name in grants for node-local operations.
 pub(crate) const NODE: &str = "node";
 pub(crate) const ARGS: &str = "args of sys";
+/// The `node` grant method for demanding a device's state. The grant's path is `DEVICE/NAME`.
+pub const SWITCH_DEMAND: &str = "switch_demand";
+pub(crate) const MQTT_PUBLISH: &str = "mqtt.publish";
+pub(crate) const ALARM: &str = "alarm";
+/// Below this path, `sys/alarm` allows notices to a credential. Anywhere else, it allows changing alarms.
+pub(crate) const NOTICES: &str = "notice/";
 
 /// Rejects any access that would change the realm's rules.
 pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
@@ -22,6 +28,9 @@ pub(crate) fn check(need: &RequiredGrant) -> Result<()> {
         (SYS, jobs::REQUEST) => !is_prefix(RESERVED.as_bytes(), &need.path),
         (SYS, jobs::READ | jobs::CANCEL | jobs::RETRY) => true,
         (SYS, "seal") => need.path == SCRATCH.as_bytes(),
+        (SYS, ALARM) => need.path.starts_with(NOTICES.as_bytes()),
+        (SYS, MQTT_PUBLISH) => !need.path.is_empty(),
+        (NODE, SWITCH_DEMAND) => true,
         (NODE, "ocr" | "operation_list") => true,
         (NODE, "credential_use" | "credential_get" | "credential_store") => true,
         (NODE, "mail_fetch" | "mail_parse" | "ai_labels" | "ai_embed" | "ai_prompt") => true,
@@ -98,6 +107,14 @@ mod tests {
 
     fn passes(instruction: &v1::Instruction) -> bool {
         needs(instruction).is_ok_and(|needs| needs.iter().all(|need| check(need).is_ok()))
+    }
+
+    #[test]
+    fn notices_and_messages_need_a_named_receiver() {
+        let is_open = |method, path: &str| check(&RequiredGrant::new(SYS, method).at(path)).is_ok();
+        assert!(is_open(ALARM, "notice/phone") && is_open(MQTT_PUBLISH, "display"));
+        assert!(!is_open(ALARM, "") && !is_open(ALARM, "notice") && !is_open(ALARM, "freezer"));
+        assert!(!is_open(MQTT_PUBLISH, ""));
     }
 
     #[test]

@@ -4,6 +4,7 @@ use crate::{
     Called, Extensions,
     acting::Acting,
     code::Code,
+    permit::DEMAND,
     raw::RawState,
     shared_state::SharedState,
     signer::{self, Signer},
@@ -19,6 +20,8 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    thread,
+    time::{Duration, Instant},
 };
 use tokio::runtime::Handle;
 use tokio_util::{
@@ -34,6 +37,8 @@ use wasmtime::{
 const SHOWN_CHARS_MAX: usize = 300;
 /// Input fields that identify the target of a call for display.
 const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program", "topic"];
+/// The delay of a device demand beyond `calls_per_minute`. It is not refused, because it may switch a heater off.
+const DEMAND_DELAY: Duration = Duration::from_millis(100);
 
 /// The host's side of one instance. It lives on the guest's thread.
 pub(crate) struct Gate {
@@ -115,7 +120,7 @@ impl Gate {
         };
         let operation = shown(method);
         let before = self.written.load(Ordering::Relaxed);
-        let input = self.admit(realm, payload);
+        let input = self.admit(method, realm, payload);
         let named =
             |input: &Value| TARGETS.iter().find_map(|field| input[field].as_str()).map(shown);
         let target = input.as_ref().ok().and_then(named);
@@ -128,14 +133,17 @@ impl Gate {
         reply
     }
 
-    fn admit(&self, realm: Option<&str>, payload: &str) -> Result<Value> {
+    fn admit(&self, method: &str, realm: Option<&str>, payload: &str) -> Result<Value> {
         // After a long suspend, the guest may wake before the lease task stops it.
         if self.code.version.manifest.single && !self.shared_state.has_lease() {
             return Err(Error::unavailable(
                 "this node no longer holds the lease; the next holder will continue",
             ));
         }
-        self.code.take_call()?;
+        match self.code.take_call() {
+            Err(_) if method == DEMAND => thread::sleep(DEMAND_DELAY),
+            taken => taken?,
+        }
         let own = self.extensions.realm().id();
         if realm.is_some_and(|realm| !realm.eq_ignore_ascii_case(&own.to_string())) {
             return Err(Error::not_found(format!(
@@ -174,7 +182,11 @@ impl Gate {
             read: Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
             authority: acting,
         };
-        self.wait(self.extensions.running_node()?.call(context, operation, input), yields)
+        let node = self.extensions.running_node()?;
+        // Go by the registered name, so that an alias counts too.
+        let name = node.registry().find(&operation).map_or("", |it| &it.descriptor().name);
+        let call = || self.wait(Arc::clone(&node).call(context, operation, input), yields);
+        self.code.flood.run(name, Instant::now(), call)
     }
 
     /// Returns the current signing authority, using the extension's role to detect key rotation.

@@ -22,6 +22,9 @@ pub struct InstanceShown {
     pub trouble: Option<String>,
     /// Events that it has skipped since the last reload.
     pub skipped: u64,
+    /// The limit that it has exceeded since the last reload, like "30 notices an hour".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flood: Option<String>,
     /// How far behind the instance is. Only set by `query:extension.list.v1`, and only if the member responds.
     pub lag: Option<Lag>,
 }
@@ -99,7 +102,7 @@ impl InstanceShown {
             Some(Progress { trouble: None, .. }) => State::Running,
             Some(_) => State::Failing,
         };
-        let Progress { trouble, skipped, .. } = progress.unwrap_or_default();
-        Self { member, state, trouble, skipped, lag: None }
+        let Progress { trouble, skipped, flood, .. } = progress.unwrap_or_default();
+        Self { member, state, trouble, skipped, flood, lag: None }
     }
 }

@@ -1,9 +1,14 @@
 //! Events built from log entries. Each is one `Letter`, shared by all queues.
 
-use crate::{Manifest, topic};
+use crate::{
+    Manifest, program_events,
+    schedule::{Firing, SECOND_US},
+    topic,
+};
 use althing_capsules::{Capsules, path::MODELS};
 use althing_outbound::events::{self, Announcement};
 use althing_protocol::{PublicKey, RequiredGrant, Result, SYS, decode, is_prefix, v1};
+use althing_readings::Reading;
 use althing_realm::{ChangedKey, LogEntry, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +22,7 @@ pub struct Published {
     pub topic: String,
     /// The publisher's JSON.
     pub payload: Value,
-    /// `node`, `extension:NAME` or `key:HEX`.
+    /// `node`, `extension:NAME`, `program:NAME` or `key:HEX`.
     pub publisher: String,
     /// The index of the log entry. Several events may share an entry.
     pub index: u64,
@@ -33,10 +38,12 @@ pub(crate) struct Letter {
     pub(crate) time_us: u64,
 }
 
-/// The source of an event. `need` is the grant required to receive it, at the entry's path or the topic.
+/// The source of an event. `need` is the grant required to receive it.
 pub(crate) enum Cause {
     Entry { need: RequiredGrant, author: PublicKey },
-    Published { need: RequiredGrant, publisher: String },
+    Published { need: RequiredGrant, topic: String, publisher: String },
+    Reading { need: RequiredGrant, author: PublicKey },
+    Schedule { name: String },
     Resync(Reason),
 }
 
@@ -55,11 +62,25 @@ impl Letter {
         Arc::new(Self { cause: Cause::Resync(reason), payload, cursor, time_us })
     }
 
+    pub(crate) fn firing(extension: &str, firing: &Firing, cursor: u64) -> Arc<Self> {
+        let Firing { name, due_us, .. } = firing;
+        let id = format!("{extension}-{name}-{}", due_us / SECOND_US);
+        let payload = json!({"name": name, "due_us": due_us, "id": id}).to_string();
+        Arc::new(Self {
+            cause: Cause::Schedule { name: name.clone() },
+            payload,
+            cursor,
+            time_us: *due_us,
+        })
+    }
+
     /// The first argument of `on-event`.
     pub(crate) fn topic(&self) -> &'static str {
         match self.cause {
             Cause::Entry { .. } => "entry",
             Cause::Published { .. } => "published",
+            Cause::Reading { .. } => "reading",
+            Cause::Schedule { .. } => "schedule",
             Cause::Resync(_) => "resync",
         }
     }
@@ -67,9 +88,11 @@ impl Letter {
     /// Describes the event for display.
     pub(crate) fn subject(&self) -> String {
         match &self.cause {
-            Cause::Entry { need, .. } | Cause::Published { need, .. } => {
+            Cause::Entry { need, .. } | Cause::Reading { need, .. } => {
                 format!("event {}", String::from_utf8_lossy(&need.path))
             }
+            Cause::Published { topic, .. } => format!("event {topic}"),
+            Cause::Schedule { name } => format!("schedule {name}"),
             Cause::Resync(_) => "event resync".into(),
         }
     }
@@ -80,6 +103,8 @@ impl Letter {
 pub(crate) struct Interests {
     pub(crate) paths: Vec<String>,
     pub(crate) topics: Vec<String>,
+    /// The keys of the newest readings.
+    pub(crate) readings: Vec<String>,
 }
 
 fn reaches(prefixes: &[String], path: &[u8]) -> bool {
@@ -88,17 +113,38 @@ fn reaches(prefixes: &[String], path: &[u8]) -> bool {
 
 impl Interests {
     pub(crate) fn of(manifest: &Manifest) -> Self {
-        Self { paths: manifest.events.clone(), topics: manifest.topics.clone() }
+        let key = |series: &String| {
+            String::from_utf8_lossy(&althing_readings::need(series).path).into_owned()
+        };
+        Self {
+            paths: manifest.events.clone(),
+            topics: manifest.topics.clone(),
+            readings: manifest.readings.iter().map(key).collect(),
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.paths.is_empty() && self.topics.is_empty()
+        self.paths.is_empty() && self.topics.is_empty() && self.readings.is_empty()
+    }
+
+    pub(crate) fn has_programs(&self) -> bool {
+        self.topics.iter().any(|name| topic::program_of(name).is_some())
+    }
+
+    /// A subscription to all topics excludes those of contracts, which have their own grants.
+    fn has_topic(&self, name: &str) -> bool {
+        self.topics.iter().any(|prefix| {
+            is_prefix(prefix.as_bytes(), name.as_bytes())
+                && topic::program_of(prefix) == topic::program_of(name)
+        })
     }
 
     pub(crate) fn include(&self, letter: &Letter) -> bool {
         match &letter.cause {
             Cause::Entry { need, .. } => reaches(&self.paths, &need.path),
-            Cause::Published { need, .. } => reaches(&self.topics, &need.path),
+            Cause::Published { topic, .. } => self.has_topic(topic),
+            Cause::Reading { need, .. } => reaches(&self.readings, &need.path),
+            Cause::Schedule { .. } => true,
             Cause::Resync(Reason::Model) => !self.paths.is_empty(),
             Cause::Resync(_) => !self.is_empty(),
         }
@@ -106,8 +152,8 @@ impl Interests {
 
     /// The grants required to receive these events.
     pub(crate) fn needs(&self) -> impl Iterator<Item = RequiredGrant> {
-        let topics = self.topics.iter().map(|name| topic::need(topic::SUBSCRIBE, name));
-        self.paths.iter().map(|path| to_list(path)).chain(topics)
+        let topics = self.topics.iter().map(|name| topic::subscribe_need(name));
+        self.paths.iter().chain(&self.readings).map(|path| to_list(path)).chain(topics)
     }
 }
 
@@ -128,13 +174,21 @@ pub(crate) fn letters(
     wanted: &[Arc<Interests>],
 ) -> Result<Vec<Arc<Letter>>> {
     let has_model = changes.iter().any(|change| is_model(&change.key) && change.value.is_some());
-    let announced: Vec<Announcement> = changes
+    let mut announced: Vec<Announcement> = changes
         .extract_if(.., |change| change.key == events::KEY.as_bytes())
         // An owner may write invalid data to the key. Ignore it.
         .filter_map(|change| serde_json::from_slice(&change.value?).ok())
         .collect();
+    announced.retain(|event| topic::program_of(&event.topic).is_none());
+    if wanted.iter().any(|one| one.has_programs()) {
+        let is_wanted = |topic: &str| wanted.iter().any(|one| one.has_topic(topic));
+        announced.extend(program_events::of(entry, is_wanted)?);
+    }
+    let is_reading =
+        |change: &&ChangedKey| wanted.iter().any(|one| reaches(&one.readings, &change.key));
+    let readings: Vec<_> = changes.iter().filter(is_reading).cloned().collect();
     changes.retain(|change| wanted.iter().any(|one| reaches(&one.paths, &change.key)));
-    if !has_model && announced.is_empty() && changes.is_empty() {
+    if !has_model && announced.is_empty() && readings.is_empty() && changes.is_empty() {
         return Ok(Vec::new());
     }
     let index = entry.index;
@@ -151,9 +205,15 @@ pub(crate) fn letters(
             all.push(letter(cause, json!(event)));
         }
     }
+    for ChangedKey { key, value, author } in readings {
+        if let Some(reading) = value.and_then(|value| Reading::of_write(&key, &value)) {
+            let need = althing_readings::need(&reading.series);
+            all.push(letter(Cause::Reading { need, author }, json!(reading)));
+        }
+    }
     for Announcement { topic, publisher, payload } in announced {
-        let need = topic::need(topic::SUBSCRIBE, &topic);
-        let cause = Cause::Published { need, publisher: publisher.clone() };
+        let need = topic::subscribe_need(&topic);
+        let cause = Cause::Published { need, topic: topic.clone(), publisher: publisher.clone() };
         all.push(letter(cause, json!(Published { topic, payload, publisher, index, time_us })));
     }
     Ok(all)

@@ -9,6 +9,8 @@
 //!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
 //!
 //!   manifest, permit    a package's requests, and the grants they resolve to
+//!   schedule            firings, which the runner delivers between the queue's events
+//!   flood, health       limits on notices and messages; whether a device may rely on an extension
 //!   raw                 a core module in place of a component, between instance and gate
 //! ```
 //!
@@ -19,7 +21,9 @@ pub mod api;
 mod code;
 mod extensions;
 mod fence;
+mod flood;
 mod gate;
+mod health;
 mod instance;
 mod instance_loop;
 mod instances;
@@ -33,11 +37,13 @@ mod peer_service;
 mod permit;
 mod placement;
 mod problems;
+mod program_events;
 mod queue;
 mod raw;
 mod reader;
 mod record;
 mod runner;
+mod schedule;
 mod shared_state;
 mod shown;
 mod signer;
@@ -46,6 +52,8 @@ mod topic;
 
 pub use api::{EventLogged, EventPage, ExtensionList};
 pub use extensions::Extensions;
+pub use fence::SWITCH_DEMAND;
+pub use health::{Epoch, Health};
 pub use instances::InstanceShown;
 pub use journal::{Audit, Called, LogLine, Logs};
 pub use letter::Published;
@@ -53,7 +61,9 @@ pub use manifest::{Limits, Manifest, Placement, Request};
 pub use permit::Permit;
 pub use queue::Lag;
 pub use record::FOLDER;
+pub use schedule::Schedule;
 pub use shown::{Extension, Granted, RequestShown, State, VersionShown};
+pub use signer::extension_of;
 
 /// Global extension limits. Per-extension [`Limits`] come from the manifest.
 pub mod limits {
@@ -65,6 +75,8 @@ pub mod limits {
     pub const MANIFEST_BYTES_MAX: usize = 16 << 10;
     /// Maximum individual grants that a manifest may request.
     pub const PERMITS_MAX: usize = 100;
+    /// Maximum schedules in a manifest.
+    pub const SCHEDULES_MAX: usize = 16;
     /// Number of calls kept in each extension's journal.
     pub const JOURNAL_CALLS_MAX: usize = 500;
     /// The timeout for `init`, unless the manifest sets a lower one.

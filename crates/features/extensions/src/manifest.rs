@@ -1,11 +1,12 @@
 //! `althing.toml` of an extension.
 
-use crate::{limits::MANIFEST_BYTES_MAX, record::encode};
+use crate::{Schedule, limits::MANIFEST_BYTES_MAX, record::encode, schedule};
 use althing_protocol::{
     EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
     limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX, within},
     v1,
 };
+use althing_readings::Series;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, iter::zip};
@@ -25,9 +26,16 @@ pub struct Manifest {
     /// The extension is notified of changes at these paths and below them. It requires `sys/list` there.
     #[serde(default)]
     pub events: Vec<String>,
-    /// The extension receives the events that are published to these topics and below them.
+    /// The extension receives the events that are published to these topics and below them. A contract's events are at
+    /// `program:NAME/TOPIC`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topics: Vec<String>,
+    /// The extension receives the new readings of these series.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub readings: Vec<String>,
+    /// The extension receives an event at these times.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub schedules: Vec<Schedule>,
     /// The nodes on which it may run. Default: the leader.
     #[serde(default, skip_serializing_if = "is_default")]
     pub placement: Placement,
@@ -90,9 +98,12 @@ pub struct Request {
     /// The names of the mail accounts, for operations that fetch mail.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accounts: Vec<String>,
-    /// The topics, for operations that publish events or subscribe to them.
+    /// The topics, for operations that publish or subscribe to events, or publish MQTT messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topics: Vec<String>,
+    /// The switches, as `DEVICE/NAME`, whose state the extension may demand.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub devices: Vec<String>,
     /// Prompts may go to a language model, which may run on another machine.
     #[serde(default, skip_serializing_if = "is_default")]
     pub prompts: bool,
@@ -187,6 +198,10 @@ impl Manifest {
                 "events has {path:?}; use a path like \"/notes\", without a pattern"
             ));
         }
+        for series in &self.readings {
+            series.parse::<Series>().map_err(|error| error.at("manifest: readings"))?;
+        }
+        schedule::check(&self.schedules).map_err(|error| error.at("manifest"))?;
         if let Placement::Labels(labels) = &self.placement {
             if labels.is_empty() {
                 return refuse("placement: has no label; name one, or use \"every-node\"".into());

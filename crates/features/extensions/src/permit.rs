@@ -2,11 +2,15 @@
 //!
 //! The owner approves grants, not operations, because one grant allows more operations than a manifest lists.
 
+mod house;
 mod outside;
+
+pub(crate) use house::{DEMAND, acts_on_house};
 
 use crate::{
     Manifest, Request,
     fence::{self, NODE},
+    letter::Interests,
     limits::PERMITS_MAX,
     topic,
 };
@@ -50,6 +54,10 @@ impl Permit {
         Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix))
     }
 
+    fn of_need(need: &RequiredGrant) -> Self {
+        Self::new(&need.program, &need.method, &String::from_utf8_lossy(&need.path))
+    }
+
     pub(crate) fn need(&self) -> RequiredGrant {
         RequiredGrant::new(&self.program, &self.method).at(self.prefix.as_str())
     }
@@ -91,7 +99,7 @@ impl Permit {
 
     /// The verb and object that describe this permit.
     fn phrase(&self) -> (&str, String) {
-        if let Some(phrase) = outside::phrase(self) {
+        if let Some(phrase) = outside::phrase(self).or_else(|| house::phrase(self)) {
             return phrase;
         }
         let Self { program, method, prefix } = self;
@@ -130,6 +138,7 @@ impl Permit {
             (NODE, "ocr") => ("use", "text recognition (OCR)".into()),
             (NODE, "operation_list") => ("see", "the list of operations".into()),
             (ACTOR, _) => ("use", format!("{method} on actors {place}")),
+            (_, "events") => ("hear", format!("all events of the program {program}")),
             (_, "*") => ("use", format!("every method of {program} {place}")),
             _ => ("use", format!("{program}/{method} {place}")),
         }
@@ -180,12 +189,16 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Gr
         outside::check_is_used(request, &permits)?;
         all.push(GrantRequest { reason: request.reason.clone(), permits });
     }
-    let topics = manifest.topics.iter().try_for_each(|name| topic::check(name));
+    let topics = manifest.topics.iter().try_for_each(|name| topic::check_subscription(name));
     topics.map_err(|error| error.at("manifest"))?;
     let of_paths = manifest.events.iter().map(|path| (Permit::new(SYS, "list", path), "changes"));
-    let of_topics =
-        manifest.topics.iter().map(|name| (Permit::new(NODE, "events_subscribe", name), "events"));
-    for (permit, news) in of_paths.chain(of_topics) {
+    let of_topics = manifest
+        .topics
+        .iter()
+        .map(|name| (Permit::of_need(&topic::subscribe_need(name)), "events"));
+    let readings = Interests::of(manifest).readings;
+    let of_readings = readings.iter().map(|key| (Permit::new(SYS, "list", key), "readings"));
+    for (permit, news) in of_paths.chain(of_topics).chain(of_readings) {
         if !all.iter().flat_map(|asked| &asked.permits).any(|asked| asked.covers(&permit.need())) {
             permit.check()?;
             all.push(GrantRequest {
@@ -233,6 +246,7 @@ fn of_pattern(
 
 fn of_operation(operation: &Operation, request: &Request, name: &str) -> Result<Vec<Permit>> {
     let permits = outside::of(operation, request, name)
+        .or_else(|| house::of(operation, request))
         .unwrap_or_else(|| of_grant(operation.requirement(), request))?;
     permits.iter().try_for_each(Permit::check).map(|()| permits)
 }

@@ -36,6 +36,10 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
     } else if extension.needs_rekey {
         let reason = "Its grants did not move when the realm keys were rotated.";
         problem("has an old key", reason, "Move them now.", "rekey")
+    } else if let Some(limit) = extension.instances.iter().find_map(|it| it.flood.as_ref()) {
+        let reason = format!("It tried to send more than {limit}, and the excess was refused.");
+        let remedy = "Check its calls, then correct, reload or disable it.";
+        problem("sends too much", &reason, remedy, &format!("audit {name}"))
     } else if extension.state == State::Failing {
         let reason = "Its events are waiting, and the nodes keep trying.";
         problem("is failing", reason, "Check the reason.", &format!("list {name}"))

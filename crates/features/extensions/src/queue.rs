@@ -184,6 +184,11 @@ impl Queue {
         self.held.lock().letters.is_empty()
     }
 
+    /// Returns the time of the oldest event.
+    pub(crate) fn oldest_us(&self) -> Option<u64> {
+        self.held.lock().letters.front().map(|letter| letter.time_us)
+    }
+
     pub(crate) fn lag(&self, applied: u64) -> Lag {
         let held = self.held.lock();
         Lag {
@@ -257,7 +262,11 @@ mod tests {
     /// Builds a page with two events for each entry from 1 to `last`.
     fn page(last: u64, bytes: usize) -> Page {
         let letter = |cursor| {
-            let cause = Cause::Published { need: topic::need("", "a"), publisher: String::new() };
+            let cause = Cause::Published {
+                topic: "a".into(),
+                need: topic::subscribe_need("a"),
+                publisher: String::new(),
+            };
             Arc::new(Letter { cause, payload: "x".repeat(bytes), cursor, time_us: cursor })
         };
         let letters = (0..last).flat_map(|cursor| [letter(cursor), letter(cursor)]).collect();
@@ -266,7 +275,7 @@ mod tests {
 
     fn open(queues: &Queues) -> (Arc<Queue>, Interests) {
         let queue = queues.open(watch::channel(None).1, 0);
-        (queue, Interests { paths: Vec::new(), topics: vec!["a".into()] })
+        (queue, Interests { topics: vec!["a".into()], ..Interests::default() })
     }
 
     #[test]

@@ -85,9 +85,10 @@ impl Extensions {
         let kept = self.realm().first_kept()?;
         for (queue, interests) in self.consumers(position) {
             if queue.wants() == Some(first) {
-                // A resync makes up for missed changes but not published events, so topic subscribers resume at the
-                // oldest retained entry.
-                let goes_on = first < kept && !interests.topics.is_empty();
+                // A resync makes up for missed changes but not for published events or readings, so their subscribers
+                // resume at the oldest retained entry.
+                let goes_on =
+                    first < kept && !(interests.topics.is_empty() && interests.readings.is_empty());
                 queue.lose(if goes_on { kept - 1 } else { position });
             }
         }

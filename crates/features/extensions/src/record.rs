@@ -4,6 +4,7 @@ use crate::{
     Limits, Manifest, Permit,
     limits::MANIFEST_BYTES_MAX,
     permit::{self, GrantRequest},
+    schedule::{ScheduleCursors, ZonedSchedule},
 };
 use althing_capsules::{Change, path::NODES};
 use althing_protocol::{Error, Hash, Result, limits::PROGRAM_VERSIONS_MAX};
@@ -24,6 +25,8 @@ pub(crate) struct Version {
     pub(crate) publisher: Option<String>,
     /// The requested grants, resolved at staging so that operations added later cannot widen the approval.
     pub(crate) asked: Vec<GrantRequest>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) schedules: Vec<ZonedSchedule>,
 }
 
 impl Version {
@@ -194,6 +197,12 @@ pub(crate) struct Progress {
     /// The member that wrote this.
     #[serde(default)]
     pub(crate) member: u64,
+    /// Unlike the other fields, these survive a reload.
+    #[serde(default, skip_serializing_if = "ScheduleCursors::is_empty")]
+    pub(crate) schedules: ScheduleCursors,
+    /// The limit on notices or messages that this run has exceeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) flood: Option<String>,
 }
 
 /// A progress record with the log index that wrote it.

@@ -9,13 +9,14 @@ use crate::{
     mailbox::Mailbox,
     placement::Duty,
     record::{Progress, Record, Version, encode},
+    schedule::Firing,
     shared_state::SharedState,
 };
 use althing_capsules::Change;
 use althing_context::lease::Lease;
 use althing_plugins::Level;
 use althing_protocol::{Backoff, Error, Result, v1};
-use althing_realm::now_us;
+use althing_realm::{Freshness, now_us};
 use futures::FutureExt;
 use std::{
     sync::{
@@ -37,6 +38,8 @@ const STEP_PAUSE: Duration = Duration::from_millis(2);
 const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// An idle extension saves its cursor once per this many log entries.
 const CURSOR_LAG_MAX: u64 = 16_384;
+/// The longest sleep before a firing, since the clock may be set meanwhile.
+const CLOCK_CHECK: Duration = Duration::from_secs(10);
 
 pub(crate) struct Runner {
     extensions: Arc<Extensions>,
@@ -46,6 +49,8 @@ pub(crate) struct Runner {
     code: Option<Arc<Code>>,
     instance: Option<Instance>,
     mailbox: Mailbox,
+    /// The firing that is being delivered, if any.
+    firing: Option<Firing>,
     /// The number of handled events that are still in the queue.
     done: Arc<AtomicUsize>,
     progress: Progress,
@@ -61,7 +66,7 @@ pub(crate) struct Runner {
 
 enum Step {
     Worked,
-    Idle,
+    Idle { until_firing: Option<Duration> },
 }
 
 impl Runner {
@@ -82,6 +87,7 @@ impl Runner {
             code: None,
             instance: None,
             mailbox: Mailbox { queue, signer: None },
+            firing: None,
             done: Arc::default(),
             progress: Progress { member: extensions.realm().me(), ..saved.clone() },
             saved,
@@ -137,8 +143,9 @@ impl Runner {
         let mark = self.progress.cursor / CURSOR_LAG_MAX + 1;
         match stepped {
             Ok(Step::Worked) => {}
-            Ok(Step::Idle) if !runs && self.lease.is_some() => return false,
-            Ok(Step::Idle) => select! {
+            Ok(Step::Idle { .. }) if !runs && self.lease.is_some() => return false,
+            Ok(Step::Idle { until_firing }) => select! {
+                () = sleep(until_firing.unwrap_or_default().min(CLOCK_CHECK)), if until_firing.is_some() => {}
                 () = replaced() => {}
                 () = self.mailbox.queue.wait(mark * CURSOR_LAG_MAX), if runs => {}
                 () = sleep_until(self.saved_at + SAVE_EVERY), if self.is_unsaved => {}
@@ -159,16 +166,33 @@ impl Runner {
         if self.progress.run != record.run {
             self.swap(record).await;
         }
-        let Some(version) = record.running() else { return self.rest().await };
+        let log_us = self.extensions.node.log_time_ms()? * 1_000;
+        let schedules = record.running().map_or(&[][..], |version| &version.schedules);
+        self.progress.schedules.track(schedules, log_us);
+        let Some(version) = record.running() else { return self.rest(None).await };
         self.start(record, version).await?;
-        let letters = match self.progress.has_listed {
-            true => self.mailbox.next(&self.extensions, version).await?,
-            false => vec![Letter::resync(Reason::Start, self.mailbox.queue.cursor(), now_us())],
+
+        let next = self.progress.schedules.next(schedules, log_us);
+        let until_firing =
+            next.as_ref().map(|it| Duration::from_micros(it.due_us.saturating_sub(log_us)));
+        // Go by time, so that neither a busy schedule nor a busy queue starves the other.
+        let turn_us = self.mailbox.queue.oldest_us().unwrap_or(log_us).min(log_us);
+        self.firing = next.filter(|it| self.progress.has_listed && it.due_us <= turn_us);
+        let cursor = self.mailbox.queue.cursor();
+        let letters = match &self.firing {
+            Some(firing) => vec![Letter::firing(&version.manifest.name, firing, cursor)],
+            None if self.progress.has_listed => {
+                self.mailbox.next(&self.extensions, version).await?
+            }
+            None => vec![Letter::resync(Reason::Start, cursor, now_us())],
         };
         if letters.is_empty() {
-            return self.rest().await;
+            return self.rest(until_firing).await;
         }
         self.save(SAVE_EVERY).await?;
+        if self.firing.is_some() && self.duty == Duty::Leader {
+            confirm_leadership(&self.extensions).await?;
+        }
         self.deliver(&letters).await.map(|()| Step::Worked)
     }
 
@@ -180,6 +204,7 @@ impl Runner {
             run: record.run,
             has_listed: record.active.as_ref().is_none_or(|it| it.manifest.events.is_empty()),
             member: self.progress.member,
+            schedules: std::mem::take(&mut self.progress.schedules),
             ..Progress::default()
         };
         self.backoff.reset();
@@ -234,8 +259,10 @@ impl Runner {
     }
 
     fn finish(&mut self, count: usize) {
-        // A run's initial resync does not come from the queue.
-        if self.progress.has_listed {
+        // Firings and a run's initial resync do not come from the queue.
+        if let Some(firing) = self.firing.take() {
+            self.progress.schedules.advance(firing);
+        } else if self.progress.has_listed {
             self.mailbox.queue.pop(count);
         }
         (self.progress.has_listed, self.crashes, self.is_unsaved) = (true, 0, true);
@@ -254,9 +281,9 @@ impl Runner {
         Error::guest_failed(format!("{event}: {}", error.message))
     }
 
-    async fn rest(&mut self) -> Result<Step> {
+    async fn rest(&mut self, until_firing: Option<Duration>) -> Result<Step> {
         self.progress.trouble = None;
-        self.save(SAVE_EVERY).await.map(|()| Step::Idle)
+        self.save(SAVE_EVERY).await.map(|()| Step::Idle { until_firing })
     }
 
     /// Records a failure in the realm, and returns the retry delay.
@@ -271,9 +298,13 @@ impl Runner {
         self.backoff.pause()
     }
 
-    /// Writes the progress if the visible status changed, or if events were handled and the last write is `age` old.
+    /// Writes the progress if the visible status changed, if a firing was handled, or if other events were handled and
+    /// the last write is `age` old.
     async fn save(&mut self, age: Duration) -> Result<()> {
         self.progress.cursor = self.mailbox.queue.cursor();
+        if let Some(limit) = self.code.as_ref().and_then(|code| code.flood.exceeded()) {
+            self.progress.flood = Some(limit.clone());
+        }
         let is_due = (self.is_unsaved && self.saved_at.elapsed() >= age)
             || self.progress.cursor / CURSOR_LAG_MAX != self.saved.cursor / CURSOR_LAG_MAX
             || self.progress != Progress { cursor: self.progress.cursor, ..self.saved.clone() };
@@ -300,4 +331,14 @@ impl Runner {
         (self.saved, self.is_unsaved) = (self.progress.clone(), false);
         Ok(())
     }
+}
+
+/// A leader that is cut off gets no more events, but its clock keeps running. It must not fire beside its successor.
+async fn confirm_leadership(extensions: &Extensions) -> Result<()> {
+    let realm = extensions.realm();
+    realm.view(Freshness::Linearizable).await?;
+    if realm.leads() {
+        return Ok(());
+    }
+    Err(Error::unavailable("this node is no longer the leader; the next leader will continue"))
 }

@@ -4,6 +4,7 @@ use crate::{
     Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances,
     permit::{GrantRequest, words},
     record::{Record, Version},
+    schedule::ZonedSchedule,
     signer::{Grants, Signer, grants_of},
 };
 use althing_capsules::Capsules;
@@ -82,6 +83,12 @@ pub struct VersionShown {
     /// The topics to which it subscribes.
     #[serde(default)]
     pub topics: Vec<String>,
+    /// The series whose readings it receives.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub readings: Vec<String>,
+    /// A description of each schedule.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub schedules: Vec<String>,
     /// The nodes on which it may run.
     #[serde(default)]
     pub placement: Placement,
@@ -188,9 +195,18 @@ impl VersionShown {
             granted: permits.iter().all(|permit| may(&permit.need())),
             grants: permits.into_iter().collect(),
         };
-        let Version { manifest, image, publisher, asked } = kept.clone();
-        let Manifest { version, description, events, topics, placement, single, limits, .. } =
-            manifest;
+        let Version { manifest, image, publisher, asked, schedules } = kept.clone();
+        let Manifest {
+            version,
+            description,
+            events,
+            topics,
+            readings,
+            placement,
+            single,
+            limits,
+            ..
+        } = manifest;
         let requests = asked.into_iter().map(request).collect();
         Self {
             id: kept.id(),
@@ -200,6 +216,8 @@ impl VersionShown {
             publisher,
             events,
             topics,
+            readings,
+            schedules: schedules.iter().map(ZonedSchedule::words).collect(),
             placement,
             single,
             limits,

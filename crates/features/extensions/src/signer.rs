@@ -5,6 +5,7 @@
 
 use crate::Permit;
 use althing_capsules::Capsules;
+use althing_operations::Caller;
 use althing_protocol::{
     EXTENSION_ROLE, Error, PublicKey, RequiredGrant, Result, SecretKey, grant::reservations, sys,
     v1,
@@ -17,6 +18,14 @@ pub(crate) type Grants = [(u64, v1::Grant)];
 
 pub(crate) fn role(name: &str) -> String {
     format!("{EXTENSION_ROLE}{name}")
+}
+
+/// Returns the name of the extension that makes a call, if it is one.
+pub fn extension_of<'a>(realm: &Realm, caller: &'a Caller) -> Result<Option<&'a str>> {
+    let (grants, _) = realm.grants()?;
+    // The name alone proves nothing, since people choose the names of a node's own tokens.
+    let has_role = grants.roles(&caller.key).any(|role| role == caller.name);
+    Ok(caller.name.strip_prefix(EXTENSION_ROLE).filter(|_| has_role))
 }
 
 /// Returns the extension's publisher name for events.

@@ -2,12 +2,14 @@
 
 use crate::fence::NODE;
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, RequiredGrant, Result};
+use althing_protocol::{Error, ProgramId, RequiredGrant, Result};
 
 /// Maximum length of a topic.
 pub(crate) const TOPIC_BYTES_MAX: usize = 200;
 pub(crate) const PUBLISH: &str = "events_publish";
 pub(crate) const SUBSCRIBE: &str = "events_subscribe";
+/// The start of a contract's topics. [`check`] rejects the colon, so nobody can publish there.
+pub(crate) const PROGRAM: &str = "program:";
 
 /// Validates a topic. Grants and subscriptions match by prefix, so only one spelling is allowed.
 pub(crate) fn check(topic: &str) -> Result<()> {
@@ -23,13 +25,25 @@ pub(crate) fn check(topic: &str) -> Result<()> {
     )))
 }
 
-pub(crate) fn need(method: &str, topic: &str) -> RequiredGrant {
-    RequiredGrant::new(NODE, method).at(topic)
+/// Returns the program whose events are at `topic`, if any.
+pub(crate) fn program_of(topic: &str) -> Option<&str> {
+    topic.strip_prefix(PROGRAM)?.split('/').next()
 }
 
-/// Validates `topic` and returns the grant it requires. `None` requires a grant for all topics.
-pub(crate) fn checked_need(method: &str, topic: Option<&str>) -> Result<RequiredGrant> {
-    topic.map_or(Ok(()), check).map(|()| need(method, topic.unwrap_or_default()))
+/// Validates the topic of a subscription. Contracts choose their topics freely, so only their name is checked.
+pub(crate) fn check_subscription(topic: &str) -> Result<()> {
+    match program_of(topic) {
+        Some(program) => ProgramId::new(program).map(drop),
+        None => check(topic),
+    }
+}
+
+/// The grant required to receive the events at `topic`.
+pub(crate) fn subscribe_need(topic: &str) -> RequiredGrant {
+    match program_of(topic) {
+        Some(program) => RequiredGrant::new(program, "events"),
+        None => RequiredGrant::new(NODE, SUBSCRIBE).at(topic),
+    }
 }
 
 #[cfg(test)]

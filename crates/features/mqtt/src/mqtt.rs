@@ -28,7 +28,12 @@ pub type ShortLeaseTest = fn(&View) -> Result<bool>;
 /// A hook that can reject messages published by clients, since they may be device commands.
 pub trait CommandGuard: Send + Sync {
     /// Returns an error if the message must not be published.
-    fn admit<'a>(&'a self, topic: &'a str, payload: &'a str) -> BoxFuture<'a, Result<()>>;
+    fn admit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        topic: &'a str,
+        payload: &'a str,
+    ) -> BoxFuture<'a, Result<()>>;
 
     /// Called after the broker has acknowledged the message.
     fn note_sent<'a>(

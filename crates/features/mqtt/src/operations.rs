@@ -218,7 +218,7 @@ async fn publish(mqtt: Arc<Mqtt>, context: Context, input: PublishInput) -> Resu
     }
     let guard = mqtt.guard();
     if let Some(guard) = &guard {
-        guard.admit(&topic, &payload).await?;
+        guard.admit(&context.caller, &topic, &payload).await?;
     }
     mqtt.send(&topic, &payload, retain).await?;
     if let Some(guard) = &guard {

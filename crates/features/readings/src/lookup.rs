@@ -37,6 +37,11 @@ pub fn each_series(view: &View, mut take: impl FnMut(Series)) -> Result<()> {
 }
 
 impl Reading {
+    /// Parses a write from the log. Returns `None` unless it stores the newest reading of a series.
+    pub fn of_write(key: &[u8], value: &[u8]) -> Option<Self> {
+        Some(Self::new(Series::of_newest(key)?, Newest::parse(value)?, store::now_us()))
+    }
+
     /// Returns the series' values after `after_us`, oldest first, going back at most an hour from this reading.
     pub fn values_since(&self, view: &View, after_us: u64) -> Result<Vec<Self>> {
         let after_us = after_us.max(self.time_us.saturating_sub(HOUR_US));

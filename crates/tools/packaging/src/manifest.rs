@@ -11,7 +11,8 @@ use std::{
 pub(crate) const FILE: &str = "althing.toml";
 
 /// Extension-only manifest keys, at the top level and in `limits`.
-const EXTENSION_KEYS: [&str; 6] = ["events", "grants", "settings", "topics", "placement", "single"];
+const EXTENSION_KEYS: [&str; 8] =
+    ["events", "grants", "settings", "topics", "readings", "schedules", "placement", "single"];
 const EXTENSION_LIMITS: [&str; 6] = [
     "calls_per_minute",
     "cpu_ms_max",

@@ -38,6 +38,9 @@ export function Staged({ extension, staged }: { extension: Extension; staged: Ve
           {waits_for.map((sentence) => (
             <li key={sentence}>{plain(sentence)}</li>
           ))}
+          {staged.schedules?.map((schedule) => (
+            <li key={schedule}>It runs on the schedule {plain(schedule)}.</li>
+          ))}
           {active && (
             <li class="soft">The current version stays active until you accept this one.</li>
           )}

@@ -2,7 +2,7 @@ import type { Version } from "../../extensions.ts";
 import { number, plain, size } from "../../words.ts";
 
 export function VersionFacts({ version }: { version: Version }) {
-  const { publisher, events, topics, limits } = version;
+  const { publisher, events, topics, readings = [], schedules = [], limits } = version;
   return (
     <details>
       <summary>Publisher, events and limits</summary>
@@ -13,6 +13,10 @@ export function VersionFacts({ version }: { version: Version }) {
         <dd>{events.length === 0 ? "None" : `Changes under ${plain(events.join(", "))}`}</dd>
         <dt>Topics</dt>
         <dd>{topics.length === 0 ? "None" : plain(topics.join(", "))}</dd>
+        <dt>Readings</dt>
+        <dd>{readings.length === 0 ? "None" : plain(readings.join(", "))}</dd>
+        <dt>Schedules</dt>
+        <dd>{schedules.length === 0 ? "None" : plain(schedules.join("; "))}</dd>
         <dt>Limits</dt>
         <dd>
           {Object.entries(limits).map(([name, most]) => (

@@ -117,6 +117,9 @@ fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
         Some(publisher) => eprintln!("It is signed by {publisher}."),
         None => eprintln!("It is not signed."),
     }
+    for schedule in &version.schedules {
+        eprintln!("It runs on the schedule {}.", printable(schedule));
+    }
     for sentence in changes {
         eprintln!("{}", printable(sentence));
     }

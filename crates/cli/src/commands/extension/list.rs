@@ -72,6 +72,8 @@ fn facts(extension: &Extension) -> String {
         pairs.push(("description", version.description.clone()));
         pairs.push(("notified of", version.events.join(", ")));
         pairs.push(("subscribes to", version.topics.join(", ")));
+        pairs.push(("readings", version.readings.join(", ")));
+        pairs.push(("schedules", version.schedules.join("; ")));
         pairs.push(("runs on", place(version)));
         pairs.extend(limits(version.limits));
     }
@@ -79,6 +81,9 @@ fn facts(extension: &Extension) -> String {
         let events = counted(extension.skipped, "event");
         let name = &extension.name;
         pairs.push(("skipped", format!("{events}; see `althing extension logs {name}`")));
+    }
+    if let Some(limit) = extension.instances.iter().find_map(|it| it.flood.as_ref()) {
+        pairs.push(("exceeded", limit.clone()));
     }
     pairs.retain(|(_, value)| !value.is_empty());
     fields(&pairs)

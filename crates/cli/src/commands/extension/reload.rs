@@ -122,7 +122,10 @@ async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outco
                 find(remote, project.name()).await.map(|it| (it, new))
             }
             (Ok(new), _) => bring(remote, &new, choices).await.map(|it| (it, new)),
-            (Err(error), _) => Err(error),
+            (Err(error), _) => {
+                saves.note_failed_build();
+                Err(error)
+            }
         };
         match reloaded {
             Ok((extension, package)) => {

@@ -7,6 +7,7 @@ use super::rolling::{
 use crate::capsules::{HttpClients as _, noise};
 use althing_harness::{Cluster, present_binary};
 use althing_testing::until;
+use serde_json::{Value, json};
 use std::{
     env,
     path::{Path, PathBuf},
@@ -52,12 +53,28 @@ macro_rules! release {
             async fn upgrade_does_not_move_files_and_downgrade_does_not_lose_them() {
                 spread_files_and_go_back(&old()).await;
             }
+
+            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "needs the released binary: cargo xtask test-upgrade"]
+            async fn a_scheduled_extension_is_refused_beside_an_old_member() {
+                stage_a_schedule_beside(&old()).await;
+            }
         }
     };
 }
 
 release!(from_5919ea28, "ALTHING_RELEASED_5919EA28");
 release!(from_5662a800, "ALTHING_RELEASED_5662A800");
+
+async fn stage_a_schedule_beside(old: &Path) {
+    let (mut cluster, _) = old_realm(old, &[]).await;
+    exchange(&mut cluster, 0, present_binary()).await;
+    let manifest = json!({"schedules": [{"name": "daily", "cron": "0 17 * * *"}]});
+    let extension = cluster.machines[0].http().probe("daily");
+    extension
+        .try_stage(b"never compiled", manifest, Value::Null)
+        .refused(409, "runs an older release");
+}
 
 async fn until_plug_is(cluster: &Cluster, state: &str) {
     let plug = || cluster.machines[2].user.says(&["kv", "get", "/plug"]);

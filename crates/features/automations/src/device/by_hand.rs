@@ -4,10 +4,11 @@ use super::decide::veto;
 use super::{Cause, Desired, Device, Hold, Period, Position};
 use crate::automation::Automation;
 use crate::wiring::{House, Switching};
-use crate::{Automations, operations::caller_name};
+use crate::{Automations, api::SWITCH_DEMAND, operations::caller_name};
+use althing_extensions::extension_of;
 use althing_mqtt::CommandGuard;
 use althing_operations::Caller;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, is_prefix};
 use althing_realm::Freshness;
 use futures::future::BoxFuture;
 
@@ -22,8 +23,8 @@ fn check(
     let demands = house.demands(automations, switch, automations.node.log_time_ms()?);
     let Some(veto) = veto(safe, &demands).filter(|_| position != safe) else { return Ok(()) };
     Err(Error::conflict(format!(
-        "device {switch}: the automation {} keeps it {}, which is its safe state; `althing device show {switch}` says why",
-        veto.automation, veto.position
+        "device {switch}: {} keeps it {}, which is its safe state; `althing device show {switch}` says why",
+        veto.source, veto.position
     )))
 }
 
@@ -100,9 +101,43 @@ fn addressees<'a>(
     house.wiring.devices.keys().filter_map(addressee).collect()
 }
 
+/// Keeps extensions from commanding a device that has a safe state, since nothing would undo that if they stopped.
+fn check_extension_topic(house: &House, topic: &str) -> Result<()> {
+    let is_addressed = |switch: &&String| {
+        house.wiring.safe_position(switch).is_some()
+            && house.command_of(switch).is_some_and(|command| may_command(&command.topic, topic))
+    };
+    match house.wiring.devices.keys().find(is_addressed) {
+        Some(switch) => Err(Error::denied(format!(
+            "topic {topic}: belongs to the device {switch}, which has a safe state; an extension must use {}",
+            SWITCH_DEMAND.name()
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Whether `topic` may reach the device that listens at `command`. Devices also obey neighbouring topics, such as
+/// `cmnd/plug/Backlog` and `zigbee2mqtt/plug/set/state`. A first level alone is usually shared by many devices.
+pub(super) fn may_command(command: &str, topic: &str) -> bool {
+    let parent = command.rsplit_once('/').map(|(parent, _)| parent);
+    let root = parent.filter(|parent| parent.contains('/')).unwrap_or(command);
+    is_prefix(root.as_bytes(), topic.as_bytes())
+}
+
 impl CommandGuard for Automations {
-    fn admit<'a>(&'a self, topic: &'a str, payload: &'a str) -> BoxFuture<'a, Result<()>> {
+    fn admit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        topic: &'a str,
+        payload: &'a str,
+    ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
+            if extension_of(&self.node.realm, caller)?.is_some() {
+                return check_extension_topic(
+                    &House::read(self, Freshness::Linearizable).await?,
+                    topic,
+                );
+            }
             // An empty message deletes a retained command, or asks for the state.
             if payload.is_empty() || self.devices.all(Freshness::Linearizable).await?.is_empty() {
                 return Ok(());

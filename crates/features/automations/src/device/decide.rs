@@ -1,11 +1,12 @@
 //! Resolves rule demands and overrides into a device's desired state.
 
 use super::{Cause, Desired, Hold, Position};
+use std::fmt;
 
-/// An automation's requested position for a device.
+/// A requested position for a device.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Demand {
-    pub(crate) automation: String,
+    pub(crate) source: Source,
     pub(crate) position: Position,
     pub(crate) ground: Ground,
     /// Whether the rule's schedule is active. `None` if it has no schedule.
@@ -17,9 +18,27 @@ pub(crate) struct Demand {
     pub(crate) since_ms: u64,
 }
 
+/// Who makes a demand.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Source {
+    Automation(String),
+    Extension(String),
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Automation(name) => write!(formatter, "the automation {name}"),
+            Self::Extension(name) => write!(formatter, "the extension {name}"),
+        }
+    }
+}
+
 /// The reason for a demand, in ascending priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Ground {
+    /// An extension's demand has ended, so the device returns to its safe state unless anything else applies.
+    Lapsed,
     /// The rule has no fresh value, so it may not take the device out of its safe state.
     Unverified,
     /// The rule is off.
@@ -42,8 +61,14 @@ pub(super) fn decide(
     }
     let strongest =
         in_force(demands).max_by_key(|it| (Some(it.position) == safe, it.ground, it.since_ms));
-    let winner = veto.or(strongest)?;
-    Some(Desired { position: winner.position, cause: Cause::Demand(winner.automation.clone()) })
+    let lapsed = demands.iter().find(|it| it.ground == Ground::Lapsed);
+    let winner = veto.or(strongest).or(lapsed)?;
+    let cause = match winner.source.clone() {
+        Source::Automation(name) => Cause::Demand(name),
+        Source::Extension(name) if winner.ground == Ground::Lapsed => Cause::Lapse(name),
+        Source::Extension(name) => Cause::Extension(name),
+    };
+    Some(Desired { position: winner.position, cause })
 }
 
 /// Returns a safe-state demand that manual changes cannot override. Inactive schedules do not count.
@@ -70,7 +95,7 @@ fn in_force(demands: &[Demand]) -> impl Iterator<Item = &Demand> {
     let unverified =
         demands.iter().find(|it| it.ground == Ground::Unverified).map(|it| it.position);
     let counts = move |it: &&Demand| {
-        it.ground != Ground::Unverified && (it.is_measured || Some(it.position) != unverified)
+        it.ground > Ground::Unverified && (it.is_measured || Some(it.position) != unverified)
     };
     let is_anothers_turn = demands.iter().filter(counts).any(|it| it.is_in_hours == Some(true));
     let yields = move |it: &Demand| {

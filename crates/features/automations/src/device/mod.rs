@@ -9,27 +9,31 @@
 //! ```
 //!
 //! `decide` and `step` are pure. `by_hand` handles manual changes, and `shown` and `problems` report status.
+//! `extension` stores the demands of extensions, which count like those of rules for as long as `validity` allows.
 
 mod by_hand;
 mod control;
 mod decide;
+mod extension;
 pub(crate) mod operations;
 pub(crate) mod problems;
 pub(crate) mod shown;
 mod step;
 #[cfg(test)]
 mod tests;
+mod validity;
 mod words;
 
 pub(crate) use by_hand::hold_for_rule;
 pub(crate) use control::{Controller, Reports};
-pub(crate) use decide::{Demand, Ground};
+pub(crate) use decide::{Demand, Ground, Source};
+pub(crate) use validity::{Assessed, assess};
 
 use crate::history::History;
 use althing_context::records::Record;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{fmt, ops::Not};
+use std::{collections::BTreeMap, fmt, ops::Not};
 
 /// Each device is stored at this prefix followed by `DEVICE/NAME`.
 pub(crate) const PREFIX: &str = "/.althing/nodes/devices/";
@@ -109,6 +113,9 @@ pub(crate) struct Device {
     leftover: Option<Leftover>,
     fault: Option<Fault>,
     history: History,
+    /// The last demand of each extension, by its name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    extensions: BTreeMap<String, extension::ExtensionDemand>,
 }
 
 impl Record for Device {
@@ -142,6 +149,7 @@ impl Device {
             leftover: None,
             fault: None,
             history: History::default(),
+            extensions: BTreeMap::new(),
         }
     }
 }
@@ -160,6 +168,10 @@ enum Cause {
     Demand(String),
     /// A past one-shot command from the named automation.
     Moment(String),
+    /// An ongoing demand from the named extension.
+    Extension(String),
+    /// The end of the named extension's demand.
+    Lapse(String),
     /// A manual change by the named caller.
     Person(String),
     /// A button press handled by the named automation.

@@ -1,6 +1,8 @@
-//! Device operations: list, show, configure, switch manually and release.
+//! Device operations: list, show, configure, switch manually, release and demand.
 
+use super::extension::{ExtensionDemand, Resting};
 use super::shown::{DeviceList, DeviceShown, Facts};
+use super::validity::demand_grant;
 use super::{Cause, Desired, Device, Period, Position, SafeState, by_hand};
 use crate::history::EventKind;
 use crate::operations::{SEE, caller_name, check_is_member, visibility_filter};
@@ -9,11 +11,12 @@ use crate::wiring::{House, series_of};
 use crate::{Automations, acting::MANAGE, api};
 use althing_alarms::series;
 use althing_context::words::quoted;
+use althing_extensions::{Health, SWITCH_DEMAND, extension_of};
 use althing_mqtt::CommandGuard as _;
 use althing_operations::{
     Context, GrantTemplate, Nothing, Operation, Quantifier, RequiredGrant, Requirement, with,
 };
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Error, Result, SYS, limits::within};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,6 +26,9 @@ use std::{collections::BTreeSet, sync::Arc};
 const PUBLISH: &str = "mqtt.publish";
 /// Record count at which devices with a removed input are pruned. Below it, they keep their safe state.
 const RECORDS_MAX: usize = 512;
+/// How long an extension's demand lasts by default.
+const DEMAND_SECONDS: u64 = 900;
+const DEMAND_SECONDS_MAX: u64 = 86_400;
 
 /// Identifies a switch.
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -54,6 +60,20 @@ pub struct DeviceSwitchInput {
     pub state: Position,
     /// Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies.
     pub for_seconds: Option<u64>,
+}
+
+/// An extension's demand on a device. It replaces that extension's previous demand.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceDemandInput {
+    /// `DEVICE/NAME`.
+    pub name: String,
+    /// The state. Null withdraws the demand.
+    pub state: Option<Position>,
+    /// How long the demand lasts unless it is renewed: 1 to 86,400. Default: 900. One for the safe state never expires.
+    pub for_seconds: Option<u64>,
+    /// The series, among the manifest's `readings`, that must have fresh values. Default: all of them.
+    pub based_on: Option<Vec<String>>,
 }
 
 pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
@@ -93,6 +113,14 @@ pub(crate) fn all(automations: &Arc<Automations>) -> Vec<Operation> {
             with(automations, release),
         )
         .example(json!({"name": "heater/power"})),
+        Operation::local_action(
+            api::SWITCH_DEMAND,
+            "Demands a device's state for the calling extension. The node decides as it does for a rule.",
+            GrantTemplate::new("node", SWITCH_DEMAND).at("name"),
+            |input: &DeviceDemandInput| Ok(demand_grant(&input.name)),
+            with(automations, demand),
+        )
+        .example(json!({"name": "heater/power", "state": "on"})),
     ]
 }
 
@@ -167,6 +195,13 @@ async fn open(
     seconds: Option<u64>,
 ) -> Result<(House, DeviceShown)> {
     check_is_member(automations)?;
+    if extension_of(&automations.node.realm, &context.caller)?.is_some() {
+        return Err(Error::denied(format!(
+            "device {}: only a person switches or releases it by hand; an extension must use {}",
+            quoted(name),
+            api::SWITCH_DEMAND.name()
+        )));
+    }
     let house = House::read(automations, Freshness::Linearizable).await?;
     let device = find(automations, context, &house, name).await?;
     context.allow(&RequiredGrant::new(SYS, PUBLISH).at(device.command.topic.as_str())).await?;
@@ -247,7 +282,7 @@ async fn switch(
         )));
     }
     let payload = device.command.payload(position.is_on());
-    automations.admit(&device.command.topic, payload).await?;
+    automations.admit(&context.caller, &device.command.topic, payload).await?;
     // Send before recording the override, so a rejected command cannot take effect later.
     automations.mqtt.send(&device.command.topic, payload, false).await?;
     let wanted = Desired { position, cause: Cause::Person(caller_name(&context.caller)) };
@@ -278,4 +313,73 @@ async fn release(
     };
     automations.devices.update(&input.name, change).await?;
     show(automations, context, input).await
+}
+
+async fn demand(
+    automations: Arc<Automations>,
+    context: Context,
+    input: DeviceDemandInput,
+) -> Result<Nothing> {
+    let DeviceDemandInput { name, state: position, for_seconds, based_on } = input;
+    let device = format!("device {}", quoted(&name));
+    let extension = extension_of(&automations.node.realm, &context.caller)?.ok_or_else(|| {
+        Error::invalid(format!(
+            "{device}: only an extension makes demands; use `althing device switch`"
+        ))
+    })?;
+    let seconds =
+        within("for_seconds", for_seconds.unwrap_or(DEMAND_SECONDS), 1..=DEMAND_SECONDS_MAX)?;
+    let house = House::read(&automations, Freshness::Linearizable).await?;
+    let command = house.command_of(&name).ok_or_else(|| {
+        Error::not_found(format!("{device}: is not a recorded switch; see `althing device`"))
+    })?;
+    if !house.wiring.devices.contains_key(&name) {
+        return Err(Error::conflict(format!(
+            "{device}: has no safe state to return to; run `althing device safe {name}`"
+        )));
+    }
+    let health = health(&automations, extension.to_owned()).await?;
+    let now_ms = automations.node.log_time_ms()?;
+    let demand = ExtensionDemand {
+        position,
+        based_on: basis(based_on, health.readings)?,
+        since_ms: now_ms,
+        renewed_ms: now_ms,
+        until_ms: now_ms + seconds * 1_000,
+        epoch: health.epoch,
+        key: context.caller.key.to_string(),
+        command: command.clone(),
+    };
+    let mut taken = Ok(());
+    automations
+        .devices
+        .update(&name, |it| taken = it.take_demand(extension, demand.clone()))
+        .await?;
+    taken.map(|()| Nothing {}).map_err(|Resting| {
+        Error::exhausted(format!(
+            "{device}: was switched too often, and rests for an hour; `althing device release {name}` ends that"
+        ))
+    })
+}
+
+async fn health(automations: &Automations, extension: String) -> Result<Health> {
+    let read = move |view: &View| {
+        Health::of(view, &extension)?.ok_or_else(|| {
+            Error::conflict(format!(
+                "extension {extension}: is disabled, so its demands have ended already"
+            ))
+        })
+    };
+    automations.node.read(Freshness::Local, read).await
+}
+
+/// Returns the series that a demand is based on.
+fn basis(named: Option<Vec<String>>, subscribed: Vec<String>) -> Result<BTreeSet<String>> {
+    if let Some(other) = named.iter().flatten().find(|series| !subscribed.contains(series)) {
+        return Err(Error::invalid(format!(
+            "based_on: the extension does not receive {}; add it to `readings` in the manifest",
+            quoted(other)
+        )));
+    }
+    Ok(named.unwrap_or(subscribed).into_iter().collect())
 }

@@ -29,11 +29,15 @@ pub(crate) fn all(realm: &Realm, view: &View, house: &House) -> Result<Vec<Probl
         };
         let FaultWords { title, reason, remedy } = words;
         let rules: Vec<_> = house.rules_of(switch).map(|it| it.rule.name.as_str()).collect();
-        let reason = if rules.is_empty() {
-            reason.to_owned()
-        } else {
-            format!("{reason} Its automations: {}.", rules.join(", "))
-        };
+        let extensions: Vec<_> =
+            house.wiring.extensions_of(switch).map(|it| it.extension.as_str()).collect();
+        let mut reason = reason.to_owned();
+        if !rules.is_empty() {
+            reason += &format!(" Its automations: {}.", rules.join(", "));
+        }
+        if !extensions.is_empty() {
+            reason += &format!(" Its extensions: {}.", extensions.join(", "));
+        }
         // Redact private devices, since all status readers see the same text.
         problems.push(
             if is_private(&grants, &althing_readings::need(&series_of(switch)).path, now_us) {

@@ -1,7 +1,8 @@
 //! API response types for devices.
 
 use super::{
-    Cause, Demand, Device, Fault, Ground, Position, SafeState, control::position_of, words,
+    Assessed, Cause, Demand, Device, Fault, Ground, Position, SafeState, Source,
+    control::position_of, words,
 };
 use crate::automation::Automation;
 use crate::shown::AutomationEvent;
@@ -42,6 +43,9 @@ pub struct DeviceShown {
     pub problem: Option<String>,
     /// The automations that switch it.
     pub rules: Vec<DeviceRule>,
+    /// The extensions that have a demand on it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub extensions: Vec<DeviceExtension>,
     /// Recent events, oldest first. Empty in list responses.
     pub history: Vec<AutomationEvent>,
 }
@@ -53,6 +57,19 @@ pub struct DeviceRule {
     pub automation: String,
     /// The requested position, or null if there is none.
     pub wants: Option<Position>,
+    /// The reason, worded to follow "because".
+    pub why: String,
+}
+
+/// An extension's demand on a device.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DeviceExtension {
+    /// The extension's name.
+    pub extension: String,
+    /// The position that counts for it, or null if there is none.
+    pub wants: Option<Position>,
+    /// When its demand expires, in milliseconds since the Unix epoch.
+    pub until_ms: Option<u64>,
     /// The reason, worded to follow "because".
     pub why: String,
 }
@@ -107,6 +124,12 @@ impl Facts<'_> {
             releasable: device.is_some_and(is_releasable),
             problem: problem.map(|it| format!("It {}. {} {}", it.title, it.reason, it.remedy)),
             rules,
+            extensions: self
+                .house
+                .wiring
+                .extensions_of(self.switch)
+                .map(|it| self.extension(it))
+                .collect(),
             history: device
                 .iter()
                 .flat_map(|device| &device.history.events)
@@ -141,6 +164,10 @@ impl Facts<'_> {
         {
             reason += &format!(": {}", rule.why);
         }
+        let is_deciding = |it: &&Assessed| desired.cause == Cause::Extension(it.extension.clone());
+        if let Some(assessed) = self.house.wiring.extensions_of(self.switch).find(is_deciding) {
+            reason += &format!(": {}", words::of_validity(assessed.validity));
+        }
         let position = desired.position;
         if self.reading.as_ref().and_then(position_of) == Some(position) {
             return format!("It is {position}, because {reason}.");
@@ -166,9 +193,20 @@ impl Facts<'_> {
         })
     }
 
+    fn extension(&self, assessed: &Assessed) -> DeviceExtension {
+        let demand = assessed.demand(self.house.wiring.safe_position(self.switch));
+        DeviceExtension {
+            extension: assessed.extension.clone(),
+            wants: demand.filter(|it| it.ground != Ground::Lapsed).map(|it| it.position),
+            until_ms: assessed.until_ms,
+            why: words::of_validity(assessed.validity).to_owned(),
+        }
+    }
+
     fn rule(&self, automation: &Automation) -> DeviceRule {
         let Automation { rule, state, .. } = automation;
-        let demand = self.demands.iter().find(|demand| demand.automation == rule.name);
+        let source = Source::Automation(rule.name.clone());
+        let demand = self.demands.iter().find(|demand| demand.source == source);
         let evidence = &state.memory.evidence;
         let why = match demand.map(|demand| demand.ground) {
             _ if !(self.is_visible)(automation) => "its reason is private".to_owned(),

@@ -137,7 +137,7 @@ impl Device {
         self.aim(self.choose(demands), now_ms);
     }
 
-    fn is_safe(&self, position: Position) -> bool {
+    pub(super) fn is_safe(&self, position: Position) -> bool {
         self.safe.position() == Some(position)
     }
 
@@ -273,6 +273,7 @@ impl Device {
                 .cause
             {
                 Cause::Demand(automation) => Desired { cause: Cause::Moment(automation), ..last },
+                Cause::Extension(name) => Desired { cause: Cause::Lapse(name), ..last },
                 _ => last,
             });
         decide(safe, demands, self.hold.as_ref()).or(left_safe)
@@ -321,7 +322,7 @@ impl Device {
         self.desired = desired;
     }
 
-    fn count_switching(&mut self, now_ms: u64) {
+    pub(super) fn count_switching(&mut self, now_ms: u64) {
         self.switchings_ms.retain(|ms| now_ms.abs_diff(*ms) < SWITCHINGS_MS);
         self.switchings_ms.push(now_ms);
         if self.switchings_ms.len() >= SWITCHINGS_MAX {

@@ -1,8 +1,11 @@
 //! Simulates one device and its rules in one-second steps.
 
+use super::extension::{ExtensionDemand, Resting};
 use super::step::{Progress, Report};
+use super::validity::Validity;
 use super::{
-    Cause, Demand, Desired, Device, Fault, Ground, Period, Position, Position::*, SafeState,
+    Assessed, Cause, Demand, Desired, Device, Fault, Ground, Period, Position, Position::*,
+    SafeState, Source,
 };
 
 const HOUR: u64 = 3_600;
@@ -10,7 +13,7 @@ const HOUR: u64 = 3_600;
 fn demand(name: &str, position: Position, ground: Ground) -> Demand {
     let series = Some(name.to_owned());
     Demand {
-        automation: name.into(),
+        source: Source::Automation(name.into()),
         position,
         ground,
         is_in_hours: None,
@@ -264,4 +267,73 @@ fn a_schedule_waits_for_the_first_fresh_value_of_a_thermostat() {
 fn only_older_releases_ignore_safe_states() {
     let versions = ["0.1.0", "0.1.1+5662a800", "0.1.10", env!("CARGO_PKG_VERSION")];
     assert_eq!(versions.map(super::operations::ignores_safe_states), [true, true, false, false]);
+}
+
+fn stored(position: Position, now_ms: u64) -> ExtensionDemand {
+    let command = serde_json::json!({"topic": "set", "on": "ON", "off": "OFF"});
+    ExtensionDemand {
+        position: Some(position),
+        based_on: ["a/b/c".to_owned()].into(),
+        since_ms: now_ms,
+        renewed_ms: now_ms,
+        until_ms: now_ms + 900_000,
+        epoch: althing_extensions::Epoch::default(),
+        key: String::new(),
+        command: serde_json::from_value(command).unwrap(),
+    }
+}
+
+/// The effect of an extension that has demanded heat.
+fn thermostat(validity: Validity) -> Demand {
+    let assessed = Assessed {
+        switch: "p/p".into(),
+        extension: "thermostat".into(),
+        stored: stored(On, 0),
+        until_ms: None,
+        validity,
+    };
+    assessed.demand(Some(Off)).unwrap()
+}
+
+#[test]
+fn every_end_of_an_extensions_demand_leads_to_the_safe_state() {
+    use Validity::*;
+    for validity in [Withdrawn, Stopped, Expired, Interrupted, Failing, Stale] {
+        let mut bench = Bench::new(SafeState::Off, &[thermostat(Valid)]);
+        assert_eq!(bench.after(1), Some(On));
+        bench.demands = vec![thermostat(validity)];
+        assert_eq!(bench.after(1), Some(Off), "{validity:?}");
+    }
+}
+
+#[test]
+fn a_late_thermostat_blocks_a_schedule_but_a_removed_one_does_not() {
+    let outcome = |validity| {
+        Bench::new(SafeState::Off, &[thermostat(validity), schedule("morning", true)]).after(1)
+    };
+    assert_eq!(outcome(Validity::Expired), Some(Off));
+    assert_eq!(outcome(Validity::Stopped), Some(On));
+}
+
+#[test]
+fn renewals_are_not_limited_but_changes_are_except_to_the_safe_state() {
+    let mut device = Device::new(SafeState::Off);
+    for second in 0..=100 {
+        device.take_demand("a", stored(On, second * 1_000)).unwrap();
+    }
+    assert_eq!(device.extensions["a"].until_ms, 1_000_000);
+    let mut take = |position| device.take_demand("a", stored(position, 100_000));
+    for _ in 0..9 {
+        take(Off).and(take(On)).unwrap();
+    }
+    assert_eq!([Off, On, Off].map(take), [Ok(()), Err(Resting), Ok(())]);
+}
+
+#[test]
+fn neighbouring_topics_count_as_commands() {
+    use super::by_hand::may_command;
+    assert!(may_command("cmnd/plug/POWER", "cmnd/plug/Backlog"));
+    assert!(may_command("plug/set", "plug/set/state"));
+    assert!(!may_command("cmnd/plug/POWER", "cmnd/plug2/POWER"));
+    assert!(!may_command("house/heater", "house/display"));
 }

@@ -1,6 +1,6 @@
 //! User-facing device messages. They omit series names, which the reader may not be allowed to see.
 
-use super::{Cause, Desired, Fault};
+use super::{Cause, Desired, Fault, validity::Validity};
 use althing_context::words::capital;
 use althing_protocol::TOKEN_ROLE;
 
@@ -9,6 +9,8 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
     match cause {
         Cause::Demand(name) => format!("the automation {name} wants it {position}"),
         Cause::Moment(name) => format!("the automation {name} switched it {position}"),
+        Cause::Extension(name) => format!("the extension {name} wants it {position}"),
+        Cause::Lapse(name) => format!("the demand of the extension {name} has ended"),
         Cause::Person(name) => format!(
             "{} switched it {position} by hand",
             name.strip_prefix(TOKEN_ROLE).unwrap_or(name)
@@ -27,6 +29,19 @@ pub(super) fn reason(Desired { position, cause }: &Desired) -> String {
 
 pub(super) fn event(desired: &Desired) -> String {
     format!("{}, because {}.", capital(&desired.position.to_string()), reason(desired))
+}
+
+/// Explains the effect of an extension's demand, worded to follow "because".
+pub(super) fn of_validity(validity: Validity) -> &'static str {
+    match validity {
+        Validity::Valid => "that is its latest demand",
+        Validity::Withdrawn => "it has withdrawn its demand",
+        Validity::Stopped => "it is disabled or removed, or has lost its grant",
+        Validity::Expired => "its demand was not renewed in time",
+        Validity::Interrupted => "it has made no demand since it was reloaded or skipped an event",
+        Validity::Failing => "it is failing",
+        Validity::Stale => "one of its sensors has no fresh value",
+    }
 }
 
 pub(super) struct FaultWords {
@@ -61,8 +76,8 @@ pub(super) fn of_fault(fault: Fault) -> FaultWords {
         ],
         Fault::Restless => [
             "is switched too often",
-            "Its rules switched it 20 times in two minutes. For an hour it stays in its safe state, or as it is if it has none.",
-            "Give its rules a release value or a gap. Then hand it back with `althing device release`.",
+            "Its rules or extensions switched it 20 times in two minutes. For an hour it stays in its safe state, or as it is if it has none.",
+            "Give its rules a release value or a gap, or correct the extension. Then hand it back with `althing device release`.",
         ],
         Fault::Contradiction => [
             "has rules that contradict each other",

@@ -241,6 +241,15 @@ async fn rule_change_updates_the_device_or_logs_why_not() {
 }
 
 #[tokio::test]
+async fn a_call_to_an_unknown_program_is_refused_at_once() {
+    let (world, _) = house().await;
+    let input = json!({"program": "shoping", "method": "add"});
+    let rule = cool(json!({"on": {"operation": "action:program.call.v1", "input": input}}));
+    let error = world.call(SET, rule).await.unwrap_err();
+    assert!(error.message.contains("shoping\": does not exist"), "{error}");
+}
+
+#[tokio::test]
 async fn a_notice_to_an_unknown_webhook_is_refused_at_once() {
     let (world, _) = house().await;
     world.measure(-20.0).await;

@@ -119,6 +119,7 @@ fn only_a_fresh_value_takes_a_device_out_of_its_safe_state() {
     let wiring = Wiring {
         inputs: serde_json::from_value(json!({"p/p": plug})).unwrap(),
         devices: [("p/p".to_owned(), Device::new(SafeState::Off))].into(),
+        ..Wiring::default()
     };
     let [harmless, dangerous] = [Value(50.0), Value(70.0)];
     let undated = |observation| Sample { observation, is_undated: true };

@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_operations::{Context, Freshness, GrantTemplate, Operation, with};
 use althing_outbound::events::{Announcement, KEY};
-use althing_protocol::{EXTENSION_ROLE, Error, Result, limits::within, sys};
+use althing_protocol::{EXTENSION_ROLE, Error, RequiredGrant, Result, limits::within, sys};
 use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ use tokio::{
 /// Maximum size of a JSON payload.
 const PAYLOAD_BYTES_MAX: usize = 64 << 10;
 /// The maximum nesting depth. Parsers have limits, and one event must not break every subscriber.
-const PAYLOAD_DEPTH_MAX: usize = 32;
+pub(crate) const PAYLOAD_DEPTH_MAX: usize = 32;
 const WAIT_MS_MAX: u64 = 30_000;
 const EVENTS_MAX: usize = 1_000;
 /// Time limit for scanning past log entries in one call.
@@ -35,7 +35,10 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             api::EVENTS_PUBLISH,
             "Writes an event into the log, for the subscribers of its topic.",
             GrantTemplate::new(NODE, topic::PUBLISH).at("topic"),
-            |PublishInput { topic, .. }: &_| topic::checked_need(topic::PUBLISH, Some(topic)),
+            |PublishInput { topic, .. }: &_| {
+                topic::check(topic)?;
+                Ok(RequiredGrant::new(NODE, topic::PUBLISH).at(topic.as_str()))
+            },
             with(extensions, publish),
         )
         .example(json!({"topic": "door/opened", "payload": {"room": "hall"}})),
@@ -43,7 +46,11 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             api::EVENTS_SUBSCRIBE,
             "Returns the next events of a topic and of the topics below it. It can wait for them.",
             GrantTemplate::new(NODE, topic::SUBSCRIBE).at("topic"),
-            |input: &SubscribeInput| topic::checked_need(topic::SUBSCRIBE, input.topic.as_deref()),
+            |input: &SubscribeInput| {
+                let topic = input.topic.as_deref();
+                topic.map_or(Ok(()), topic::check_subscription)?;
+                Ok(topic::subscribe_need(topic.unwrap_or_default()))
+            },
             with(extensions, subscribe),
         )
         .example(json!({"topic": "door"})),
@@ -72,7 +79,8 @@ pub struct EventLogged {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubscribeInput {
-    /// The topic. Default: all topics.
+    /// The topic. Default: all published events. A contract's events are at `program:NAME/TOPIC`, and require the grant
+    /// `NAME/events` instead.
     pub topic: Option<String>,
     /// Return events after this log index, usually the previous response's `next`. Default: only new events.
     pub after: Option<u64>,
@@ -127,7 +135,7 @@ fn check_payload(payload: &Value) -> Result<()> {
     Err(Error::invalid(format!("payload: has {excess}; store it as a file, and publish its path")))
 }
 
-fn depth(value: &Value) -> usize {
+pub(crate) fn depth(value: &Value) -> usize {
     match value {
         Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
         Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
@@ -154,8 +162,8 @@ async fn subscribe(
         )));
     }
     extensions.realm().view(Freshness::AtLeast(after)).await?;
-    let need = topic::need(topic::SUBSCRIBE, &topic);
-    let interests = Interests { paths: Vec::new(), topics: vec![topic] };
+    let need = topic::subscribe_need(&topic);
+    let interests = Interests { topics: vec![topic], ..Interests::default() };
     let queue = extensions.queues.open(watch::channel(Some(Arc::new(interests))).1, after);
     // On timeout, `next` still records the scan's progress.
     let _ = timeout(SEARCH_MAX, queue.wait(newest)).await;
@@ -175,7 +183,7 @@ async fn subscribe(
                 }
             }
             Cause::Resync(_) => page.gap = true,
-            Cause::Entry { .. } => {}
+            Cause::Entry { .. } | Cause::Reading { .. } | Cause::Schedule { .. } => {}
         }
     }
     Ok(page)

@@ -3,9 +3,11 @@
 use super::{NameInput, Owner};
 use crate::{
     Extension, Extensions, Manifest, api,
+    letter::Interests,
     limits::EXTENSIONS_MAX,
-    permit,
+    permit::{self, GrantRequest},
     record::{FOLDER, Record, Version},
+    schedule::ZonedSchedule,
     signer::{self, Signer},
 };
 use althing_capsules::{Capsules, Upload, collect};
@@ -81,6 +83,9 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
         realm.check_switched(family, &realm.view(Freshness::Linearizable).await?).await?;
     }
     let asked = permit::resolve(&manifest, extensions.running_node()?.registry())?;
+    check_members_can_run(&extensions, &manifest, &asked).await?;
+    let schedules = manifest.schedules.clone().into_iter();
+    let schedules = blocking(move || schedules.map(ZonedSchedule::resolve).collect()).await?;
     let turn = extensions.turn_to_compile().await?;
     let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
     let (image, bytes) = blocking(move || Ok((Hash::of(&bytes), bytes))).await?;
@@ -89,11 +94,36 @@ async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Resul
 
     let name = manifest.name.clone();
     let old = extensions.inspect(Freshness::Linearizable, &name, old_or_new).await?;
-    let version = Version { manifest, image: image.to_string(), publisher, asked };
+    let version = Version { manifest, image: image.to_string(), publisher, asked, schedules };
     let component = capsules.keep(&received, &version.component_path())?;
     let record = Record { staged: Some(version), ..old.clone() };
     capsules.commit(&context, record.replacing(&old, &name).and(component)).await?;
     extensions.show(&name).await
+}
+
+/// Fails if a member's release could not read the manifest, or would ignore a part of it.
+async fn check_members_can_run(
+    extensions: &Extensions,
+    manifest: &Manifest,
+    asked: &[GrantRequest],
+) -> Result<()> {
+    let needs_upgrade = !manifest.schedules.is_empty()
+        || !manifest.readings.is_empty()
+        || Interests::of(manifest).has_programs()
+        || asked.iter().flat_map(|request| &request.permits).any(permit::acts_on_house);
+    if !needs_upgrade {
+        return Ok(());
+    }
+    let is_older = |version: &str| matches!(version.split('+').next(), Some("0.1.0" | "0.1.1"));
+    let members = extensions.realm().semantics_of_members().await?;
+    match members.iter().find(|member| member.version.as_deref().is_some_and(is_older)) {
+        Some(member) => Err(Error::conflict(format!(
+            "extension {}: member {} runs an older release, whose extensions have no schedules, readings, \
+             contract events, notices, MQTT or devices; upgrade it first",
+            manifest.name, member.id
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {

@@ -2,8 +2,12 @@
 //!
 //! A request must name its targets, and never gets such a grant for all targets.
 
-use super::{Permit, lacks};
-use crate::{Request, fence::NODE, topic};
+use super::{DEMAND, Permit, acts_on_house, lacks};
+use crate::{
+    Request,
+    fence::{ALARM, MQTT_PUBLISH, NODE, SWITCH_DEMAND},
+    topic,
+};
 use althing_capsules::path;
 use althing_operations::Operation;
 use althing_outbound::{
@@ -18,12 +22,14 @@ use std::{
 
 const HTTP_QUERY: &str = "query:http.request.v1";
 const CREDENTIAL_GET: &str = "query:credentials.get.v1";
+const TOPICS_LINE: &str = "topics = [\"orders/new\"]";
 
 /// Whether a pattern starting with `start` includes `operation`, which needs `permits`. Broad patterns like `query:*`
 /// predate these grants and must not gain them. Patterns never grant reading secrets.
 pub(super) fn is_meant(start: &str, operation: &str, permits: &[Permit]) -> bool {
     let family = operation.split_once('.').map_or(operation, |(family, _)| family);
-    let is_new = |permit: &Permit| phrase(permit).is_some() || is_request(permit);
+    let is_new =
+        |permit: &Permit| phrase(permit).is_some() || is_request(permit) || acts_on_house(permit);
     operation != CREDENTIAL_GET && (start.starts_with(family) || !permits.iter().any(is_new))
 }
 
@@ -34,10 +40,6 @@ pub(super) fn of(
     name: &str,
 ) -> Option<Result<Vec<Permit>>> {
     let own = |method| Permit::new(NODE, method, &credentials::own_prefix(name));
-    let on_topics = |method| {
-        request.topics.iter().try_for_each(|name| topic::check(name))?;
-        at_each(method, &request.topics, "topics = [\"orders/new\"]")
-    };
     Some(match operation.descriptor().name.as_str() {
         HTTP_QUERY | "action:http.request.v1" => of_http(operation, request),
         "action:credentials.store.v1" => Ok(vec![own("credential_store"), own("credential_use")]),
@@ -52,10 +54,23 @@ pub(super) fn of(
             Ok(methods.map(|method| Permit::new(NODE, method, "")).collect())
         }
         "query:ai.providers.v1" if !request.prompts => Err(lacks("prompts = true")),
-        "action:events.publish.v1" => on_topics("events_publish"),
-        "query:events.subscribe.v1" => on_topics("events_subscribe"),
+        "action:events.publish.v1" => of_publishing(request),
+        "query:events.subscribe.v1" => of_subscriptions(request),
         _ => return None,
     })
+}
+
+fn of_publishing(request: &Request) -> Result<Vec<Permit>> {
+    request.topics.iter().try_for_each(|name| topic::check(name))?;
+    at_each(topic::PUBLISH, &request.topics, TOPICS_LINE)
+}
+
+fn of_subscriptions(request: &Request) -> Result<Vec<Permit>> {
+    if request.topics.is_empty() {
+        return Err(lacks(TOPICS_LINE));
+    }
+    request.topics.iter().try_for_each(|name| topic::check_subscription(name))?;
+    Ok(request.topics.iter().map(|name| Permit::of_need(&topic::subscribe_need(name))).collect())
 }
 
 fn at_each(method: &str, places: &[String], line: &str) -> Result<Vec<Permit>> {
@@ -108,18 +123,22 @@ fn of_mail(request: &Request) -> Result<Vec<Permit>> {
 
 /// Rejects a field of `request` that produced no permit, since its author expects a grant.
 pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Result<()> {
-    let lines = [
-        ("allowed_domains", !request.allowed_domains.is_empty(), "http_", HTTP_QUERY),
-        ("private_addresses", request.private_addresses, PRIVATE, HTTP_QUERY),
-        ("credentials", !request.credentials.is_empty(), "credential_", HTTP_QUERY),
-        ("accounts", !request.accounts.is_empty(), "mail_fetch", "action:mail.fetch.v1"),
-        ("topics", !request.topics.is_empty(), "events_", "action:events.publish.v1"),
-        ("prompts", request.prompts, "ai_prompt", "query:ai.classify_text.v1"),
-    ];
     // Exclude the extension's own credentials, which are granted implicitly.
     let named = || permits.iter().filter(|it| it.program == NODE && owner(&it.prefix).is_none());
     let has = |start| named().any(|permit| permit.method.starts_with(start));
-    match lines.into_iter().find(|(_, is_given, start, _)| *is_given && !has(*start)) {
+    let has_method = |method: &str| permits.iter().any(|permit| permit.method == method);
+    let uses_credentials = has("credential_") || has_method(ALARM);
+    let uses_topics = has("events_") || has_method("events") || has_method(MQTT_PUBLISH);
+    let lines = [
+        ("allowed_domains", !request.allowed_domains.is_empty(), has("http_"), HTTP_QUERY),
+        ("private_addresses", request.private_addresses, has(PRIVATE), HTTP_QUERY),
+        ("credentials", !request.credentials.is_empty(), uses_credentials, HTTP_QUERY),
+        ("accounts", !request.accounts.is_empty(), has("mail_fetch"), "action:mail.fetch.v1"),
+        ("topics", !request.topics.is_empty(), uses_topics, "action:events.publish.v1"),
+        ("devices", !request.devices.is_empty(), has(SWITCH_DEMAND), DEMAND),
+        ("prompts", request.prompts, has("ai_prompt"), "query:ai.classify_text.v1"),
+    ];
+    match lines.into_iter().find(|(_, is_given, is_used, _)| *is_given && !is_used) {
         Some((line, _, _, operation)) => Err(Error::invalid(format!(
             "manifest: a request sets `{line}`, but lists no operation that uses this setting; \
              add one like {operation}"

@@ -46,6 +46,8 @@ impl Assessed {
     pub(super) fn has_lapsed(&self) -> bool {
         match self.validity {
             Validity::Withdrawn | Validity::Stopped => true,
+            // A demand for the safe state outlasts a reload: the leak may still be there.
+            Validity::Interrupted if self.until_ms.is_none() => false,
             Validity::Expired | Validity::Interrupted => !self.is_measured(),
             Validity::Valid | Validity::Failing | Validity::Stale => false,
         }

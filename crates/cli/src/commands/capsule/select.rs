@@ -13,6 +13,7 @@ pub(crate) struct Item {
     pub path: String,
     pub size: u64,
     pub modified_us: u64,
+    pub revision: u64,
     /// BLAKE3 hash of the original, if the caller has permission to see it.
     pub hash: Option<Hash>,
     /// Size after the `on-read` transforms, if known.
@@ -29,6 +30,7 @@ impl From<Capsule> for Item {
         let hash = hash.and_then(|hash| hash.parse().ok());
         Self {
             path,
+            revision: capsule.revision,
             size,
             modified_us,
             hash,

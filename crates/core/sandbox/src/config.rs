@@ -82,10 +82,14 @@ pub(crate) fn features() -> F {
     FEATURES.iter().filter(|(_, on, _)| *on).fold(F::empty(), |all, (feature, ..)| all | *feature)
 }
 
-/// The proposals that unreplicated guests may use: WebAssembly 3.0, except threads and 64-bit memories, for which WASI
-/// has no stable interface.
+/// The proposals that unreplicated guests may use: WebAssembly 3.0, except 64-bit memories, which WASI cannot address.
+///
+/// Of threads, they get only the atomic instructions. No engine creates a shared memory, so no guest can block on one.
 pub fn unreplicated_features() -> F {
-    features() | (F::WASM3 - F::THREADS - F::MEMORY64)
+    let mut all = features() | (F::WASM3 - F::MEMORY64);
+    // Other processors may run the interpreter, which has no atomic instructions.
+    all.set(F::THREADS, cfg!(any(target_arch = "x86_64", target_arch = "aarch64")));
+    all
 }
 
 /// The guests that an engine runs.

@@ -139,6 +139,8 @@ fn is_0_2(interface: &str) -> bool {
 struct Outline<'a> {
     imports: Vec<Import<'a>>,
     exports: Vec<&'a str>,
+    /// Whether any module, even a nested one, defines a shared memory.
+    shares_memory: bool,
 }
 
 impl<'a> Outline<'a> {
@@ -150,6 +152,10 @@ impl<'a> Outline<'a> {
             match payload {
                 Payload::Version { .. } => depth += 1,
                 Payload::End(_) => depth = depth.saturating_sub(1),
+                Payload::MemorySection(memories) => {
+                    let mut memories = memories.into_iter().map_while(Result::ok);
+                    outline.get_or_insert_default().shares_memory |= memories.any(|it| it.shared);
+                }
                 section if depth == 1 => outline.get_or_insert_default().add(section),
                 _ => {}
             }
@@ -213,6 +219,9 @@ impl<'a> Outline<'a> {
     /// Returns why the command is incompatible with this host, if it is.
     fn misfit(&self) -> Option<String> {
         const REMEDY: &str = "build it for plain WASI 0.2 or preview 1";
+        if self.shares_memory {
+            return Some("it has a shared memory; build it without threads".into());
+        }
         let run = self.exports.iter().find(|name| name.starts_with("wasi:cli/run@"));
         if let Some(run) = run.filter(|run| !is_0_2(run)) {
             return Some(format!("it exports {run:?}, which is another version of WASI; {REMEDY}"));

@@ -194,3 +194,16 @@ fn the_garbage_collected_heap_shares_the_memory_limit() {
         says(&fails(image, LIMIT), "more than 100 pages of memory");
     }
 }
+
+#[test]
+#[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
+fn atomic_instructions_work_but_cannot_block() {
+    let adds = command(
+        "(drop (i32.atomic.rmw.add (i32.const 512) (i32.const 5)))
+         (call $say (i32.const 1) (i32.const 512) (i32.const 2))",
+    );
+    assert_eq!(run(&[adds], "", b"").output, b"so");
+    let waits = "(drop (memory.atomic.wait32 (i32.const 0) (i32.const 0) (i64.const -1)))";
+    says(&fails(command(waits), ""), "non-shared memory");
+    says(&fails(module(2, &format!("(memory 1 1 shared) {}", same())), ""), "shared memory");
+}

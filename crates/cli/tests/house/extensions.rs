@@ -85,7 +85,6 @@ async fn a_takeover_loses_no_firing_and_repeats_only_the_unfinished_one() {
     });
     let questions = install(&cluster.running().user, manifest);
     assert_has(&questions, "It runs on the schedule tick at \"* * * * * *\" in Europe/Berlin.");
-    assert_has(&questions, "It may send notices to the webhook phone.");
     for _ in 0..3 {
         assert_eq!(webhook.next().answer("200 OK")["text"], "Buy salt");
     }
@@ -175,6 +174,33 @@ async fn the_heater_goes_off_however_its_extension_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_demand_needs_renewal_after_a_sensor_fails_and_the_grant_to_read_it() {
+    let mut home = Home::with(&["room"]).await;
+    install(&home.house.user, thermostat(&[ROOM], json!({"do": [demand("on", 900)]})));
+    home.house.says("events publish do");
+    home.shows("wants it off: one of its sensors has no fresh value").await;
+    home.send("room", "35").await;
+    home.shows("no demand since its sensor came back").await;
+    assert_eq!(home.openings(), 0);
+    home.house.says("events publish do");
+    home.shows(HEATING).await;
+    home.house.says("extension revoke probe sys/list");
+    home.shows("wants it off: one of its sensors has no fresh value that it may read").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reload_does_not_lock_people_out_of_a_device_without_sensors() {
+    let mut home = Home::with(&[]).await;
+    install(&home.house.user, thermostat(&[], json!({"do": [demand("off", 900)]})));
+    home.house.says("events publish do");
+    home.shows("It is off, because the extension probe").await;
+    home.house.says("extension reload probe");
+    home.shows("since it was reloaded").await;
+    home.house.says("mqtt publish plug/set ON");
+    home.shows("switched it on by hand").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cut_out_beats_an_extension_and_an_extension_beats_a_person() {
     let mut home = Home::with(&["room"]).await;
     let settings = json!({"": [demand("on", 900)], "do/off": [demand("off", 900)]});
@@ -197,9 +223,11 @@ async fn grants_reach_only_their_targets_and_never_bypass_a_safe_state() {
     let publish = |topic| ask(PUBLISH, json!({"topic": topic, "payload": "ON"}));
     let calls = [
         (publish("plug/display"), "{}"),
+        (publish("plug/led"), "the node controls"),
+        (ask(PUBLISH, json!({"topic": "plug/led", "payload": "red"})), "{}"),
         (publish("other"), "lacks a grant"),
-        (publish("plug/set"), "has a safe state"),
-        (publish("plug/set/state"), "has a safe state"),
+        (publish("plug/set"), "the node controls"),
+        (publish("plug/set/state"), "the node controls"),
         (
             ask("action:switch.turn.v1", json!({"name": "plug/power", "state": "on"})),
             "only a person",
@@ -218,6 +246,8 @@ async fn grants_reach_only_their_targets_and_never_bypass_a_safe_state() {
         request(DEMAND, "devices", "lamp/power"),
         json!({"operations": ["query:switch.list.v1"], "reason": "To test."}),
     ];
+    home.house.says("mqtt add led/power led/state --command plug/led");
+    home.house.says("device safe led none");
     home.house.says("mqtt add lamp/power lamp/state --command lamp/set");
     let steps: Vec<_> = calls.iter().map(|(step, _)| step).collect();
     install(&home.house.user, json!({"grants": grants, "settings": {"init": steps}}));
@@ -236,7 +266,9 @@ async fn a_flood_of_notices_is_cut_off_and_names_the_extension() {
     let webhook = Webhook::stored_by(&user);
     let steps = vec![ask(NOTIFY, json!({"text": "a", "webhook": "phone"})); 31];
     let grants = [request(NOTIFY, "credentials", "phone")];
-    install(&user, json!({"topics": ["do"], "grants": grants, "settings": {"do": steps}}));
+    let questions =
+        install(&user, json!({"topics": ["do"], "grants": grants, "settings": {"do": steps}}));
+    assert_has(&questions, "It may send notices to the webhook phone.");
     user.says(&["events", "publish", "do"]);
     for _ in 0..30 {
         webhook.next().answer("200 OK");

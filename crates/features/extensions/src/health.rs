@@ -1,8 +1,11 @@
 //! Tells other features whether they can still rely on what an extension asked for.
 
-use crate::record::{Progress, Record};
+use crate::{
+    placement::suits,
+    record::{Progress, Record},
+};
 use althing_protocol::Result;
-use althing_realm::View;
+use althing_realm::{Realm, View};
 use serde::{Deserialize, Serialize};
 
 /// Changes when an extension is reloaded or skips an event, but not when it moves to another node.
@@ -25,7 +28,7 @@ pub struct Health {
 
 impl Health {
     /// Returns `None` unless the extension `name` is installed and enabled. Blocks.
-    pub fn of(view: &View, name: &str) -> Result<Option<Self>> {
+    pub fn of(realm: &Realm, view: &View, name: &str) -> Result<Option<Self>> {
         let Some(record) = Record::get(view, name)? else { return Ok(None) };
         let Some(version) = record.running() else { return Ok(None) };
         let mut health = Self {
@@ -33,8 +36,14 @@ impl Health {
             is_failing: false,
             readings: version.manifest.readings.clone(),
         };
-        let reports =
-            Progress::of_members(view, name)?.into_values().chain(Progress::shared(view, name)?);
+        // Nobody updates the report of a member that was removed or has lost its labels.
+        let mut members = realm.members()?;
+        members.retain(|member| suits(&version.manifest.placement, member));
+        let mut own = Progress::of_members(view, name)?;
+        let reports = members
+            .iter()
+            .filter_map(|member| own.remove(&member.id))
+            .chain(Progress::shared(view, name)?);
         for (_, progress) in reports.filter(|(_, progress)| progress.run == record.run) {
             health.epoch.skipped += progress.skipped;
             health.is_failing |= progress.trouble.is_some();

@@ -71,9 +71,11 @@ async fn stage_a_schedule_beside(old: &Path) {
     exchange(&mut cluster, 0, present_binary()).await;
     let manifest = json!({"schedules": [{"name": "daily", "cron": "0 17 * * *"}]});
     let extension = cluster.machines[0].http().probe("daily");
-    extension
-        .try_stage(b"never compiled", manifest, Value::Null)
-        .refused(409, "runs an older release");
+    let stage = || extension.try_stage(b"never compiled", manifest.clone(), Value::Null);
+    stage().refused(409, "runs an older release");
+    cluster.machines[1].kill();
+    cluster.leader().await;
+    stage().refused(409, "member 2 ");
 }
 
 async fn until_plug_is(cluster: &Cluster, state: &str) {

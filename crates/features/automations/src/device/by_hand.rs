@@ -101,15 +101,18 @@ fn addressees<'a>(
     house.wiring.devices.keys().filter_map(addressee).collect()
 }
 
-/// Keeps extensions from commanding a device that has a safe state, since nothing would undo that if they stopped.
-fn check_extension_topic(house: &House, topic: &str) -> Result<()> {
+/// Keeps extensions from commanding a controlled device. That would count as a change by hand, and nothing would undo
+/// it if they stopped. A harmless device may still get other messages, such as a lamp's colour.
+fn check_extension_message(house: &House, topic: &str, payload: &str) -> Result<()> {
     let is_addressed = |switch: &&String| {
-        house.wiring.safe_position(switch).is_some()
-            && house.command_of(switch).is_some_and(|command| may_command(&command.topic, topic))
+        house.command_of(switch).is_some_and(|command| match house.wiring.safe_position(switch) {
+            Some(_) => may_command(&command.topic, topic),
+            None => command.position(topic, payload).is_some(),
+        })
     };
     match house.wiring.devices.keys().find(is_addressed) {
         Some(switch) => Err(Error::denied(format!(
-            "topic {topic}: belongs to the device {switch}, which has a safe state; an extension must use {}",
+            "topic {topic}: belongs to the device {switch}, which the node controls; an extension must use {}",
             SWITCH_DEMAND.name()
         ))),
         None => Ok(()),
@@ -133,10 +136,8 @@ impl CommandGuard for Automations {
     ) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             if extension_of(&self.node.realm, caller)?.is_some() {
-                return check_extension_topic(
-                    &House::read(self, Freshness::Linearizable).await?,
-                    topic,
-                );
+                let house = House::read(self, Freshness::Linearizable).await?;
+                return check_extension_message(&house, topic, payload);
             }
             // An empty message deletes a retained command, or asks for the state.
             if payload.is_empty() || self.devices.all(Freshness::Linearizable).await?.is_empty() {

@@ -152,6 +152,7 @@ impl Controller {
             }
             let mut new = old.clone();
             new.step(&house.demands(automations, &switch, now_ms), &report, progress, now_ms);
+            new.suspend_stale(house.wiring.extensions_of(&switch));
             new.forget_lapsed(house.wiring.extensions_of(&switch));
             let stored = automations.devices.swap(&switch, old, &new).await;
             if stored != Ok(true) {

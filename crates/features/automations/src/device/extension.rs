@@ -1,6 +1,6 @@
 //! The stored demands of extensions, and the limits on changing them.
 
-use super::{Assessed, Device, Position};
+use super::{Assessed, Device, Position, validity::Validity};
 use althing_extensions::Epoch;
 use althing_mqtt::Command;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,8 @@ pub(super) struct ExtensionDemand {
     pub(super) renewed_ms: u64,
     /// The expiry, which does not apply to the safe state.
     pub(super) until_ms: u64,
+    /// Whether a sensor has failed since the last renewal. The extension must see its next value first.
+    pub(super) needs_renewal: bool,
     pub(super) epoch: Epoch,
     /// The extension's public key, which must keep its grant.
     pub(super) key: String,
@@ -51,7 +53,8 @@ impl Device {
             {
                 let is_early = new.renewed_ms < old.renewed_ms + RENEWAL_GAP_MS
                     && new.until_ms.abs_diff(old.until_ms) < RENEWAL_GAP_MS;
-                if old.epoch == new.epoch && old.key == new.key && (is_safe || is_early) {
+                let is_intact = old.epoch == new.epoch && old.key == new.key && !old.needs_renewal;
+                if is_intact && (is_safe || is_early) {
                     return Ok(());
                 }
                 new.since_ms = old.since_ms;
@@ -61,6 +64,15 @@ impl Device {
         }
         self.extensions.insert(extension.to_owned(), new);
         Ok(())
+    }
+
+    /// Suspends the demands whose sensors have failed, until they are renewed.
+    pub(super) fn suspend_stale<'a>(&mut self, demands: impl Iterator<Item = &'a Assessed>) {
+        for stale in demands.filter(|it| it.validity == Validity::Stale && it.until_ms.is_some()) {
+            if let Some(stored) = self.extensions.get_mut(&stale.extension) {
+                stored.needs_renewal = true;
+            }
+        }
     }
 
     /// Deletes the demands that have ended, once the device has confirmed its safe state.

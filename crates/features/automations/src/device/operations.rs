@@ -346,6 +346,7 @@ async fn demand(
         since_ms: now_ms,
         renewed_ms: now_ms,
         until_ms: now_ms + seconds * 1_000,
+        needs_renewal: false,
         epoch: health.epoch,
         key: context.caller.key.to_string(),
         command: command.clone(),
@@ -363,8 +364,9 @@ async fn demand(
 }
 
 async fn health(automations: &Automations, extension: String) -> Result<Health> {
+    let realm = Arc::clone(&automations.node.realm);
     let read = move |view: &View| {
-        Health::of(view, &extension)?.ok_or_else(|| {
+        Health::of(&realm, view, &extension)?.ok_or_else(|| {
             Error::conflict(format!(
                 "extension {extension}: is disabled, so its demands have ended already"
             ))

@@ -277,6 +277,7 @@ fn stored(position: Position, now_ms: u64) -> ExtensionDemand {
         since_ms: now_ms,
         renewed_ms: now_ms,
         until_ms: now_ms + 900_000,
+        needs_renewal: false,
         epoch: althing_extensions::Epoch::default(),
         key: String::new(),
         command: serde_json::from_value(command).unwrap(),
@@ -289,7 +290,7 @@ fn thermostat(validity: Validity) -> Demand {
         switch: "p/p".into(),
         extension: "thermostat".into(),
         stored: stored(On, 0),
-        until_ms: None,
+        until_ms: Some(900_000),
         validity,
     };
     assessed.demand(Some(Off)).unwrap()
@@ -298,7 +299,7 @@ fn thermostat(validity: Validity) -> Demand {
 #[test]
 fn every_end_of_an_extensions_demand_leads_to_the_safe_state() {
     use Validity::*;
-    for validity in [Withdrawn, Stopped, Expired, Interrupted, Failing, Stale] {
+    for validity in [Withdrawn, Stopped, Expired, Interrupted, Failing, Stale, Suspended] {
         let mut bench = Bench::new(SafeState::Off, &[thermostat(Valid)]);
         assert_eq!(bench.after(1), Some(On));
         bench.demands = vec![thermostat(validity)];
@@ -313,6 +314,25 @@ fn a_late_thermostat_blocks_a_schedule_but_a_removed_one_does_not() {
     };
     assert_eq!(outcome(Validity::Expired), Some(Off));
     assert_eq!(outcome(Validity::Stopped), Some(On));
+}
+
+#[test]
+fn a_demand_for_the_safe_state_beats_a_rule_until_it_is_withdrawn_or_stopped() {
+    use Validity::*;
+    let outcome = |validity| {
+        let stored = ExtensionDemand { based_on: [].into(), ..stored(Off, 0) };
+        let leak = Assessed {
+            switch: "p/p".into(),
+            extension: "leak".into(),
+            stored,
+            until_ms: None,
+            validity,
+        };
+        let demands = [leak.demand(Some(Off)).unwrap(), demand("water", On, Ground::Trigger)];
+        Bench::new(SafeState::Off, &demands).after(1)
+    };
+    assert_eq!([Valid, Interrupted, Failing].map(outcome), [Some(Off); 3]);
+    assert_eq!([Withdrawn, Stopped].map(outcome), [Some(On); 2]);
 }
 
 #[test]

@@ -6,8 +6,8 @@ use super::{Demand, Device, Ground, Position, Source, extension::ExtensionDemand
 use crate::Automations;
 use althing_extensions::{Health, SWITCH_DEMAND};
 use althing_mqtt::{Deafness, Reception};
-use althing_protocol::{RequiredGrant, Result};
-use althing_realm::{Freshness, Realm, View, now_us};
+use althing_protocol::{PublicKey, RequiredGrant, Result};
+use althing_realm::{Freshness, Realm, View, access::is_shown, now_us};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// Whether a demand counts as it was made, or else why not.
@@ -21,8 +21,10 @@ pub(super) enum Validity {
     /// The extension was reloaded or has skipped an event.
     Interrupted,
     Failing,
-    /// A series that the demand is based on has no fresh value.
+    /// A series that the demand is based on has no fresh value, or the extension may not read it.
     Stale,
+    /// It was stale, and has not been renewed since.
+    Suspended,
 }
 
 /// An extension's demand on a switch, with its current validity.
@@ -49,7 +51,7 @@ impl Assessed {
             // A demand for the safe state outlasts a reload: the leak may still be there.
             Validity::Interrupted if self.until_ms.is_none() => false,
             Validity::Expired | Validity::Interrupted => !self.is_measured(),
-            Validity::Valid | Validity::Failing | Validity::Stale => false,
+            Validity::Valid | Validity::Failing | Validity::Stale | Validity::Suspended => false,
         }
     }
 
@@ -62,6 +64,8 @@ impl Assessed {
                 (position, if is_at_rest { Ground::Rest } else { Ground::Trigger })
             }
             _ if self.has_lapsed() => (safe?, Ground::Lapsed),
+            // A reload must not turn a demand for the safe state into one that people cannot overrule.
+            Validity::Interrupted if self.until_ms.is_none() => (safe?, Ground::Rest),
             _ => (safe?, Ground::Caution),
         };
         Some(Demand {
@@ -79,7 +83,7 @@ impl Assessed {
     fn examine(&self, realm: &Realm, view: &View, now_ms: u64) -> Result<Validity> {
         let stored = &self.stored;
         let is_granted = realm.allow(&stored.key.parse()?, &demand_grant(&self.switch)).is_ok();
-        let Some(health) = Health::of(view, &self.extension)?.filter(|_| is_granted) else {
+        let Some(health) = Health::of(realm, view, &self.extension)?.filter(|_| is_granted) else {
             return Ok(Validity::Stopped);
         };
         Ok(if stored.position.is_none() {
@@ -88,10 +92,12 @@ impl Assessed {
             Validity::Expired
         } else if health.epoch != stored.epoch {
             Validity::Interrupted
+        } else if !may_read(realm, stored)? || !has_fresh_values(view, stored)? {
+            Validity::Stale
         } else if health.is_failing {
             Validity::Failing
-        } else if !has_fresh_values(view, stored)? {
-            Validity::Stale
+        } else if stored.needs_renewal {
+            Validity::Suspended
         } else {
             Validity::Valid
         })
@@ -138,6 +144,16 @@ pub(crate) async fn assess(
         Ok(all)
     };
     automations.node.read(Freshness::Local, examine).await
+}
+
+/// Whether the extension still receives all series that `demand` is based on.
+fn may_read(realm: &Realm, demand: &ExtensionDemand) -> Result<bool> {
+    let key: PublicKey = demand.key.parse()?;
+    let (grants, now_us) = realm.grants()?;
+    Ok(demand
+        .based_on
+        .iter()
+        .all(|series| is_shown(&grants, &key, &althing_readings::need(series), now_us)))
 }
 
 fn has_fresh_values(view: &View, demand: &ExtensionDemand) -> Result<bool> {

@@ -40,7 +40,8 @@ pub(super) fn of_validity(validity: Validity) -> &'static str {
         Validity::Expired => "its demand was not renewed in time",
         Validity::Interrupted => "it has made no demand since it was reloaded or skipped an event",
         Validity::Failing => "it is failing",
-        Validity::Stale => "one of its sensors has no fresh value",
+        Validity::Stale => "one of its sensors has no fresh value that it may read",
+        Validity::Suspended => "it has made no demand since its sensor came back",
     }
 }
 

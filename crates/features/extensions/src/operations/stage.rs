@@ -20,6 +20,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
+/// Every binary that supports this semantics number can run extensions that act on the house.
+const HOUSE_SEMANTICS: u32 = 3;
+
 pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         extensions.action(
@@ -114,16 +117,25 @@ async fn check_members_can_run(
     if !needs_upgrade {
         return Ok(());
     }
-    let is_older = |version: &str| matches!(version.split('+').next(), Some("0.1.0" | "0.1.1"));
-    let members = extensions.realm().semantics_of_members().await?;
-    match members.iter().find(|member| member.version.as_deref().is_some_and(is_older)) {
-        Some(member) => Err(Error::conflict(format!(
-            "extension {}: member {} runs an older release, whose extensions have no schedules, readings, \
-             contract events, notices, MQTT or devices; upgrade it first",
-            manifest.name, member.id
-        ))),
-        None => Ok(()),
+    let realm = extensions.realm();
+    let view = realm.view(Freshness::Linearizable).await?;
+    let semantics = view.semantics().map_err(|error| Error::internal(error.to_string()))?;
+    if semantics >= HOUSE_SEMANTICS {
+        return Ok(());
     }
+    let members = realm.semantics_of_members().await?;
+    let Some(member) = members.iter().find(|member| !member.can_run(HOUSE_SEMANTICS)) else {
+        return Ok(());
+    };
+    let (finding, remedy) = match member.answers {
+        true => ("runs", "upgrade"),
+        false => ("is not responding, and may run", "start or remove"),
+    };
+    Err(Error::conflict(format!(
+        "extension {}: member {} {finding} an older release, whose extensions have no schedules, readings, \
+         contract events, notices, MQTT or devices; {remedy} it first",
+        manifest.name, member.id
+    )))
 }
 
 fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {

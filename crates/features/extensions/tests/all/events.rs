@@ -4,9 +4,12 @@ use crate::{
     PUT, alone,
     probe::{Probe, ask},
 };
+use althing_capsules::Change;
+use althing_extensions::Health;
 use althing_protocol::{sys, v1};
+use althing_realm::{Freshness, kv};
 use althing_test_host::{OWNER, key, until};
-use serde_json::json;
+use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_change_by_another_writer_delivers_one_event() {
@@ -65,4 +68,22 @@ async fn a_resync_that_traps_is_never_skipped() {
     until("a fourth instance gets it", async || ear.logged("debug").await.len() > 3).await;
     let shown = ear.query("list").await["extensions"][0].take();
     assert!(shown["state"] == "failing" && shown["skipped"] == 0, "{shown}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_trouble_of_a_former_member_does_not_count() {
+    let node = alone().await;
+    Probe::install(&node, "ear", json!({"placement": "every-node"})).await;
+    let key = |member: u64| format!("/.althing/nodes/extensions/ear/{member}");
+    let view = async || node.realm.view(Freshness::Linearizable).await.unwrap();
+    let stored = kv::get(&view().await, &key(node.realm.me())).unwrap().unwrap();
+    let mut progress: Value = serde_json::from_slice(&stored.value).unwrap();
+    progress["trouble"] = "stuck".into();
+    for (member, counts) in [(99, false), (node.realm.me(), true)] {
+        progress["member"] = member.into();
+        let change = Change::default().put(&key(member), progress.to_string().into_bytes());
+        node.capsules().commit_as_node(change).await.unwrap();
+        let health = Health::of(&node.realm, &view().await, "ear").unwrap().unwrap();
+        assert_eq!(health.is_failing, counts);
+    }
 }

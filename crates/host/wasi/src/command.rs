@@ -224,8 +224,11 @@ fn verdict(
     if let Some(error) = error.downcast_ref::<Error>() {
         return Err(Failure::Ended(error.clone()));
     }
+    // A tool's code for "nothing found" may also be its code for a lack of memory.
+    let is_success =
+        |code| run.success_codes.contains(&code) && (code == 0 || !memory.was_refused());
     let how = match (error.downcast_ref::<I32Exit>(), error.downcast_ref::<Trap>()) {
-        (Some(I32Exit(code)), _) if run.success_codes.contains(code) => return Ok(()),
+        (Some(I32Exit(code)), _) if is_success(*code) => return Ok(()),
         (_, Some(Trap::OutOfFuel)) => return Err(Failure::Fuel),
         _ if memory.was_refused() => return Err(Failure::Memory),
         _ if matches!(error.downcast_ref(), Some(ResourceTableError::Full)) => {

@@ -1,7 +1,11 @@
 //! The flags of a job that runs a WASI command. Each one sets an argument of the job.
 
 use super::sources::Source;
-use crate::{commands::capsule::select, prelude::*, values};
+use crate::{
+    commands::capsule::select::{Selected, select},
+    prelude::*,
+    values,
+};
 use althing_capsules::FilePath;
 use althing_operations::jobs::{JobType, JobWork};
 use althing_protocol::limits::JOB_INPUTS_MAX;
@@ -16,6 +20,9 @@ pub(super) struct WasiFlags {
     /// The exit codes of a WASI command that mean success, like 0,1 [default: 0]
     #[arg(long, value_name = "CODES", value_delimiter = ',')]
     success_codes: Vec<u8>,
+    /// If a WASI command fails, log the end of its stdout even if it was meant for a file
+    #[arg(long)]
+    log_stdout: bool,
     /// A fixed file or folder that a WASI command sees at AT, or under /in; may be repeated
     #[arg(long, value_name = "PATH[=AT]", value_parser = FixedInput::parse)]
     with: Vec<FixedInput>,
@@ -39,21 +46,12 @@ impl FixedInput {
     }
 
     async fn files(&self, remote: &Remote) -> Result<Vec<Source>> {
-        let path = &self.path;
-        // A grant may cover the files in a folder, but not the folder's own name.
-        let error = match select::stat(remote, path).await {
-            Ok(file) => {
-                return Ok(vec![Source { path: path.clone(), revision: file.capsule.revision }]);
-            }
-            Err(error) if matches!(error.kind, Kind::NotFound | Kind::Denied) => error,
-            Err(error) => return Err(error),
+        let mut items = match select(remote, &self.path).await? {
+            Selected::One(file) => vec![file],
+            Selected::Folder(_, files) => files,
         };
-        let mut items = select::starting_with(remote, &format!("{path}/")).await?;
         // Paths ending in a slash are folder markers created by S3 clients.
         items.retain(|item| !item.path.ends_with('/'));
-        if items.is_empty() {
-            return Err(error);
-        }
         Ok(items.into_iter().map(|it| Source { path: it.path, revision: it.revision }).collect())
     }
 }
@@ -71,6 +69,9 @@ impl WasiFlags {
         }
         if !self.success_codes.is_empty() {
             arguments.insert("success_codes".into(), json!(self.success_codes));
+        }
+        if self.log_stdout {
+            arguments.insert("log_stdout".into(), true.into());
         }
         if !self.with.is_empty() {
             let targets = self.with.iter().map(|fixed| (&fixed.path, fixed.target.as_str()));

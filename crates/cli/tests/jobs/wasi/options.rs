@@ -1,4 +1,4 @@
-//! `--env`, `--success-codes` and `--with`.
+//! `--env`, `--success-codes`, `--log-stdout` and `--with`.
 
 use super::install_probe;
 use crate::tasks::with_worker;
@@ -25,10 +25,24 @@ fn a_job_names_the_exit_codes_that_mean_success() {
     house.ends(&format!("{submit} -- exit 20"), 0, "SAT");
     house.ends(&format!("{submit} -- exit 1"), 8, "exited with code 1");
     house.ends(&format!("{submit} -- exit 0"), 8, "exited with code 0");
+    house.ends(&format!("{submit} --to /b -- starve"), 8, "bytes of memory");
     house.ends(&format!("{SUBMIT} --success-codes 126"), 2, "125");
     // Older workers refuse the newer arguments, so a job without their flags has none of them.
     let plain = house.submit("probe -- env");
     assert_eq!(house.job_when(plain, "done")["arguments"], json!({ "args": ["env"] }));
+}
+
+#[test]
+fn stdout_that_was_meant_for_a_file_is_logged_only_on_request() {
+    let house = with_worker("");
+    install_probe(&house);
+    house.put("/diary", "secret");
+    let submit = format!("{SUBMIT} --input /diary --to /loud");
+    house.ends(&format!("{submit} -- exit 1"), 8, "exited with code 1");
+    let log = house.says("job logs 1");
+    assert!(log.contains("--log-stdout") && !log.contains("SECRET"), "{log}");
+    house.ends(&format!("{submit} --log-stdout -- exit 1"), 8, "exited with code 1");
+    house.ends("job logs 2", 0, "[stdout]\nSECRET");
 }
 
 #[test]

@@ -38,6 +38,8 @@ static void misbehave(const char *how, const char *path) {
   } else if (!strcmp(how, "grow")) {
     while (malloc(sizeof block)) {}
     abort();
+  } else if (!strcmp(how, "starve")) {
+    exit(malloc(1u << 30) ? 0 : 20);
   } else if (!strcmp(how, "stderr")) {
     flood(stderr);
   } else if (!strcmp(how, "stdout")) {

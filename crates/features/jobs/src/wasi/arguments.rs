@@ -23,6 +23,11 @@ pub fn wasi_arguments() -> Value {
                 "type": "string",
                 "description": "The file of the result that gets stdout, like {stem}.html.",
             },
+            "log_stdout": {
+                "type": "boolean",
+                "default": false,
+                "description": "After a failure, log the end of stdout even if it was meant for a file.",
+            },
             "env": {
                 "type": "object",
                 "additionalProperties": { "type": "string" },
@@ -49,6 +54,7 @@ pub fn wasi_arguments() -> Value {
 pub(super) struct Arguments {
     pub(super) args: Vec<String>,
     pub(super) stdout: Option<String>,
+    pub(super) log_stdout: bool,
     pub(super) env: BTreeMap<String, String>,
     pub(super) success_codes: Vec<i32>,
     /// Maps paths in the realm to paths in the sandbox.
@@ -60,6 +66,7 @@ impl Default for Arguments {
         Self {
             args: Vec::new(),
             stdout: None,
+            log_stdout: false,
             env: BTreeMap::new(),
             success_codes: vec![0],
             with: BTreeMap::new(),

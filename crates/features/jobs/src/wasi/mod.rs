@@ -48,6 +48,8 @@ const OUT: &str = "/out";
 const TMP: &str = "/tmp";
 /// The file that captures an attempt's stdout. Also the result's name, unless an input provides one.
 const STDOUT: &str = "stdout";
+const STDOUT_WITHHELD: &str =
+    "\n[stdout is left out, because it may reveal the inputs; --log-stdout shows it]\n";
 
 pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Product> {
     let Attempt { spec, dir, worker, .. } = &**attempt;
@@ -73,6 +75,9 @@ pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Prod
     let stdout = dir.join(STDOUT);
     let file = File::create_new(&stdout).map_err(disk_error)?;
     let streams = Streams::new(attempt, stdin, file, folders.clone(), bounds.time_max);
+    // A filter's stdout has the contents of its inputs, and reading a log needs no grant for those.
+    let is_stdout_private =
+        !spec.inputs.is_empty() && !spec.places.is_empty() && !arguments.log_stdout;
     let attempt = Arc::clone(attempt);
     blocking(move || {
         let streams = Arc::new(Mutex::new(streams));
@@ -87,10 +92,12 @@ pub(crate) async fn run(command: Command, attempt: &Arc<Attempt>) -> Result<Prod
                 let files = outputs::collect(&folders.out, &attempt.spec)?;
                 Ok(Product { value, keys: BTreeMap::new(), files })
             });
-        if product.is_err()
-            && let Err(error) = streams.log_stdout()
-        {
-            tracing::warn!(%error, "cannot copy a failed command's stdout to its log");
+        if product.is_err() && streams.has_printed() {
+            if is_stdout_private {
+                streams.log(STDOUT_WITHHELD.as_bytes());
+            } else if let Err(error) = streams.log_stdout() {
+                tracing::warn!(%error, "cannot copy a failed command's stdout to its log");
+            }
         }
         if let Some(line) = folders.discarded(&inputs) {
             streams.log(line.as_bytes());
@@ -121,7 +128,7 @@ fn explain(failure: Failure, run: &Run, attempt: &Attempt, streams: &Streams) ->
         )),
         Failure::Fuel => Error::internal("used up fuel that has no limit"),
         Failure::Failed(how) if streams.has_printed() => Error::guest_failed(format!(
-            "{how}; `althing job logs {}` shows its output, and --success-codes names the exit codes \
+            "{how}; `althing job logs {}` shows more, and --success-codes names the exit codes \
              that mean success",
             attempt.held.id
         )),

@@ -72,10 +72,8 @@ impl Streams {
         let skipped = bytes.saturating_sub(LOGGED_BYTES_MAX);
         let mut end = vec![0; (bytes - skipped) as usize];
         file.read_exact_at(&mut end, skipped)?;
-        if !end.is_empty() {
-            self.log(if skipped == 0 { b"\n[stdout]\n" } else { b"\n[end of stdout]\n" });
-            self.log(&end);
-        }
+        self.log(if skipped == 0 { b"\n[stdout]\n" } else { b"\n[end of stdout]\n" });
+        self.log(&end);
         Ok(())
     }
 

@@ -369,6 +369,10 @@ class Queries:
         """Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs."""
         return self._call("query:program.describe.v1", input)
 
+    def program_keys(self, input: types.QueryProgramKeysV1Input) -> types.QueryProgramKeysV1Output:
+        """Lists a contract's keys and values, a page at a time; also needs sys/log_read. Requires the grant sys/program_keys at the path that the input gives (program)."""
+        return self._call("query:program.keys.v1", input)
+
     def program_list(self, input: types.QueryProgramListV1Input | None = None) -> types.QueryProgramListV1Output:
         """Lists the programs of the realm and their images. Requires the grant sys/programs."""
         return self._call("query:program.list.v1", input)
@@ -973,7 +977,7 @@ class Actions:
         return self._call("action:switch.configure.v1", input)
 
     def switch_demand(self, input: types.ActionSwitchDemandV1Input) -> types.ActionSwitchDemandV1Output:
-        """Asks for a device's state."""
+        """Demands a device's state for the calling extension. The node decides as it does for a rule. Requires the grant node/switch_demand at the path that the input gives (name)."""
         return self._call("action:switch.demand.v1", input)
 
     def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:

@@ -15,9 +15,9 @@ use uuid::Uuid;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OnConflict {
-    /// The answer is a `conflict`.
+    /// Fail with a `conflict` error.
     Fail,
-    /// The path gets a number: `new-2.eml`.
+    /// Add a numeric suffix, as in `new-2.eml`.
     Rename,
 }
 
@@ -35,7 +35,7 @@ pub struct Upload {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEntry {
-    /// The media type. Default: by the file extension.
+    /// The media type. Default: inferred from the file extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
     /// The content, as text.
@@ -47,16 +47,16 @@ pub struct CreateEntry {
     /// A type of the caller's choice. Default: `file`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entry_type: Option<String>,
-    /// Fields by namespace.
+    /// Metadata fields, grouped by namespace.
     #[serde(default)]
     pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
     /// The display name. Default: the last part of the path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Default: `fail`.
+    /// What to do if the path exists. Default: `fail`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on_conflict: Option<OnConflict>,
-    /// The path. A missing slash in front is added.
+    /// The path. A leading slash is added if missing.
     pub path: String,
     /// The content, as an upload for `path`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -75,7 +75,7 @@ pub struct Changed {
     pub id: Uuid,
     /// Index of the log entry that made the change.
     pub index: u64,
-    /// The path. With `on_conflict`, it may have a number.
+    /// The final path, which may have a numeric suffix added by `on_conflict`.
     pub path: String,
 }
 
@@ -87,7 +87,7 @@ pub struct UpdateMetadata {
     pub entry: String,
     /// The fields to set. `null` removes a field.
     pub fields: BTreeMap<String, Value>,
-    /// Write only while the entry's content has this revision.
+    /// Write only if the entry's content is at this revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_revision: Option<u64>,
     /// The namespace. It is removed along with its last field.
@@ -108,7 +108,7 @@ impl Operation for UpdateMetadata {
 pub struct MoveEntry {
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// Default: `fail`.
+    /// What to do if the destination exists. Default: `fail`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on_conflict: Option<OnConflict>,
     /// The new path.
@@ -124,7 +124,7 @@ impl Operation for MoveEntry {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteEntry {
-    /// Its UUID, or its path.
+    /// The entry's UUID or path.
     pub entry: String,
 }
 
@@ -145,12 +145,12 @@ pub struct WriteSidecar {
     pub data_base64: Option<String>,
     /// The UUID or the path of the entry.
     pub entry: String,
-    /// Write only while the entry's content has this revision.
+    /// Write only if the entry's content is at this revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_revision: Option<u64>,
-    /// Any name.
+    /// The sidecar's name.
     pub name: String,
-    /// The bytes, as an upload for the path of the entry followed by `/.vdfs`.
+    /// The content, as an upload to the entry's path plus `/.vdfs`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upload: Option<Upload>,
 }
@@ -164,7 +164,7 @@ impl Operation for WriteSidecar {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct GetEntry {
-    /// Its UUID, or its path.
+    /// The entry's UUID or path.
     pub entry: String,
 }
 
@@ -173,19 +173,19 @@ impl Operation for GetEntry {
     type Output = Entry;
 }
 
-/// An entry of the tree.
+/// A file or value in the tree, with its metadata.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
     /// The media type of a capsule. Absent for plain bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
-    /// The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes.
+    /// The type set by the creator. Default: `file` for a capsule, `value` for plain bytes.
     pub entry_type: String,
     /// Identifies the bytes that a read returns.
     pub hash: String,
-    /// The UUID. New content and `move_entry` keep it.
+    /// The UUID, which is stable across content changes and `move_entry`.
     pub id: Uuid,
-    /// Fields by namespace.
+    /// Metadata fields, grouped by namespace.
     pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
     /// The time at which a capsule was put, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -196,7 +196,7 @@ pub struct Entry {
     pub path: String,
     /// Index of the log entry that wrote the content.
     pub revision: u64,
-    /// Bytes of the content.
+    /// The content size in bytes.
     pub size: u64,
 }
 
@@ -213,7 +213,7 @@ pub struct ListEntries {
     /// The folder. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// List the entries of deeper folders too, and no folders.
+    /// List the entries in subfolders instead of the subfolders themselves.
     #[serde(default)]
     pub recursive: bool,
 }
@@ -223,12 +223,12 @@ impl Operation for ListEntries {
     type Output = EntryPage;
 }
 
-/// Entries and folders, each in the order of their paths.
+/// Entries and folders, each sorted by path.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EntryPage {
     /// The entries.
     pub entries: Vec<Entry>,
-    /// The folders, each with a slash at its end.
+    /// The folders, each with a trailing slash.
     pub folders: Vec<String>,
     /// The `after` value for the next page, if there is one. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -242,19 +242,19 @@ pub struct Search {
     /// The `next` value of the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// The type.
+    /// The required entry type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entry_type: Option<String>,
     /// The maximum number of entries to return, up to 1,000. Default: 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
-    /// Namespaces that the entry has, each with the fields that must be equal.
+    /// Required metadata namespaces, each with field values that must match.
     #[serde(default)]
     pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
-    /// The folder, with all folders in it. Default: `/`.
+    /// The folder to search, including subfolders. Default: `/`.
     #[serde(default)]
     pub path: String,
-    /// Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
+    /// Text to find in the name, path or metadata strings, ignoring case and Unicode normalisation.
     #[serde(default)]
     pub text: String,
 }
@@ -275,7 +275,7 @@ pub struct ReadSidecar {
     pub length: Option<u64>,
     /// The name of the sidecar.
     pub name: String,
-    /// The first byte. Default: 0.
+    /// The byte offset to start at. Default: 0.
     #[serde(default)]
     pub offset: u64,
     /// `extension:NAME` or `key:HEX`. Default: the caller.
@@ -288,14 +288,14 @@ impl Operation for ReadSidecar {
     type Output = Piece;
 }
 
-/// Some bytes of a capsule or a sidecar.
+/// Data read from a capsule or sidecar.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Piece {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// Identifies the whole content. If two pieces differ here, the content changed between the reads.
+    /// Identifies the full content. If it differs between two reads, the content changed in between.
     pub hash: String,
-    /// If more bytes follow, their `offset`.
+    /// The `offset` for the next read, if more data follows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
 }
@@ -304,7 +304,7 @@ pub struct Piece {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListSidecars {
-    /// Its UUID, or its path.
+    /// The entry's UUID or path.
     pub entry: String,
 }
 
@@ -318,13 +318,13 @@ impl Operation for ListSidecars {
 pub struct Sidecar {
     /// The time of the write, in microseconds since the Unix epoch.
     pub modified_us: u64,
-    /// The name that its writer gave.
+    /// The name chosen by the writer.
     pub name: String,
-    /// Its key in the tree, for `althing kv del`.
+    /// The sidecar's storage key, for use with `althing kv del`.
     pub path: String,
     /// The number of bytes.
     pub size: u64,
-    /// `extension:NAME` or `key:HEX`.
+    /// The writer: `extension:NAME` or `key:HEX`.
     pub writer: String,
 }
 
@@ -342,7 +342,7 @@ pub struct ReadCapsule {
     /// The maximum number of bytes to return, up to 1 MiB, which is the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub length: Option<u64>,
-    /// The first byte. Default: 0.
+    /// The byte offset to start at. Default: 0.
     #[serde(default)]
     pub offset: u64,
     /// The path of the capsule.
@@ -360,12 +360,12 @@ impl Operation for ReadCapsule {
 pub struct Append {
     /// The bytes, in base64.
     pub data_base64: String,
-    /// The number of bytes that were sent before. 0, the default, restarts the upload.
+    /// The number of bytes already sent. The default, 0, restarts the upload.
     #[serde(default)]
     pub offset: u64,
-    /// The path for which the bytes are sent.
+    /// The destination path.
     pub path: String,
-    /// A name of the caller's choice.
+    /// An upload name chosen by the caller.
     pub upload: String,
 }
 
@@ -377,7 +377,7 @@ impl Operation for Append {
 /// The progress of an upload.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Uploaded {
-    /// The number of bytes that the node has. 0 for an upload that the node does not know.
+    /// The number of bytes received so far, or 0 for an unknown upload.
     pub offset: u64,
 }
 
@@ -385,18 +385,18 @@ pub struct Uploaded {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PutCapsule {
-    /// The media type. Default: by the first bytes, or else by the file extension.
+    /// The media type. Default: detected from the content, or else from the file extension.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
-    /// Write only while the path has this revision. 0 stands for a free path.
+    /// Write only if the path is at this revision. Use 0 to require that it does not exist.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_revision: Option<u64>,
-    /// Names and values to keep with the capsule.
+    /// User-defined metadata to store with the capsule.
     #[serde(default)]
     pub metadata: BTreeMap<String, String>,
-    /// The path for which the bytes were sent.
+    /// The upload's destination path.
     pub path: String,
-    /// The number of bytes that were sent. If the node has another number, nothing is written.
+    /// The number of bytes sent. Nothing is written if it differs from the number received.
     pub size: u64,
     /// The name of the upload.
     pub upload: String,
@@ -440,7 +440,7 @@ pub struct Ocr {
     /// The path of a file. Requires `sys/get` there. The policy's transforms run first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    /// Data that the caller has uploaded to `/.althing/scratch`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upload: Option<Upload>,
 }
@@ -453,7 +453,7 @@ impl Operation for Ocr {
 /// A value of the field `attachments`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OcrAttachment {
-    /// The name that the PDF gives the file.
+    /// The attachment's file name.
     pub name: String,
     /// The content.
     pub text: String,
@@ -475,13 +475,13 @@ pub struct OcrBox {
 /// A value of the field `lines`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OcrLine {
-    /// The place on the upright page.
+    /// The bounding box, after rotating the page upright.
     pub r#box: OcrBox,
     /// From 0 to 1: the mean probability of the characters.
     pub confidence: f64,
-    /// The number of the page, from 1.
+    /// The 1-based page number.
     pub page: u32,
-    /// The index of the row in the whole text, from 0.
+    /// The 0-based row index in the full text.
     pub row: u32,
     /// The words, without control characters.
     pub text: String,
@@ -493,7 +493,7 @@ pub struct OcrLine {
 pub enum OcrSource {
     /// The text layer of a PDF.
     Text,
-    /// The model read the pixels.
+    /// Recognised from the image by the OCR model.
     Pixels,
     /// A value that this version of the SDK does not know.
     #[default]
@@ -504,26 +504,26 @@ pub enum OcrSource {
 /// A value of the field `pages`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OcrPage {
-    /// The height of that rectangle.
+    /// The height of the upright page's bounding box.
     pub height: f64,
-    /// The number in the file, from 1.
+    /// The 1-based page number.
     pub number: u32,
-    /// Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it.
+    /// The clockwise rotation that OCR applied, in degrees, relative to how a viewer displays the page.
     pub rotation: f64,
     /// The origin of the text.
     pub source: OcrSource,
-    /// The width of the rectangle around the upright page, in the unit of the boxes.
+    /// The width of the upright page's bounding box, in the same unit as the text boxes.
     pub width: f64,
 }
 
 /// The text of a picture or PDF.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OcrOutput {
-    /// The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X.
+    /// XML files embedded in a PDF, such as ZUGFeRD or Factur-X invoices.
     pub attachments: Vec<OcrAttachment>,
-    /// The pieces of the rows, in the order of `text`.
+    /// The individual text segments, in the same order as in `text`.
     pub lines: Vec<OcrLine>,
-    /// The model that read the pixels, or `none` if all text comes from a text layer.
+    /// The OCR model used, or `none` if all text comes from a text layer.
     pub model: String,
     /// The number of pages in the file.
     pub page_count: u32,
@@ -531,7 +531,8 @@ pub struct OcrOutput {
     pub pages: Vec<OcrPage>,
     /// `local`: the node read the file itself.
     pub provider: String,
-    /// The rows as printed. One space joins the lines of a row. An empty row separates two pages.
+    /// The text, row by row as printed. Segments in a row are joined by a space, and pages are separated by a blank
+    /// line.
     pub text: String,
 }
 
@@ -555,7 +556,7 @@ impl Operation for KvGet {
 /// A key with its value.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct KvItem {
-    /// Present if the value is the record of a capsule: the size of the capsule, in bytes.
+    /// The capsule's size in bytes, if the value is a capsule record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capsule_bytes: Option<u64>,
     /// Index of the entry that created the key.
@@ -583,7 +584,7 @@ pub struct KvList {
     /// Only keys after this one, as text. For the next page, give the last key of this page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// The key of `after`, in base64.
+    /// Like `after`, but in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after_base64: Option<String>,
     /// Return the keys without their values.
@@ -639,7 +640,7 @@ impl Operation for KvPut {
     type Output = KvWritten;
 }
 
-/// The entries that created the key and last changed it, by index.
+/// The log indices at which the key was created and last modified.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct KvWritten {
     /// Index of the entry that created the key.
@@ -678,7 +679,7 @@ pub struct KvDeleted {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KvExpected {
-    /// The key does not exist. The only value is true.
+    /// Expect the key not to exist. Must be true if set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent: Option<bool>,
     /// The entry with this index was the last to change the key.
@@ -696,7 +697,7 @@ pub struct KvExpected {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KvCas {
-    /// The state in which the key must be now.
+    /// The key's expected current state.
     pub expected: KvExpected,
     /// The key, as text. Exactly one of key and key_base64.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -724,50 +725,50 @@ pub struct DispatchJob {
     /// The job waits until these jobs are done.
     #[serde(default)]
     pub after: Vec<u64>,
-    /// The arguments, as the schema of the type describes them.
+    /// The arguments, matching the job type's schema.
     #[serde(default)]
     pub arguments: BTreeMap<String, Value>,
-    /// After this number of failed attempts, the job is a dead letter. Default: 3.
+    /// Number of failed attempts after which the job becomes a dead letter. Default: 3.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempts: Option<u32>,
-    /// The longest wait after the first failed attempt, in microseconds. Each further attempt
-    /// doubles the wait. Default: 10 seconds.
+    /// Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    /// 10 seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backoff_us: Option<u64>,
-    /// From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+    /// Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_at_us: Option<u64>,
-    /// The same, in microseconds from the time at which the job may start.
+    /// Relative deadline, in microseconds after the job's earliest start time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_in_us: Option<u64>,
-    /// Files go into this folder of the first place, like `2026/june`.
+    /// Subfolder for output files within the first of `places`, like `2026/june`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
-    /// The realm counts the jobs of a group together.
+    /// Name of a group whose jobs are counted together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// If the realm still has a job of the caller with this key, that job is returned.
+    /// Deduplicates requests: if the caller's earlier job with this key is still retained, that job is returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idempotency_key: Option<String>,
     /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
-    /// The result may write at and below these paths only. Files go to the first place.
+    /// Paths at or below which the job may write results. Output files go to the first one.
     #[serde(default)]
     pub places: Vec<String>,
     /// Higher numbers run first. Default: 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<i32>,
-    /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+    /// Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
     #[serde(default)]
     pub requires: Vec<String>,
     /// The job waits until this time, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_at_us: Option<u64>,
-    /// The same, in microseconds from the entry that creates the job.
+    /// Start delay, in microseconds after the job is created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_in_us: Option<u64>,
-    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
+    /// A job type from `query:jobs.types.v1`, or the path of a task package.
     pub r#type: String,
 }
 
@@ -782,15 +783,15 @@ impl Operation for DispatchJob {
 pub enum JobState {
     /// A worker may claim the job.
     Queued,
-    /// The job waits for its start, or for its next attempt.
+    /// The job is waiting for its start time or its next attempt.
     Delayed,
     /// The job waits for other jobs.
     Blocked,
-    /// A worker holds the job.
+    /// A worker has claimed the job.
     Running,
     /// The realm has accepted the result.
     Done,
-    /// A dead letter: only a retry runs the job again.
+    /// The job is a dead letter, and runs again only if retried explicitly.
     Dead,
     /// A client has cancelled the job.
     Cancelled,
@@ -800,12 +801,12 @@ pub enum JobState {
     Unknown,
 }
 
-/// A job after an action.
+/// A job's status after an action.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JobStatus {
-    /// Whether the idempotency key named an earlier job.
+    /// Whether the idempotency key matched an existing job.
     pub existed: bool,
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// Index of the log entry.
     pub index: u64,
@@ -817,7 +818,7 @@ pub struct JobStatus {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CancelJob {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
 }
 
@@ -830,7 +831,7 @@ impl Operation for CancelJob {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RetryJob {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
 }
 
@@ -843,7 +844,7 @@ impl Operation for RetryJob {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ShowJob {
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
 }
 
@@ -859,7 +860,7 @@ pub struct JobProgress {
     pub done: u64,
     /// The worker's description of the current step.
     pub note: String,
-    /// All steps; 0 if unknown.
+    /// Total steps, or 0 if unknown.
     pub total: u64,
 }
 
@@ -871,10 +872,10 @@ pub struct JobWait {
     /// `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
     /// `next`, `silent`, `start`, `backoff` or `after`.
     pub reason: String,
-    /// A shell command that helps.
+    /// A suggested shell command to unblock the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remedy: Option<String>,
-    /// The reason in words, like `no worker has the label gpu=yes`.
+    /// A human-readable reason, like `no worker has the label gpu=yes`.
     pub text: String,
 }
 
@@ -883,45 +884,45 @@ pub struct JobWait {
 pub struct Job {
     /// The jobs that this job still waits for.
     pub after: Vec<u64>,
-    /// The arguments, as the schema of the type describes them.
+    /// The arguments, matching the job type's schema.
     #[serde(default)]
     pub arguments: BTreeMap<String, Value>,
-    /// Claims so far.
+    /// Number of attempts started so far.
     pub attempt: u32,
-    /// After this number of failed attempts, the job is a dead letter. Default: 3.
+    /// Number of failed attempts after which the job becomes a dead letter. Default: 3.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempts: Option<u32>,
     /// The key that requested the job.
     pub author: String,
-    /// The longest wait after the first failed attempt, in microseconds. Each further attempt
-    /// doubles the wait. Default: 10 seconds.
+    /// Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    /// 10 seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backoff_us: Option<u64>,
-    /// Index of the entry that gave the job its state.
+    /// Index of the entry that last changed the job's state.
     pub changed: u64,
-    /// Time of that entry.
+    /// When the job's state last changed.
     pub changed_us: u64,
     /// Time of the last claim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub claimed_us: Option<u64>,
-    /// From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+    /// Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_at_us: Option<u64>,
-    /// The same, in microseconds from the time at which the job may start.
+    /// Relative deadline, in microseconds after the job's earliest start time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deadline_in_us: Option<u64>,
     /// Why the last attempt failed, or why the job is dead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Files go into this folder of the first place, like `2026/june`.
+    /// Subfolder for output files within the first of `places`, like `2026/june`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
     /// The group of the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
-    /// Whether the next attempt begins at a checkpoint.
+    /// Whether the next attempt resumes from a checkpoint.
     pub has_checkpoint: bool,
-    /// The number of the job.
+    /// The job id.
     pub id: u64,
     /// The idempotency key of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -929,46 +930,46 @@ pub struct Job {
     /// Paths of the files that the job reads.
     #[serde(default)]
     pub inputs: Vec<String>,
-    /// Attempts whose lease ran out.
+    /// Number of attempts whose lease expired.
     pub lost: u32,
-    /// The result may write at and below these paths only. Files go to the first place.
+    /// Paths at or below which the job may write results. Output files go to the first one.
     #[serde(default)]
     pub places: Vec<String>,
     /// Higher numbers run first. Default: 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<i32>,
-    /// The last report of the worker.
+    /// The progress last reported by the worker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<JobProgress>,
     /// Index of the entry that created the job.
     pub requested: u64,
-    /// Time of that entry.
+    /// When the job was created.
     pub requested_us: u64,
-    /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+    /// Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
     #[serde(default)]
     pub requires: Vec<String>,
     /// The schedule that created the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
-    /// If the job is delayed, the end of the delay.
+    /// When a delayed job becomes ready to run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_us: Option<u64>,
     /// The state of the job.
     pub state: JobState,
-    /// A name that `query:jobs.types.v1` lists, or the path of a file with a task package.
+    /// A job type from `query:jobs.types.v1`, or the path of a task package.
     pub r#type: String,
-    /// The answer of a job that is done.
+    /// The return value of a completed job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
-    /// If the job is queued, delayed or blocked, the reason.
+    /// Why the job is queued, delayed or blocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits: Option<JobWait>,
-    /// The worker of the last claim.
+    /// The worker that last claimed the job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub worker: Option<String>,
-    /// The first keys that the result put. Keys that are not valid text are only counted.
+    /// The first keys written by the job's result. Keys that are not valid text are counted but not listed.
     pub written: Vec<String>,
-    /// The number of all keys that the result put.
+    /// Total number of keys written by the job's result.
     pub written_count: u32,
 }
 
@@ -997,7 +998,7 @@ pub struct HttpQuery {
     /// Default: `GET`. The query accepts only `GET` and `HEAD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
-    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    /// Total timeout, including redirects and the body. Default: 30,000. Maximum: 300,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u64>,
     /// The address, like `https://api.example.com/v1/rates?of=EUR`.
@@ -1015,7 +1016,7 @@ pub struct HttpAnswer {
     /// The body, if it is UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
-    /// Any other body, in base64.
+    /// The body in base64, if it is not UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
     /// The path of the file, if the body was stored in one.
@@ -1026,7 +1027,7 @@ pub struct HttpAnswer {
     pub headers: BTreeMap<String, String>,
     /// The status, like 200.
     pub status: u16,
-    /// The address that answered, after all redirects.
+    /// The final URL after redirects.
     pub url: String,
 }
 
@@ -1055,7 +1056,7 @@ pub struct HttpAction {
     /// Default: `GET`. The query accepts only `GET` and `HEAD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
-    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    /// Total timeout, including redirects and the body. Default: 30,000. Maximum: 300,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u64>,
     /// The address, like `https://api.example.com/v1/rates?of=EUR`.
@@ -1085,16 +1086,17 @@ pub enum WebhookFormat {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StoreCredential {
-    /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+    /// Treat the secret as an API key, sent as `Authorization: Bearer KEY`.
     #[serde(default)]
     pub api_key: bool,
-    /// The service behind a webhook. Without one, the webhook gets the whole notice as JSON.
+    /// The webhook's payload format. By default, the full notice is sent as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub format: Option<WebhookFormat>,
-    /// The secret is an API key, which a request carries bare in this header.
+    /// Treat the secret as an API key, sent verbatim in this header.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
-    /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
+    /// The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
+    /// Replaces any credential with this name.
     pub name: String,
     /// An additional entry for `receivers`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1102,9 +1104,9 @@ pub struct StoreCredential {
     /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
     #[serde(default)]
     pub receivers: Vec<String>,
-    /// With receivers, a password or an API key. Without receivers, the address of a webhook.
+    /// A password or API key if receivers are given, otherwise a webhook URL.
     pub secret: String,
-    /// The user that goes with the password.
+    /// The user name for the password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
 }
@@ -1118,7 +1120,7 @@ impl Operation for StoreCredential {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteCredential {
-    /// Its name.
+    /// The credential's name.
     pub name: String,
 }
 
@@ -1200,7 +1202,7 @@ pub struct Credential {
     /// For `oauth`: the settings with which the account was connected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client: Option<OauthClient>,
-    /// In the state `reconnect`: the command that connects the account again.
+    /// The CLI command to reconnect the account, if the state is `reconnect`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
     /// When the access token expires, in microseconds since the Unix epoch.
@@ -1208,7 +1210,7 @@ pub struct Credential {
     pub expires_us: Option<u64>,
     /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
     pub kind: CredentialKind,
-    /// Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`.
+    /// The credential's unique name, in the form `EXTENSION/NAME` if an extension stored it.
     pub name: String,
     /// Why the last refresh failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1222,10 +1224,10 @@ pub struct Credential {
     /// The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_us: Option<u64>,
-    /// For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
+    /// For `oauth`: `connected`, `failing` while refreshes are retried, or `reconnect` if the user must log in again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<CredentialState>,
-    /// The user that goes with the password or the token.
+    /// The user name for the password or token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
 }
@@ -1233,7 +1235,7 @@ pub struct Credential {
 /// The credentials of the realm.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Credentials {
-    /// In the order of their names.
+    /// The credentials, sorted by name.
     pub credentials: Vec<Credential>,
 }
 
@@ -1250,13 +1252,13 @@ impl Operation for GetCredential {
     type Output = CredentialSecret;
 }
 
-/// The secret of a credential. It has no `Debug`, so no log can show it.
+/// A credential's secret. Deliberately not `Debug`, to keep it out of logs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct CredentialSecret {
     /// When the access token expires, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_us: Option<u64>,
-    /// The header that takes the API key, unless the key is a bearer token.
+    /// The header to send the API key in. Absent for a bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
     /// `password`, `api-key` or `oauth`.
@@ -1265,7 +1267,7 @@ pub struct CredentialSecret {
     pub name: String,
     /// The password, the key or the access token. No operation returns a refresh token.
     pub secret: String,
-    /// The user that goes with the password or the token.
+    /// The user name for the password or token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
 }
@@ -1281,7 +1283,7 @@ pub struct MailServer {
     pub ca: Option<String>,
     /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
     pub credential: String,
-    /// The folders on the server. The server announces new mail of the first one only.
+    /// The server folders to fetch. Only the first gets new-mail notifications.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub folders: Option<Vec<String>>,
     /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
@@ -1302,7 +1304,7 @@ pub struct MailServer {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FetchMail {
-    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended.
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. Each fetch resumes after the previous one with this name.
     pub account: String,
     /// The maximum number of new messages to process: 1 to 1000. Default: 1000.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1341,7 +1343,7 @@ pub struct MailPiece {
     pub length: Option<u64>,
     /// The number of the attachment.
     pub number: u32,
-    /// The first byte. Default: 0.
+    /// The start offset in bytes. Default: 0.
     #[serde(default)]
     pub offset: u64,
 }
@@ -1363,10 +1365,10 @@ pub struct ParseMail {
     /// The path of a file. The caller needs `sys/get` there. The policy's transforms run first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
+    /// Requests a byte range of one attachment. The response then omits the text and other attachments.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub piece: Option<MailPiece>,
-    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    /// Data that the caller has uploaded to `/.althing/scratch`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upload: Option<Upload>,
 }
@@ -1391,7 +1393,7 @@ pub struct MailAttachment {
     pub inline: bool,
     /// The file name, without folders.
     pub name: String,
-    /// Its position among the attachments, from 1.
+    /// The attachment's position, starting at 1.
     pub number: u32,
     /// With `attachments_to`: the path of the stored file.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -1423,14 +1425,14 @@ pub struct MailHeader {
 /// A parsed email.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ParsedMail {
-    /// The files, also inline ones, and those inside attached mails and `winmail.dat`.
+    /// All attachments, including inline files and those inside attached emails and `winmail.dat`.
     pub attachments: Vec<MailAttachment>,
     /// The Cc recipients.
     pub cc: Vec<Mailbox>,
     /// The sender's time and zone, as in RFC 3339. None if the mail has no valid date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date: Option<String>,
-    /// Damage, and limits that the mail has reached. All else was read.
+    /// Corruption found and limits exceeded while parsing. Everything else was parsed.
     pub faults: Vec<String>,
     /// The senders, unverified.
     pub from: Vec<Mailbox>,
@@ -1442,7 +1444,7 @@ pub struct ParsedMail {
     /// The subject.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
-    /// The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table.
+    /// The body text, including attached emails. HTML tables become one line per row, with two spaces between cells.
     pub text: String,
     /// The recipients.
     pub to: Vec<Mailbox>,
@@ -1473,7 +1475,7 @@ impl Operation for ClassifyText {
     type Output = Classified;
 }
 
-/// The answer about a text.
+/// The result of classifying a text.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Classified {
     /// The member that ran the model, or that asked the endpoint.
@@ -1508,7 +1510,7 @@ pub struct Embedding {
     pub member: u64,
     /// The name of the model.
     pub model: String,
-    /// `local`.
+    /// Always `local`.
     pub provider: String,
     /// Whether the model read only the beginning of the text.
     pub truncated: bool,
@@ -1518,7 +1520,7 @@ pub struct Embedding {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SearchSimilar {
-    /// The numbers that `query:ai.generate_embedding.v1` returned.
+    /// A vector returned by `query:ai.generate_embedding.v1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedding: Option<Vec<f64>>,
     /// The UUID or the path of an indexed entry. That entry is not among the results.
@@ -1549,10 +1551,10 @@ pub struct SimilarEntry {
     pub score: f64,
 }
 
-/// The entries that are nearest in meaning.
+/// Semantic search results.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Similar {
-    /// Entries that would be among the results, but whose content changed after they got their embeddings.
+    /// The number of matches omitted because their content changed after being embedded.
     pub outdated: u64,
     /// The entries that the caller may read, the nearest first.
     pub results: Vec<SimilarEntry>,
@@ -1583,16 +1585,16 @@ impl Operation for IndexEntries {
 pub struct UnreadEntry {
     /// The path.
     pub path: String,
-    /// The reason, with the remedy.
+    /// The error and how to fix it.
     pub reason: String,
 }
 
-/// One page of indexing.
+/// The result of indexing one page of entries.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Indexed {
     /// Entries that got a new embedding.
     pub indexed: u64,
-    /// If there is another page, its `after`.
+    /// Pass as `after` to index the next page, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// Entries whose embedding was up to date.
@@ -1605,7 +1607,7 @@ pub struct Indexed {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EntryEmbedding {
-    /// The numbers that `query:ai.generate_embedding.v1` returned.
+    /// A vector returned by `query:ai.generate_embedding.v1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedding: Option<Vec<f64>>,
     /// The UUID or the path of the entry.
@@ -1628,7 +1630,7 @@ impl Operation for SetEmbeddings {
     type Output = Embedded;
 }
 
-/// The effect of new embeddings.
+/// The result of storing embeddings.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Embedded {
     /// Entries that had no embedding or a different one.
@@ -1662,13 +1664,14 @@ pub struct EventLogged {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Subscribe {
-    /// Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
+    /// Return events after this log index, usually the previous response's `next`. Default: only new events.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<u64>,
-    /// The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
+    /// Stop after the log entry that brings the event count to this limit: 1 to 1,000. Default: 1,000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
-    /// The topic. Default: all topics.
+    /// The topic. Default: all published events. A contract's events are at `program:NAME/TOPIC`, and require the grant
+    /// `NAME/events` instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic: Option<String>,
     /// If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
@@ -1688,7 +1691,7 @@ pub struct Published {
     pub index: u64,
     /// The publisher's JSON.
     pub payload: Value,
-    /// `node`, `extension:NAME` or `key:HEX`.
+    /// `node`, `extension:NAME`, `program:NAME` or `key:HEX`.
     pub publisher: String,
     /// The time of that entry, in microseconds since the Unix epoch.
     pub time_us: u64,
@@ -1696,31 +1699,31 @@ pub struct Published {
     pub topic: String,
 }
 
-/// The next events of a subscriber.
+/// A page of events.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EventPage {
     /// The events, in the order of the log.
     pub events: Vec<Published>,
-    /// Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    /// Whether events between `after` and `next` may be missing, because they are no longer in the log or predate the
     /// caller's grant.
     pub gap: bool,
-    /// The `after` of the next call, at any member.
+    /// Pass as `after` in the next call, to any member.
     pub next: u64,
 }
 
-/// The input.
+/// Sends a notice.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Notify {
-    /// A field.
+    /// An id that lets receivers detect duplicate notices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub idempotency_key: Option<String>,
-    /// A field.
+    /// Whether to publish the notice at the realm's MQTT broker.
     #[serde(default)]
     pub mqtt: bool,
-    /// A field.
+    /// One line. It is truncated after 2,000 characters.
     pub text: String,
-    /// A field.
+    /// The name of a credential with the address of a webhook.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook: Option<String>,
 }
@@ -1735,16 +1738,16 @@ impl Operation for Notify {
 pub struct Nothing {
 }
 
-/// The input.
+/// Sends one message to the MQTT broker, and waits for its acknowledgement. Never repeats it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PublishMqtt {
-    /// A field.
+    /// The message text, up to 256 KiB. It is sent unchanged.
     pub payload: String,
-    /// A field.
+    /// Whether the broker keeps the message for later subscribers.
     #[serde(default)]
     pub retain: bool,
-    /// A field.
+    /// One topic, without wildcards.
     pub topic: String,
 }
 
@@ -1757,25 +1760,25 @@ impl Operation for PublishMqtt {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SwitchState {
-    /// On.
+    /// The value.
     On,
-    /// Off.
+    /// The value.
     Off,
 }
 
-/// The input.
+/// Demands a device's state for the calling extension. The node decides as it does for a rule.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Demand {
-    /// A field.
+    /// The series, among the manifest's `readings`, that must have fresh values. Default: all of them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub based_on: Option<Vec<String>>,
-    /// A field.
+    /// How long the demand lasts unless it is renewed: 1 to 86,400. Default: 900. One for the safe state never expires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub for_seconds: Option<u64>,
-    /// A field.
+    /// `DEVICE/NAME`.
     pub name: String,
-    /// A field.
+    /// The state. Null withdraws the demand.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<SwitchState>,
 }

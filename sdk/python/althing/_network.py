@@ -15,8 +15,20 @@ _REASON = (
 _LOOKUPS = ("getaddrinfo", "getnameinfo", "gethostbyaddr", "gethostbyname", "gethostbyname_ex")
 
 
+class NoNetworkError(OSError):
+    """The program tried to use the network."""
+
+
+def unwrapped(error: BaseException) -> BaseException:
+    """The refusal behind ``error``, if any. HTTP libraries bury it in their own exceptions."""
+    cause: BaseException | None = error
+    while cause is not None and not isinstance(cause, NoNetworkError):
+        cause = cause.__context__
+    return cause or error
+
+
 def _refuse(*_args: object, **_kwargs: object) -> NoReturn:
-    raise OSError(errno.ENETUNREACH, _REASON)
+    raise NoNetworkError(errno.ENETUNREACH, _REASON)
 
 
 def disable() -> None:
@@ -26,8 +38,10 @@ def disable() -> None:
         for name in _LOOKUPS:
             setattr(socket, name, _refuse)
             setattr(sys.modules["_socket"], name, _refuse)
-    # For HTTPS, these would blame the missing `ssl` module before they reach a socket.
+    # For HTTPS, these would blame missing certificates or `ssl` before they reach a socket.
     if request := sys.modules.get("urllib.request"):
         request.UnknownHandler.https_open = _refuse
     if pools := sys.modules.get("urllib3.connectionpool"):
         pools.HTTPSConnectionPool._new_conn = _refuse
+    if adapters := sys.modules.get("requests.adapters"):
+        adapters.HTTPAdapter.send = _refuse

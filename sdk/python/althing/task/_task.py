@@ -4,7 +4,7 @@ import dataclasses
 import typing
 from typing import Annotated, Any, ClassVar, dataclass_transform
 
-from althing import _args, _schema
+from althing import _args, _network, _schema
 from althing._contract import traceback_of
 from althing._errors import outcome_of, printable
 from althing._hooks import finished
@@ -93,7 +93,7 @@ def attempt(arguments: Arguments, given: str, job: Job) -> str:
     except BaseException as error:
         for line in traceback_of(error):
             host().log("error", printable(line))
-        raise Passing(outcome_of(error)) from error
+        raise Passing(outcome_of(_network.unwrapped(error))) from error
 
 
 def _value_of(task: Task, job: Job) -> str:

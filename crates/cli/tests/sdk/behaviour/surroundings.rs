@@ -42,7 +42,8 @@ fn python_gives_the_local_time_and_explains_the_missing_network() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     for scheme in ["http", "https"] {
         let url = format!("{scheme}://{}/", server.local_addr().unwrap());
-        check("requests", &url, "no network of its own");
-        check("urllib", &url, "no network of its own");
+        for library in ["requests", "urllib", "urllib3"] {
+            check(library, &url, "no network of its own");
+        }
     }
 }

@@ -30,7 +30,7 @@ kept, so the same command goes forward again. To restore an earlier state of a s
 `althing actor rollback`.
 
 The data is not converted back, so the node refuses to go back across a migration. If the old code
-can use the data as it is, --as deploys it as a new version, which runs its `migrate` if it has one.
+has no `migrate` and can use the data as it is, --as deploys it as a new version.
 
 Examples:
   althing rollback counter
@@ -40,7 +40,7 @@ Examples:
 pub(crate) struct Rollback {
     /// The program
     program: String,
-    /// An earlier version, or its image hash prefix
+    /// An earlier version, which means its last build, or an image hash prefix
     #[arg(long, value_name = "IMAGE|VERSION")]
     to: Option<String>,
     /// Deploy the earlier image under this version, to go back across a migration
@@ -127,6 +127,13 @@ pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let program = find(&remote, &args.program).await?;
     let mut target = target(&program, args.to.as_deref())?.clone();
     if let Some(version) = &args.as_version {
+        // The node would take this for an ordinary upgrade, and migrate.
+        if program.active.as_ref().is_some_and(|active| active.image == target.image) {
+            return Err(Error::invalid(format!(
+                "--as {version}: image {} is the code that runs now; choose another image with --to",
+                short(&target.image)
+            )).into());
+        }
         target.manifest.version.clone_from(version);
     }
     let name = args.program.as_str();
@@ -206,13 +213,14 @@ fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
             ))
         });
     };
-    let matches =
-        |it: &&Image| it.manifest.version == to || (to.len() >= 6 && it.image.starts_with(to));
-    let mut found = kept.iter().filter(matches);
+    if let Some(last_build) = kept.iter().find(|it| it.manifest.version == to) {
+        return Ok(last_build);
+    }
+    let mut found = kept.iter().filter(|it| to.len() >= 6 && it.image.starts_with(to));
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
         (Some(one), Some(other)) => Err(Error::invalid(format!(
-            "--to {to}: matches image {} and image {}; give the start of one of these hashes",
+            "--to {to}: matches image {} and image {}; give a version, or more of the hash",
             short(&one.image),
             short(&other.image)
         ))),
@@ -332,7 +340,7 @@ mod tests {
     #[test]
     fn a_version_is_found_by_number_or_image() {
         let image = |n: u8| format!("{n:02}").repeat(32);
-        let kept = [("2", 2), ("1", 1), ("1", 11)].map(|(version, n)| {
+        let kept = [("2", 2), ("1", 1), ("1", 11), ("0", 1)].map(|(version, n)| {
 json!({"version": version, "image": image(n), "kind": "contract", "staged_index": n})
 });
         let program = json!({"program": "p", "versions": kept, "owner": "", "publishers": []});
@@ -342,7 +350,8 @@ json!({"version": version, "image": image(n), "kind": "contract", "staged_index"
         assert_eq!(of(Some("2")), Ok(image(2)));
         assert_eq!(of(Some(&image(11))), Ok(image(11)));
         assert_eq!(of(Some("111111")), Ok(image(11)));
-        let error = of(Some("1")).unwrap_err();
+        assert_eq!(of(Some("1")), Ok(image(1)));
+        let error = of(Some("010101")).unwrap_err();
         assert!(error.kind == Kind::Invalid && error.message.contains("010101010101"), "{error}");
         for none in ["3", "0202", "", &image(3)] {
             assert_eq!(of(Some(none)).unwrap_err().kind, Kind::NotFound, "{none}");

@@ -39,6 +39,7 @@ fn assert_migrated_once(user: &User) {
 fn a_late_migration_is_reported_and_the_remedy_runs_it() {
     let user = User::new();
     let _node = user.up();
+    deploy(&user, FIRST, &[relay::relay(), vec![0, 3, 1, b'v', 1]].concat());
     deploy(&user, FIRST, &relay::relay());
     assert_says(&deploy(&user, SECOND, &relay::relay()), "no migration ran");
     assert_says(&deploy(&user, SECOND, &relay::migrating()), "the migration from pk1 has not run");
@@ -47,8 +48,10 @@ fn a_late_migration_is_reported_and_the_remedy_runs_it() {
     assert_says(&deploy(&user, SECOND, &rebuilt()), "still pk2, so no migration ran");
     assert_says(&user.says(&["programs", "p"]), "pk2, migrated from pk1");
     assert_says(&user.fails(&["rollback", "p", "--to", FIRST]).2, "--as NEW_VERSION");
+    assert_says(&user.fails(&["rollback", "p", "--as", "pk3"]).2, "convert the data twice");
     user.says(&["rollback", "p", "--to", FIRST, "--as", "pk3"]);
     assert_eq!(user.json(&["programs", "p"])["data"]["version"], "pk3");
+    assert_says(&user.fails(&["rollback", "p", "--to", FIRST, "--as", "pk4"]).2, "runs now");
     assert_migrated_once(&user);
 }
 
@@ -99,14 +102,12 @@ fn a_contracts_keys_are_paged_and_need_both_grants() {
     for (name, held, lacking) in
         [("ann", "sys/log_read", "sys/program_keys"), ("bob", "sys/program_keys", "sys/log_read")]
     {
-        let made = user.json(&["token", "new", name, "--grant", held, "--grant", "p/*"]);
-        let list = || {
-            let mut command = user.command(&["program", "keys", "p"]);
-            command.env("ALTHING_TOKEN", made["token"].as_str().unwrap()).output().unwrap()
-        };
-        assert_says(&String::from_utf8_lossy(&list().stderr), lacking);
+        let file = user.path(name).display().to_string();
+        user.says(&["token", "new", name, "--grant", held, "--grant", "p/*", "--out", &file]);
+        let list = ["program", "keys", "p", "--token-file", &file];
+        assert_says(&user.fails(&list).2, lacking);
         user.says(&["grant", name, lacking]);
-        assert!(list().status.success());
+        user.says(&list);
     }
 }
 

@@ -36,11 +36,13 @@ pub enum Prerequisite {
     ImageHere(Hash),
     /// A quorum of the voters can run this image.
     ImageOnQuorum(Hash),
-    /// At least one of these images has no `migrate` export.
-    NotAllMigrate {
-        /// The images to inspect.
-        images: Vec<Hash>,
-        /// The error to return if they all have one.
+    /// The images do not match a pattern that would repeat or skip a migration.
+    SafeMigration {
+        /// In the pattern, each of these images exports `migrate`.
+        migrating: Vec<Hash>,
+        /// In the pattern, none of these does.
+        plain: Vec<Hash>,
+        /// The error to return on a match.
         refusal: Error,
     },
     /// A quorum is reachable without this member. All such members in a batch are excluded together.

@@ -27,8 +27,10 @@ pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1
         match prerequisite {
             Prerequisite::ImageHere(image) => make_ready(core, &image).await?,
             Prerequisite::ImageOnQuorum(image) => cluster::quorum_has(core, &image).await?,
-            Prerequisite::NotAllMigrate { images, refusal } => {
-                if all_migrate(core, images).await? {
+            Prerequisite::SafeMigration { migrating, plain, refusal } => {
+                if count_migrating(core, &migrating).await? == migrating.len()
+                    && count_migrating(core, &plain).await? == 0
+                {
                     return Err(refusal);
                 }
             }
@@ -52,18 +54,19 @@ pub(crate) async fn prepare(core: &Arc<Core>, batch: &Batch) -> Result<Option<v1
     Ok(prepared)
 }
 
-/// Whether each image exports `migrate`. One that cannot be read does not count, because a rollback is how a program
-/// with a lost image is repaired.
-async fn all_migrate(core: &Arc<Core>, images: Vec<Hash>) -> Result<bool> {
-    for hash in images {
+/// Counts the images that export `migrate`. One that cannot be read does not count, because a rollback is how a
+/// program with a lost image is repaired.
+async fn count_migrating(core: &Arc<Core>, images: &[Hash]) -> Result<usize> {
+    let mut count = 0;
+    for &hash in images {
         if let Err(error) = cluster::fetch_blob(core, &hash).await {
             tracing::debug!(%hash, %error, "fetching an image to look for its migration failed");
         }
-        if !blocking_with(core, move |core| Ok(has_migration(core, &hash))).await? {
-            return Ok(false);
+        if blocking_with(core, move |core| Ok(has_migration(core, &hash))).await? {
+            count += 1;
         }
     }
-    Ok(true)
+    Ok(count)
 }
 
 /// Avoids compiling the image, which may never run again.

@@ -8,8 +8,10 @@ use std::{env, fs};
 
 /// Released semantics versions and the hashes of their files. Never edit an entry: the hash detects a scenario being
 /// changed along with its expected output.
-const FROZEN: &[(u32, &str)] =
-    &[(1, "a82886a695af93885efa33bc3d1241b0b876b11107eebc4ebf0d3164199c6914")];
+const FROZEN: &[(u32, &str)] = &[
+    (1, "a82886a695af93885efa33bc3d1241b0b876b11107eebc4ebf0d3164199c6914"),
+    (2, "2529d22622f732c2f417e79a1461efffd7592fc1c8676011630ad824ac446a5d"),
+];
 
 fn is_frozen(number: u32) -> bool {
     FROZEN.iter().any(|(frozen, _)| *frozen == number)

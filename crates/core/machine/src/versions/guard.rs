@@ -65,10 +65,10 @@ impl Guard<'_> {
         if let Some(active) = &info.active {
             let history = History::of(self.view, &info)?;
             self.forbid_crossing(program, &history, &next)?;
-            if self.view.semantics()? < SINCE
-                && active.image != next.image
-                && self.has_data(program)?
-            {
+            self.forbid_relabelling(&info, &history, active, &next)?;
+            if self.view.semantics()? >= SINCE {
+                self.forbid_skip(program, &history, active, &next)?;
+            } else if active.image != next.image && self.has_data(program)? {
                 self.forbid_repeat(program, &history, active, &next)?;
             }
         }
@@ -112,6 +112,53 @@ impl Guard<'_> {
         Ok(())
     }
 
+    /// Refuses to bring an old component back as a new version, since its migration was written for older data.
+    fn forbid_relabelling(
+        &mut self,
+        info: &v1::ProgramInfo,
+        history: &History,
+        active: &v1::ImageInfo,
+        next: &v1::ImageInfo,
+    ) -> Result<()> {
+        if active.image == next.image || history.entry(next).is_some() {
+            return Ok(());
+        }
+        // A build of the active version may hold a migration that still waits for the version to be raised.
+        let may_be_pending = history
+            .entry(active)
+            .is_some_and(|it| !it.migrated && !it.untracked.contains(&next.image));
+        let mut uses = info.versions.iter().filter(|kept| kept.image == next.image);
+        match uses.find(|kept| !may_be_pending || version_of(kept) != version_of(active)) {
+            Some(kept) => {
+                self.refuse_if_all_migrate(&[&next.image], stale_migration(&info.program, kept))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses to add a migration to a version that was left before the switch. The kept images do not show whether it
+    /// was rolled back, so apply would treat it as an earlier version and not migrate.
+    fn forbid_skip(
+        &mut self,
+        program: &str,
+        history: &History,
+        active: &v1::ImageInfo,
+        next: &v1::ImageInfo,
+    ) -> Result<()> {
+        let Some(entry) = history.entry(next).filter(|entry| entry.from.is_none()) else {
+            return Ok(());
+        };
+        let was_left_untracked = history.later_than(next).iter().any(|it| !it.untracked.is_empty());
+        if was_left_untracked && history.change(active, next) == Change::Return {
+            self.prerequisites.push(Prerequisite::SafeMigration {
+                migrating: hashes(&[&next.image])?,
+                plain: hashes(&entry.untracked)?,
+                refusal: skipped_migration(program, next),
+            });
+        }
+        Ok(())
+    }
+
     fn restore_step(&mut self, args: &v1::ActorRollback) -> Result<(), Fault> {
         let Some(actor) = records::info(self.view, &args.actor)? else { return Ok(()) };
         let Some(step) = records::step(self.view, &args.actor, args.to)? else { return Ok(()) };
@@ -130,10 +177,33 @@ impl Guard<'_> {
     }
 
     fn refuse_if_all_migrate(&mut self, images: &[&[u8]], refusal: Error) -> Result<()> {
-        let images = images.iter().map(|image| Hash::try_from(*image)).collect::<Result<_>>()?;
-        self.prerequisites.push(Prerequisite::NotAllMigrate { images, refusal });
+        self.prerequisites.push(Prerequisite::SafeMigration {
+            migrating: hashes(images)?,
+            plain: Vec::new(),
+            refusal,
+        });
         Ok(())
     }
+}
+
+fn hashes(images: &[impl AsRef<[u8]>]) -> Result<Vec<Hash>> {
+    images.iter().map(|image| Hash::try_from(image.as_ref())).collect()
+}
+
+fn stale_migration(program: &str, kept: &v1::ImageInfo) -> Error {
+    Error::conflict(format!(
+        "program {program}: this component already ran as version {}, and as a new version its `migrate` \
+         could convert the data twice; build it without `migrate`, or with one for the present data",
+        version_of(kept)
+    ))
+}
+
+fn skipped_migration(program: &str, next: &v1::ImageInfo) -> Error {
+    Error::conflict(format!(
+        "program {program}: version {} ran without `migrate` before the switch to semantics {SINCE}, so \
+         its migration would not run; give it a new version in the manifest",
+        version_of(next)
+    ))
 }
 
 fn repeated_migration(program: &str, active: &v1::ImageInfo, next: &v1::ImageInfo) -> Error {

@@ -181,8 +181,8 @@ impl Machine {
 fn outdated_image(program: &str, image: &v1::ImageInfo, migration: &DataVersion) -> Error {
     Error::conflict(format!(
         "program {program}: its data was migrated to version {} in entry {}, so version {} may misread \
-         it; deploy a fix as a new version, or, if the old code can use the data as it is, run `althing \
-         rollback {program} --as NEW_VERSION`",
+         it; deploy a fix as a new version, or, only if the old code has no `migrate` and can use the \
+         data as it is, run `althing rollback {program} --as NEW_VERSION`",
         migration.version,
         migration.index,
         version_of(image)

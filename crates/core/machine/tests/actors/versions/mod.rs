@@ -60,6 +60,35 @@ fn a_rollback_by_an_older_release_does_not_lead_to_a_second_migration() {
 }
 
 #[test]
+fn an_old_migration_cannot_return_as_a_new_version() {
+    for kind in KINDS {
+        for semantics in [2, 3] {
+            let mut subject = Subject::new(kind, semantics);
+            subject.deploy(1, Migrating(1)).unwrap();
+            subject.deploy(2, Migrating(2)).unwrap();
+            let error = subject.deploy(3, Migrating(1)).unwrap_err();
+            assert!(error.message.contains("build it without `migrate`"), "{error}");
+            subject.deploy(3, Plain(0)).unwrap();
+            assert_eq!(subject.migrations(), [0, 1]);
+        }
+    }
+}
+
+#[test]
+fn a_version_rolled_back_before_the_switch_cannot_skip_its_migration() {
+    for kind in KINDS {
+        let mut subject = Subject::new(kind, 2);
+        subject.deploy(1, Plain(1)).unwrap();
+        subject.rollback(0).unwrap();
+        subject.switch_to_3();
+        let error = subject.deploy(1, Migrating(2)).unwrap_err();
+        assert!(error.message.contains("give it a new version"), "{error}");
+        subject.deploy(2, Migrating(2)).unwrap();
+        assert_eq!(subject.migrations(), [0]);
+    }
+}
+
+#[test]
 fn builds_evict_no_other_version() {
     let mut subject = Subject::new(Kind::Contract, 3);
     for version in 1..=9 {

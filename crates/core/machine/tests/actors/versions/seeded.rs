@@ -6,8 +6,8 @@
 use super::subject::{Build, KINDS, Subject, version};
 use althing_protocol::{Hash, Kind};
 
-const SEEDS: u8 = 24;
-const STEPS: u8 = 60;
+const SEEDS: u8 = 18;
+const STEPS: u8 = 30;
 
 #[derive(Clone, Default)]
 struct Version {

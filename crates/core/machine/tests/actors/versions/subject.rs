@@ -1,14 +1,14 @@
 //! A contract or an actor whose migrations can be observed.
 
 use crate::{
-    common::{World, founder, output},
+    common::{TestImages, World, founder, output},
     guests::actor::Guest,
     keeper::{KEEPER, PROGRAM, done, settle, spawn, state},
     relay,
 };
-use althing_machine::{Images, Prerequisite};
-use althing_protocol::{Batch, Result, sys, v1};
-use std::sync::LazyLock;
+use althing_machine::{Images, Machine, Prerequisite};
+use althing_protocol::{Batch, Hash, Result, sys, v1};
+use std::sync::{Arc, LazyLock};
 
 pub const ACTOR: &str = "a";
 pub const KINDS: [Kind; 2] = [Kind::Contract, Kind::Actor];
@@ -26,6 +26,11 @@ pub enum Build {
     Migrating(u8),
 }
 
+/// Shared by all worlds, because compiling takes most of the time.
+static IMAGES: LazyLock<Arc<TestImages>> = LazyLock::new(|| World::new().images);
+static CONTRACT: LazyLock<Vec<u8>> = LazyLock::new(relay::relay);
+static MIGRATING_CONTRACT: LazyLock<Vec<u8>> = LazyLock::new(relay::migrating);
+static PLAIN_ACTOR: LazyLock<Vec<u8>> = LazyLock::new(|| KEEPER.component());
 /// An actor whose migration appends the previous version to its state.
 static MIGRATING_ACTOR: LazyLock<Vec<u8>> = LazyLock::new(|| {
     Guest { migrate: Some(&KEEPER.handle.replace("$msg", "$from")), ..KEEPER }.component()
@@ -41,7 +46,9 @@ pub struct Subject {
 impl Subject {
     /// Deploys version 0, and gives it some data.
     pub fn new(kind: Kind, semantics: u32) -> Self {
-        let world = World::founded_at(semantics);
+        let mut world = World::founded_at(semantics);
+        world.images = Arc::clone(&IMAGES);
+        world.machine = Machine::new(world.realm, Arc::clone(&IMAGES) as _, Vec::new());
         let mut subject = Self { world, kind, emitted: Vec::new() };
         subject.deploy(0, Build::Plain(0)).unwrap();
         match kind {
@@ -56,9 +63,9 @@ impl Subject {
 
     pub fn deployment(&self, version: usize, build: Build) -> Vec<v1::Instruction> {
         let mut component = match (self.kind, build) {
-            (Kind::Contract, Build::Plain(_)) => relay::relay(),
-            (Kind::Contract, Build::Migrating(_)) => relay::migrating(),
-            (Kind::Actor, Build::Plain(_)) => KEEPER.component(),
+            (Kind::Contract, Build::Plain(_)) => CONTRACT.clone(),
+            (Kind::Contract, Build::Migrating(_)) => MIGRATING_CONTRACT.clone(),
+            (Kind::Actor, Build::Plain(_)) => PLAIN_ACTOR.clone(),
             (Kind::Actor, Build::Migrating(_)) => MIGRATING_ACTOR.clone(),
         };
         let (Build::Plain(mark) | Build::Migrating(mark)) = build;
@@ -96,10 +103,10 @@ impl Subject {
         let envelope = world.first_envelope(&founder(), instructions);
         let batch = Batch::decode(&envelope)?;
         for prerequisite in world.machine.prerequisites(&world.view(), &batch).unwrap()? {
-            if let Prerequisite::NotAllMigrate { images, refusal } = prerequisite
-                && images
-                    .iter()
-                    .all(|hash| world.images.image(hash).unwrap().unwrap().has_migration())
+            let migrates = |hash: &Hash| world.images.image(hash).unwrap().unwrap().has_migration();
+            if let Prerequisite::SafeMigration { migrating, plain, refusal } = prerequisite
+                && migrating.iter().all(migrates)
+                && !plain.iter().any(migrates)
             {
                 return Err(refusal);
             }

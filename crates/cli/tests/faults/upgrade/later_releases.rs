@@ -67,8 +67,9 @@ release!(from_5919ea28, "ALTHING_RELEASED_5919EA28");
 release!(from_5662a800, "ALTHING_RELEASED_5662A800");
 
 async fn stage_a_schedule_beside(old: &Path) {
-    let (mut cluster, _) = old_realm(old, &[]).await;
-    exchange(&mut cluster, 0, present_binary()).await;
+    let mut cluster = Cluster::on([(); 3].map(|()| machine_with(old.to_owned(), &[])).into()).await;
+    cluster.machines[0].exchange(present_binary()).await;
+    cluster.agree_on_leader().await;
     let manifest = json!({"schedules": [{"name": "daily", "cron": "0 17 * * *"}]});
     let extension = cluster.machines[0].http().probe("daily");
     let stage = || extension.try_stage(b"never compiled", manifest.clone(), Value::Null);

@@ -24,7 +24,8 @@ pub(crate) enum Request {
     Run { path: String, index: u64, result: String, range: Range<u64> },
     /// Start recording pinned chunks for GC, and return them on request.
     Witness,
-    /// A store maintenance request.
+    /// A store maintenance request. Released nodes know it only by its old name.
+    #[serde(rename = "care")]
     Maintenance(Question),
 }
 

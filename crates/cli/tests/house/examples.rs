@@ -47,13 +47,13 @@ async fn shopping_list_gains_salt_and_reminds_once_across_leader_failures() {
     create(user, "shopping");
     // The first installation compiles the component, which must not use up the lead time.
     install(user, "shopping");
+    run_out_of_salt(user).await;
     let due = now() + LEAD_SECONDS;
     let manifest = read("docs/examples/shopping/althing.toml")
         .replace("0 17", &format!("{} {} {}", due % 60, due / 60 % 60, (due / 3600 + 9) % 24))
         .replace("Europe/Berlin", "Asia/Tokyo"); // Always nine hours ahead of UTC.
-    user.write("shopping/althing.toml", &manifest);
-    install(user, "shopping");
-    run_out_of_salt(user).await;
+    user.write("shopping/build/shopping.toml", &manifest);
+    install(user, "shopping/build/shopping.wasm");
 
     let first = cluster.leader().await;
     cluster.machines[first].kill();

@@ -354,3 +354,18 @@ fn bad_manifests_are_refused_with_a_remedy() {
         assert_has(try_install(&user, manifest).err, expected);
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn mistyped_names_are_reported_at_installation_and_in_the_status() {
+    let cluster = Cluster::of(1).await;
+    let user = &cluster.running().user;
+    let grants =
+        [request(NOTIFY, "credentials", "fone"), request(DEMAND, "devices", "heatr/power")];
+    let installed = try_install(user, json!({"readings": ["pi/softner/salt"], "grants": grants}));
+    for thing in ["series pi/softner/salt", "device heatr/power", "webhook fone"] {
+        assert_has(&installed.out, thing);
+        assert_has(user.says(&["extension", "list", "probe"]), thing);
+    }
+    let status = || user.run(&["status"]).out;
+    until("the status reports it", async || status().contains("probe needs something")).await;
+}

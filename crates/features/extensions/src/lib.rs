@@ -32,6 +32,7 @@ mod journal;
 mod letter;
 mod mailbox;
 mod manifest;
+mod missing;
 mod operations;
 mod peer_service;
 mod permit;

@@ -37,7 +37,10 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
         let reason = "Its grants did not move when the realm keys were rotated.";
         problem("has an old key", reason, "Move them now.", "rekey")
     } else if let Some(limit) = extension.instances.iter().find_map(|it| it.flood.as_ref()) {
-        let reason = format!("It tried to send more than {limit}, and the excess was refused.");
+        let mut reason = format!("It tried to send more than {limit}, and the excess was refused.");
+        if extension.state == State::Failing {
+            reason += " It is failing, so all its other events are waiting.";
+        }
         let remedy = "Check its calls, then correct, reload or disable it.";
         problem("sends too much", &reason, remedy, &format!("audit {name}"))
     } else if extension.state == State::Failing {
@@ -51,6 +54,10 @@ pub(crate) fn most_urgent(extension: &Extension) -> Option<Problem> {
         let reason = "A new version needs your consent.";
         let remedy = "Review its requests, then accept or decline them.";
         problem("is waiting for your approval", reason, remedy, &format!("grant {name}"))
+    } else if !extension.missing.is_empty() {
+        let reason = "Its manifest names a sensor, device or webhook that the realm has not seen.";
+        let remedy = "Check the spelling, or add what is missing.";
+        problem("needs something that is missing", reason, remedy, &format!("list {name}"))
     } else {
         None
     }

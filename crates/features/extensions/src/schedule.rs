@@ -59,8 +59,10 @@ impl ZonedSchedule {
     /// Looks up the schedule's zone. Blocks.
     pub(crate) fn resolve(Schedule { name, cron, zone }: Schedule) -> Result<Self> {
         let unknown = |_| {
+            let which =
+                zone.as_deref().map_or("of this node".into(), althing_context::words::quoted);
             Error::invalid(format!(
-                "manifest: schedule {name}: this node does not know its time zone; set `zone` to a name like \
+                "manifest: schedule {name}: the time zone {which} is unknown; set `zone` to a name like \
                  Europe/Berlin, which needs the package tzdata, or to a POSIX rule"
             ))
         };

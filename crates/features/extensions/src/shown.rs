@@ -1,7 +1,7 @@
 //! An extension as shown to users and clients. Each node derives this from its own state.
 
 use crate::{
-    Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances,
+    Extensions, InstanceShown, Limits, Manifest, Permit, Placement, instances, missing,
     permit::{GrantRequest, words},
     record::{Record, Version},
     schedule::ZonedSchedule,
@@ -33,6 +33,9 @@ pub struct Extension {
     pub instances: Vec<InstanceShown>,
     /// Whether a key from before the last rotation still has its grants.
     pub needs_rekey: bool,
+    /// One message for each series, device or webhook that the running version names but the realm lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<String>,
     /// The version that is running.
     pub active: Option<VersionShown>,
     /// The version that is waiting to be activated.
@@ -167,6 +170,7 @@ impl Extension {
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };
         let active = record.active.as_ref();
         let staged = record.staged.as_ref();
+        let missing = record.running().map(|version| missing::find(view, &version.manifest));
         Ok(Self {
             name,
             key: key.to_string(),
@@ -175,6 +179,7 @@ impl Extension {
             skipped: instances.iter().map(|instance| instance.skipped).sum(),
             instances,
             needs_rekey: signer.is_stale(),
+            missing: missing.transpose()?.unwrap_or_default(),
             active: active.map(shown),
             staged: staged.map(shown),
             waits_for: staged.map(|staged| staged.news(active)).unwrap_or_default(),

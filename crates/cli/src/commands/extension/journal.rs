@@ -55,7 +55,7 @@ pub(super) async fn logs(
     let mut tail = Tail { member: args.member, ..Tail::new(&args.name) };
     tail.print_new_lines(&remote, args.lines).await?;
     if tail.last.is_none() {
-        context.out.note("no lines on this member");
+        context.out.note("no lines on this member; one that ran the extension earlier may have some: --member ID");
     }
     if !follow {
         return Ok(());

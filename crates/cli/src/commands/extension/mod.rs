@@ -125,5 +125,6 @@ fn problems(extension: &Extension) -> impl Iterator<Item = String> {
         staged.as_ref().map(waits),
         needs_rekey.then(|| "an old key still has its grants; run: althing extension rekey".into()),
     ];
-    lines.into_iter().flatten().map(move |line| format!("{name}: {line}"))
+    let missing = extension.missing.iter().map(|line| printable(line).into_owned());
+    lines.into_iter().flatten().chain(missing).map(move |line| format!("{name}: {line}"))
 }

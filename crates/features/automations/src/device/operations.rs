@@ -335,7 +335,7 @@ async fn demand(
     })?;
     if !house.wiring.devices.contains_key(&name) {
         return Err(Error::conflict(format!(
-            "{device}: has no safe state to return to; run `althing device safe {name}`"
+            "{device}: has no safe state to return to; name it, as in `althing device safe {name} off`"
         )));
     }
     let health = health(&automations, extension.to_owned()).await?;

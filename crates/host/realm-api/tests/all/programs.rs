@@ -95,6 +95,7 @@ async fn a_program_is_shown_with_its_managers() {
 
     let list = ask(&world.realm, "query:program.list.v1", json!({})).await.unwrap();
     let counted = shown.as_object_mut().unwrap();
+    assert_eq!(counted.remove("data").unwrap()["version"], "2");
     counted.retain(|field, _| !field.starts_with("keys"));
     assert_eq!(list["programs"], json!([shown]));
     let missing = ask(&world.realm, "query:program.show.v1", json!({"program": "none"})).await;

@@ -369,6 +369,10 @@ class Queries:
         """Describes what a program accepts: calls and queries of a contract, or messages of actors. Requires the grant sys/programs."""
         return self._call("query:program.describe.v1", input, read)
 
+    def program_keys(self, input: types.QueryProgramKeysV1Input, read: Read = "linearizable") -> types.QueryProgramKeysV1Output:
+        """Lists a contract's keys and values, a page at a time; also needs sys/log_read. Requires the grant sys/program_keys at the path that the input gives (program)."""
+        return self._call("query:program.keys.v1", input, read)
+
     def program_list(self, input: types.QueryProgramListV1Input | None = None, read: Read = "linearizable") -> types.QueryProgramListV1Output:
         """Lists the programs of the realm and their images. Requires the grant sys/programs."""
         return self._call("query:program.list.v1", input, read)
@@ -971,6 +975,10 @@ class Actions:
     def switch_configure(self, input: types.ActionSwitchConfigureV1Input) -> types.ActionSwitchConfigureV1Output:
         """Names the safe state of a recorded switch. The node then controls it. Also requires the grant to switch it. Requires the grant sys/automation."""
         return self._call("action:switch.configure.v1", input)
+
+    def switch_demand(self, input: types.ActionSwitchDemandV1Input) -> types.ActionSwitchDemandV1Output:
+        """Demands a device's state for the calling extension. The node decides as it does for a rule. Requires the grant node/switch_demand at the path that the input gives (name)."""
+        return self._call("action:switch.demand.v1", input)
 
     def switch_release(self, input: types.ActionSwitchReleaseV1Input) -> types.ActionSwitchReleaseV1Output:
         """Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish."""

@@ -7,7 +7,7 @@ from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
 class AccessKeyInput(TypedDict):
-    """A key."""
+    """The key whose permissions to report."""
 
     key: NotRequired[str | None]
     """The public key, in hexadecimal. Default: the caller's key."""
@@ -21,7 +21,7 @@ class AcquireInput(TypedDict):
     note: NotRequired[str]
     """A description of the process that holds the lease."""
     ttl_us: NotRequired[int | None]
-    """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
+    """How long the lease lasts unless renewed, in microseconds: 1 s to 24 h. Default: 30 s."""
 
 
 class Action(TypedDict):
@@ -30,7 +30,7 @@ class Action(TypedDict):
     input: dict[str, Any]
     """The input of the operation."""
     operation: str
-    """Like `action:mqtt.publish.v1`."""
+    """The operation's name, such as `action:mqtt.publish.v1`."""
 
 
 class ActionInput(TypedDict):
@@ -39,7 +39,7 @@ class ActionInput(TypedDict):
     input: dict[str, Any]
     """The input of the operation."""
     operation: str
-    """Like `action:mqtt.publish.v1`."""
+    """The operation's name, such as `action:mqtt.publish.v1`."""
 
 
 class ActionVdfsIndexEntriesV1Unread(TypedDict):
@@ -48,11 +48,11 @@ class ActionVdfsIndexEntriesV1Unread(TypedDict):
     path: str
     """The path."""
     reason: str
-    """The reason, with the remedy."""
+    """The error and how to fix it."""
 
 
 class ActorDescription(TypedDict):
-    """The description that a program gives of itself."""
+    """A program's self-description."""
 
     description: NotRequired[Any]
     """
@@ -60,11 +60,11 @@ class ActorDescription(TypedDict):
     with the JSON schemas `message` and `state`. Absent if the program has no description.
     """
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
 
 
 class ActorHistoryInput(TypedDict):
-    """A page of a history."""
+    """Selects a page of an actor's history."""
 
     actor: str
     """The actor's id."""
@@ -84,7 +84,7 @@ class ActorInput(TypedDict):
 
 
 class ActorListInput(TypedDict):
-    """A page of actors."""
+    """Options for listing actors."""
 
     after: NotRequired[str | None]
     """Only actors after this id. For the next page, give the last id of this page."""
@@ -97,7 +97,7 @@ class ActorListInput(TypedDict):
 
 
 class ActorLogsInput(TypedDict):
-    """Lines of an actor's log."""
+    """Selects lines from an actor's log."""
 
     actor: str
     """The actor's id."""
@@ -108,7 +108,7 @@ class ActorLogsInput(TypedDict):
 
 
 class ActorProgramInput(TypedDict):
-    """Names a program."""
+    """Identifies a program."""
 
     program: str
     """The program's id."""
@@ -122,18 +122,18 @@ class ActorRemoveOutput(TypedDict):
     keys: int
     """Keys deleted."""
     more: bool
-    """Whether the actor has more keys. If so, it still exists: remove it again."""
+    """Whether keys remain. If so, the actor still exists and the removal must be repeated."""
 
 
 class ActorRollbackInput(TypedDict):
-    """An actor, and the step to go back to."""
+    """An actor, and the step to roll back to."""
 
     actor: str
     """The actor's id."""
     state: NotRequired[Any]
     """
-    The state after that step. Give it only if the realm no longer keeps it. It must match the
-    hash in the history.
+    The state after step `to`. Provide it only if the realm no longer stores it. It must match the hash in the
+    history.
     """
     to: int
     """The step whose state to restore."""
@@ -143,31 +143,28 @@ class Actors(TypedDict):
     """Counts of actors and of their pending work."""
 
     letters: int
-    """Dead letters that are kept."""
+    """Number of stored dead letters."""
     ready: int
-    """
-    Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
-    cannot.
-    """
+    """Number of actors with a deliverable message. Excludes those whose program is disabled or being upgraded."""
     subscriptions: int
-    """Subscriptions."""
+    """Number of subscriptions."""
     timers: int
-    """Timers."""
+    """Number of timers."""
     total: int
-    """Actors, including stopped ones."""
+    """Number of actors, including stopped ones."""
     upgrading: int
     """Programs whose actors are being migrated, or checked for waiting messages."""
     waiting: int
-    """Waiting messages."""
+    """Number of pending messages."""
     waiting_bytes: int
-    """Size of the waiting messages, in bytes."""
+    """Total size of pending messages, in bytes."""
 
 
 class AddOutput(TypedDict):
     """A new grant."""
 
     id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
+    """The grant id, as used by `action:grant.revoke.v1`."""
     index: int
     """Index of the log entry."""
 
@@ -176,20 +173,20 @@ class AddressMember(TypedDict):
     """A member that listens on the network."""
 
     answers: bool
-    """Whether it answers for the name while it runs."""
+    """Whether the member responds to mDNS queries when online."""
     id: int
-    """Its number."""
+    """The member's id."""
     node: str
-    """Its public key, in hexadecimal."""
+    """The member's public key, in hexadecimal."""
     url: str
-    """Its own address."""
+    """The member's direct URL."""
 
 
 class AddressSetInput(TypedDict):
     """A name for the realm."""
 
     name: str
-    """`WORD` or `WORD.local` replaces the name for mDNS. Any other name is one from the router's DNS."""
+    """`WORD` or `WORD.local` sets the mDNS name. Anything else sets the name used in the router's DNS."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
 
@@ -198,21 +195,21 @@ class AddressShown(TypedDict):
     """The address of the realm."""
 
     authority: str | None
-    """The certificate that vouches for all members, in PEM."""
+    """The root CA certificate for all members, in PEM."""
     authority_id: str | None
-    """The value by which a token names it, in hexadecimal."""
+    """The id that tokens use to pin the CA, in hexadecimal."""
     authority_sha256: str | None
-    """Its fingerprint, in hexadecimal."""
+    """The CA certificate's SHA-256 fingerprint, in hexadecimal."""
     dns_name: str | None
     """The name from the router's DNS."""
     members: list[AddressMember]
     """The members that listen on the network, voters first."""
     name: str
-    """The name that the members answer for by mDNS."""
+    """The realm's mDNS name."""
     s3_url: str | None
-    """The same for clients of S3, if a member serves them on the network."""
+    """The URL for S3 clients, if any member serves S3 on the network."""
     silence: str | None
-    """Why this node does not answer for the name."""
+    """Why this node does not respond to mDNS queries."""
     url: str | None
     """
     For links and QR codes: the realm's name if that works, or else the address of a member. Null if no member listens
@@ -221,23 +218,23 @@ class AddressShown(TypedDict):
 
 
 class AddressSignInput(TypedDict):
-    """The signer of the change."""
+    """Selects who signs the change."""
 
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
 
 
 class AffectedCapsules(TypedDict):
-    """The capsules that are in one state."""
+    """The capsules in a given health state."""
 
     count: int
-    """Their number."""
+    """The number of capsules."""
     paths: list[str]
-    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+    """Up to 100 capsule paths. Held capsules use the path at which they were first held."""
 
 
 class AfterTopicInput(TypedDict):
-    """The key of a subscription."""
+    """Identifies a subscription, for use as a pagination cursor."""
 
     prefix: NotRequired[str | None]
     """The prefix of the keys, as text."""
@@ -250,17 +247,17 @@ class AfterTopicInput(TypedDict):
 
 
 class AlarmNameInput(TypedDict):
-    """Names an alarm or an automation."""
+    """Identifies an alarm or an automation."""
 
     name: str
-    """Its name."""
+    """The alarm's or automation's name."""
 
 
 class AlarmRemoved(TypedDict):
     """The result of a removal."""
 
     owes: bool
-    """If true, the alarm stays in the list until its receivers have its last notices."""
+    """Whether notices are still pending. The alarm remains listed until they are delivered."""
 
 
 AlarmState: TypeAlias = Literal['quiet', 'waiting', 'on', 'removed']
@@ -268,33 +265,33 @@ AlarmState: TypeAlias = Literal['quiet', 'waiting', 'on', 'removed']
 
 
 class Answer(TypedDict):
-    """A contract's answer to a query."""
+    """The result of a contract query."""
 
     fuel: int
     """Fuel used."""
     index: int
-    """Index of the last entry that the query saw."""
+    """The log index at which the query ran."""
     output: NotRequired[Any]
-    """The answer. Present if the answer is JSON."""
+    """The output, if it is JSON."""
     output_base64: NotRequired[str | None]
-    """The answer in base64. Present if the answer is not JSON."""
+    """The output in base64, if it is not JSON."""
 
 
 class AppendInput(TypedDict):
-    """The next piece of an upload."""
+    """Data to append to an upload."""
 
     data_base64: str
     """The bytes, in base64."""
     offset: NotRequired[int]
-    """The number of bytes that were sent before. 0, the default, restarts the upload."""
+    """The number of bytes already sent. The default, 0, restarts the upload."""
     path: str
-    """The path for which the bytes are sent."""
+    """The destination path."""
     upload: str
-    """A name of the caller's choice."""
+    """An upload name chosen by the caller."""
 
 
 class Attachment(TypedDict):
-    """A file in a mail."""
+    """An email attachment."""
 
     content_id: NotRequired[str | None]
     """The name by which HTML refers to the file, after `cid:`."""
@@ -307,7 +304,7 @@ class Attachment(TypedDict):
     name: str
     """The file name, without folders."""
     number: int
-    """Its position among the attachments, from 1."""
+    """The attachment's position, starting at 1."""
     path: NotRequired[str | None]
     """With `attachments_to`: the path of the stored file."""
     size: int
@@ -322,7 +319,7 @@ class AuditGrant(TypedDict):
     expires_us: NotRequired[int | None]
     """When the grant expires, in microseconds since the Unix epoch."""
     id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
+    """The grant's id, as required by `action:grant.revoke.v1`."""
     method: str
     """A method, several separated by `|`, or `*`."""
     prefix: NotRequired[str | None]
@@ -332,7 +329,7 @@ class AuditGrant(TypedDict):
     program: str
     """A program, or `*`."""
     revoked: bool
-    """Whether the realm no longer has the grant."""
+    """Whether the grant has since been removed."""
     subject: str
     """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
 
@@ -341,7 +338,7 @@ class AuditInput(TypedDict):
     """Which instructions to list. An instruction must pass all filters."""
 
     backwards: NotRequired[bool | None]
-    """Begins with the newest entries. Without it, the search begins with the oldest."""
+    """Search from newest to oldest. The default is oldest first."""
     before: NotRequired[int | None]
     """Only entries before this one."""
     before_us: NotRequired[int | None]
@@ -351,11 +348,11 @@ class AuditInput(TypedDict):
     key: NotRequired[str | None]
     """Only instructions that this public key signed, in hexadecimal."""
     limit: NotRequired[int | None]
-    """The page ends with the entry that brings it to this many records. Default: 100, at most 1,000."""
+    """Records per page, exceeded only to finish the last log entry. Default: 100. Maximum: 1,000."""
     path: NotRequired[str | None]
-    """Only instructions that name this path, or a path below it."""
+    """Only instructions that refer to this path or one below it."""
     replay: NotRequired[bool | None]
-    """Runs the log again to find the grants of entries that have none recorded. Requires `sys/log_explain`."""
+    """Replay the log to determine grants that were not recorded. Requires `sys/log_explain`."""
     since: NotRequired[int | None]
     """Only this entry and later ones."""
     since_us: NotRequired[int | None]
@@ -365,29 +362,29 @@ class AuditInput(TypedDict):
 
 
 class AuditRecord(TypedDict):
-    """One instruction."""
+    """An audited instruction."""
 
     failure: NotRequired[str | None]
-    """Why it failed. An instruction that failed changed nothing."""
+    """The error, if the instruction failed. Failed instructions change nothing."""
     grants: NotRequired[list[int] | None]
     """
-    Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
-    no record of the entry's grants.
+    Ids of the grants that authorised the instruction. Empty if it needed none or was rejected. Absent if this node
+    did not record them.
     """
     index: int
-    """Index of its entry."""
+    """The index of the log entry that contains the instruction."""
     key: str
-    """The public key that signed it."""
+    """The signer's public key."""
     method: str
     """The method."""
     paths: NotRequired[list[str]]
-    """The paths for which it needed grants. Bytes that are not valid UTF-8 appear as U+FFFD."""
+    """The paths that the instruction needed grants for. Invalid UTF-8 appears as U+FFFD."""
     position: int
-    """Its position in the entry, from 0."""
+    """The instruction's 0-based position in the entry."""
     program: str
     """The program."""
     summary: str
-    """Its effect, in a few words: `put /notes/first`."""
+    """A short description, such as `put /notes/first`."""
     timestamp_us: int
     """When the entry was proposed, in microseconds since the Unix epoch."""
 
@@ -398,20 +395,20 @@ class AutomationEvent(TypedDict):
     kind: str
     """`on`, `off`, `held`, `failed` or `note`."""
     text: str
-    """One sentence."""
+    """A one-sentence description."""
     time_ms: int
     """In milliseconds since the Unix epoch."""
 
 
 class AutomationNameInput(TypedDict):
-    """Names an alarm or an automation."""
+    """Identifies an alarm or an automation."""
 
     name: str
-    """Its name."""
+    """The alarm's or automation's name."""
 
 
 class AutomationPlace(TypedDict):
-    """A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house."""
+    """A geographic location, rounded to 0.1°. That is accurate enough for solar times without revealing the address."""
 
     latitude: float
     """Degrees north."""
@@ -420,7 +417,7 @@ class AutomationPlace(TypedDict):
 
 
 class AutomationPlaceInput(TypedDict):
-    """A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house."""
+    """A geographic location, rounded to 0.1°. That is accurate enough for solar times without revealing the address."""
 
     latitude: float
     """Degrees north."""
@@ -445,18 +442,18 @@ class BackupFlaw(TypedDict):
     id: str
     """The id of the backup. Empty if it ran out of space."""
     reason: str
-    """One fault, a semicolon, and the remedy."""
+    """The error and how to fix it, separated by a semicolon."""
     to: str
-    """Its file, folder or bucket."""
+    """The destination file, folder or bucket."""
 
 
 class BackupHeader(TypedDict):
-    """The details of a backup, as recorded by its writer. They are not encrypted."""
+    """Unencrypted backup metadata."""
 
     capsules: bool
     """Whether the backup includes file contents."""
     index: int
-    """The last entry in the backup's state."""
+    """The index of the last log entry in the backed-up state."""
     realm: str
     """The realm's id."""
     scheduled: bool
@@ -468,6 +465,8 @@ class BackupHeader(TypedDict):
 class BackupSchedule(TypedDict):
     """The state of the schedule."""
 
+    command: NotRequired[str | None]
+    """The command that fixes the error, if one is known."""
     interval_seconds: int
     """The time from one backup to the next."""
     last_us: NotRequired[int | None]
@@ -475,28 +474,28 @@ class BackupSchedule(TypedDict):
     may_pass: bool
     """Whether the error may clear up by itself, as when a bucket is unreachable."""
     member: int
-    """The number of the member that ran the schedule last."""
+    """The id of the member that last ran the schedule."""
     recipient: NotRequired[str | None]
-    """The public half of the recovery key that opens its last backup."""
+    """The public recovery key that the last scheduled backup is encrypted to."""
     since_us: int
-    """The beginning of the schedule, in microseconds since the Unix epoch."""
+    """When the schedule was created, in microseconds since the Unix epoch."""
     to: str
     """The folder or the bucket."""
     trouble: NotRequired[str | None]
-    """If the last attempt failed: the error, a semicolon, and the remedy."""
+    """The last attempt's error and how to fix it, separated by a semicolon. Absent after a success."""
 
 
 class BeepInput(TypedDict):
     """A sound for the buzzer."""
 
     duration_ms: NotRequired[int | None]
-    """The length, 1 to 10,000. Default: 200."""
+    """The duration, 1 to 10,000. Default: 200."""
     frequency_hz: NotRequired[int | None]
     """The pitch, 20 to 20,000. Default: 880."""
     node: str
     """The machine: a member with a board, or a spoke."""
     within_ms: NotRequired[int | None]
-    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
+    """The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000."""
 
 
 class BlobPutInput(TypedDict):
@@ -525,7 +524,7 @@ class BlobStatInput(TypedDict):
 
 
 class Broker(TypedDict):
-    """The broker of a realm."""
+    """A realm's broker settings."""
 
     address: str
     """`mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS."""
@@ -534,24 +533,24 @@ class Broker(TypedDict):
     credential: NotRequired[str | None]
     """The credential with the user's password."""
     discovery: str
-    """The topic below which Home Assistant looks for sensors."""
+    """Home Assistant's discovery prefix."""
     lease_s: int
     """If the holder of the lease dies, another node takes over after at most this many seconds."""
     topic: str
-    """The base topic: the realm publishes below it."""
+    """The base topic under which the realm publishes."""
     user: NotRequired[str | None]
-    """The name of the user at the broker."""
+    """The user name for the broker."""
 
 
 class BytesShown(TypedDict):
-    """Bytes, or the start of them."""
+    """A byte string, possibly truncated."""
 
     base64: NotRequired[str | None]
-    """In base64, if it is not readable text."""
+    """The bytes in base64, if they are not readable text."""
     bytes: int
     """Total number of bytes."""
     text: NotRequired[str | None]
-    """As text."""
+    """The bytes as text, if readable."""
 
 
 class CallInput(TypedDict):
@@ -576,34 +575,34 @@ class CallShown(TypedDict):
     """A call of a host function."""
 
     args: list[tuple[str, str]]
-    """Its arguments. Long ones are truncated."""
+    """The arguments, truncated if long."""
     calls: NotRequired[list[CallShown]]
     """The host calls that the called program made, in order."""
     fuel: int
-    """Fuel used, including that of the program that it called."""
+    """Fuel used, including nested program calls."""
     function: str
     """The function."""
     granted_to: NotRequired[str | None]
-    """The grant that let it call another program."""
+    """The grant that authorised a call to another program."""
     result: NotRequired[str]
-    """What it returned, if anything."""
+    """The return value, if any."""
 
 
 class Called(TypedDict):
     """A call of an operation. The journal keeps no payload."""
 
     count: int
-    """The number of such calls in a row."""
+    """The number of consecutive identical calls."""
     error: str | None
     """If the call failed, the kind and the message, like `denied: ...`."""
     index: int | None
     """If the call wrote an entry of the log, its index."""
     operation: str
-    """The operation, as the guest named it."""
+    """The operation name passed by the guest."""
     target: str | None
-    """The path, entry, actor or program that the input named."""
+    """The path, entry, actor or program that the call targeted."""
     time_us: int
-    """The end of the call, in microseconds since the Unix epoch."""
+    """When the call finished, in microseconds since the Unix epoch."""
 
 
 class CancelInput(TypedDict):
@@ -616,10 +615,10 @@ class CancelInput(TypedDict):
 
 
 class CapsuleExplainInput(TypedDict):
-    """A capsule."""
+    """The capsule whose placement to explain."""
 
     path: str
-    """Its path, or its UUID."""
+    """The capsule's path or UUID."""
 
 
 class CapsuleFacts(TypedDict):
@@ -634,7 +633,7 @@ class CapsuleFacts(TypedDict):
     reads_a_day: int
     """Reads on all nodes in the last day."""
     size: int
-    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
+    """Size in bytes. During a put, this is the declared size, or else the number of bytes buffered so far."""
 
 
 class CapsuleKeyInput(TypedDict):
@@ -647,7 +646,7 @@ class CapsuleKeyInput(TypedDict):
 
 
 class CapsuleListInput(TypedDict):
-    """A page of capsules."""
+    """Options for listing capsules."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
@@ -656,35 +655,35 @@ class CapsuleListInput(TypedDict):
     prefix: NotRequired[str]
     """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
     recursive: NotRequired[bool]
-    """List the capsules of deeper folders too, and no folders."""
+    """List the capsules in subfolders instead of the subfolders themselves."""
 
 
 class CapsulePutInput(TypedDict):
-    """An upload that is complete, and the attributes of its capsule."""
+    """A completed upload and the attributes for the new capsule."""
 
     content_type: NotRequired[str | None]
-    """The media type. Default: by the first bytes, or else by the file extension."""
+    """The media type. Default: detected from the content, or else from the file extension."""
     if_revision: NotRequired[int | None]
-    """Write only while the path has this revision. 0 stands for a free path."""
+    """Write only if the path is at this revision. Use 0 to require that it does not exist."""
     metadata: NotRequired[dict[str, str]]
-    """Names and values to keep with the capsule."""
+    """User-defined metadata to store with the capsule."""
     path: str
-    """The path for which the bytes were sent."""
+    """The upload's destination path."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     size: int
-    """The number of bytes that were sent. If the node has another number, nothing is written."""
+    """The number of bytes sent. Nothing is written if it differs from the number received."""
     upload: str
     """The name of the upload."""
 
 
 class CapsuleReadInput(TypedDict):
-    """A piece of a capsule."""
+    """The byte range to read from a capsule."""
 
     length: NotRequired[int | None]
     """The maximum number of bytes to return, up to 1 MiB, which is the default."""
     offset: NotRequired[int]
-    """The first byte. Default: 0."""
+    """The byte offset to start at. Default: 0."""
     path: str
     """The path of the capsule."""
 
@@ -693,7 +692,7 @@ class CapsuleRemoveInput(TypedDict):
     """The path to remove."""
 
     if_revision: NotRequired[int | None]
-    """Remove only while the path has this revision."""
+    """Remove only if the path is at this revision."""
     path: str
     """The path of a capsule."""
     sign: NotRequired[bool]
@@ -701,18 +700,18 @@ class CapsuleRemoveInput(TypedDict):
 
 
 class CapsuleStatInput(TypedDict):
-    """A capsule."""
+    """The capsule to describe."""
 
     path: str
-    """Its path, or its UUID."""
+    """The capsule's path or UUID."""
 
 
 CapsuleState: TypeAlias = Literal['whole', 'being-repaired', 'degraded', 'lost']
-"""The state of a capsule. A later state is worse."""
+"""A capsule's health, ordered from best to worst."""
 
 
 class CapsuleUploadInput(TypedDict):
-    """An upload of the caller at this node."""
+    """Identifies one of the caller's uploads on this node."""
 
     path: str
     """The path of the new capsule."""
@@ -728,11 +727,11 @@ class ChangeShown(TypedDict):
     key: BytesShown
     """The key."""
     keyspace: str
-    """Its owner: a program, or one of the machine's own keyspaces."""
+    """The keyspace, which belongs to a program or to the state machine itself."""
     new: NotRequired[BytesShown | None]
-    """Its value after; absent when it is deleted."""
+    """The new value. Absent if the key was deleted."""
     old: NotRequired[BytesShown | None]
-    """Its value before; absent when there was none."""
+    """The previous value. Absent if the key did not exist."""
 
 
 class Changed(TypedDict):
@@ -743,44 +742,44 @@ class Changed(TypedDict):
     index: int
     """Index of the log entry that made the change."""
     path: str
-    """The path. With `on_conflict`, it may have a number."""
+    """The final path, which may have a numeric suffix added by `on_conflict`."""
 
 
 class Checked(TypedDict):
-    """The results from one node. A node that stores no chunks checks nothing."""
+    """Verification results for one node. Empty if the node stores no chunks."""
 
     bytes: int
-    """Their stored bytes."""
+    """The stored size of the chunks read."""
     chunks: int
-    """Chunks that were read."""
+    """The number of chunks read."""
     damaged: int
     """Capsules with a chunk that no node has."""
     damaged_paths: list[str]
-    """The first 100 of their paths."""
+    """The paths of the first 100 damaged capsules."""
     mended: int
-    """Missing or damaged chunks that another node replaced."""
+    """The number of missing or damaged chunks repaired from other nodes."""
 
 
 class CheckedAnswer(TypedDict):
-    """The answer of one member, or its error."""
+    """One member's response or error."""
 
     answer: Checked | None
-    """The answer. Null if there is an error."""
+    """The response, or null on error."""
     error: str | None
-    """The reason why there is no answer."""
+    """The error, if the request failed."""
     member: int
-    """The number of the member."""
+    """The member's id."""
 
 
 class CheckedAnswers(TypedDict):
     """The responses of all members that support capsules."""
 
     members: list[CheckedAnswer]
-    """The answers, in the order of the members' numbers."""
+    """The responses, sorted by member id."""
 
 
 class Classified(TypedDict):
-    """The answer about a text."""
+    """The result of classifying a text."""
 
     member: int
     """The member that ran the model, or that asked the endpoint."""
@@ -808,7 +807,7 @@ class ClassifyInput(TypedDict):
 
 
 class ClockAccepted(TypedDict):
-    """A clock that a person has accepted."""
+    """The result of confirming this machine's clock."""
 
     lead_us: int
     """How far the log's clock is ahead of this machine's clock, in microseconds."""
@@ -818,56 +817,56 @@ class CloseInput(TypedDict):
     """Identifies a session."""
 
     session: int
-    """The session's number, as query:session.list.v1 shows it."""
+    """The session id, as listed by query:session.list.v1."""
 
 
 class Collected(TypedDict):
-    """The result of a collection on one node."""
+    """The result of garbage collection on one node."""
 
     freed_bytes: int
-    """Their stored bytes."""
+    """The stored size of the deleted chunks."""
     freed_chunks: int
-    """Chunks that were deleted."""
+    """The number of chunks deleted."""
     held_bytes: int
-    """How many of these bytes are needed only by saved snapshots, or by writes and reads in progress."""
+    """The portion of `kept_bytes` needed only by saved snapshots, or by reads and writes in progress."""
     kept_bytes: int
-    """Their stored bytes."""
+    """The stored size of the kept chunks."""
     kept_chunks: int
-    """Chunks that were kept."""
+    """The number of chunks kept."""
 
 
 class CollectedAnswer(TypedDict):
-    """The answer of one member, or its error."""
+    """One member's response or error."""
 
     answer: Collected | None
-    """The answer. Null if there is an error."""
+    """The response, or null on error."""
     error: str | None
-    """The reason why there is no answer."""
+    """The error, if the request failed."""
     member: int
-    """The number of the member."""
+    """The member's id."""
 
 
 class CollectedAnswers(TypedDict):
     """The responses of all members that support capsules."""
 
     members: list[CollectedAnswer]
-    """The answers, in the order of the members' numbers."""
+    """The responses, sorted by member id."""
 
 
 class CommandListInput(TypedDict):
-    """Which commands."""
+    """A filter for the command list."""
 
     node: NotRequired[str | None]
     """Only the commands for this machine. Default: all."""
 
 
 class CommandShowInput(TypedDict):
-    """One command."""
+    """The command to look up."""
 
     device: str
     """`buzzer`, `fan` or `led/INDEX`."""
     id: int
-    """The id that the sender got."""
+    """The id returned when the command was sent."""
     node: str
     """The machine."""
 
@@ -879,21 +878,21 @@ CommandState: TypeAlias = Literal[
 
 
 class Companions(TypedDict):
-    """The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos."""
+    """The Takeout JSON files, XMP files and Live Photo videos that belong to the requested files."""
 
     paths: list[str]
-    """The paths of those that the caller may read."""
+    """The companion file paths that the caller may read."""
 
 
 class CompanionsInput(TypedDict):
-    """Some pictures and videos."""
+    """The pictures and videos to find companion files for."""
 
     paths: list[str]
-    """Their paths, up to 1,000."""
+    """Up to 1,000 file paths."""
 
 
 ComparisonInput: TypeAlias = Literal['equal', 'not-equal', 'less', 'greater']
-"""How a condition compares."""
+"""A comparison operator."""
 
 
 Compression: TypeAlias = Literal['zstd', 'lz4', 'none']
@@ -908,10 +907,7 @@ class ConditionInput(TypedDict):
     """A condition on a key. Give exactly one of value, value_base64, create and modify."""
 
     comparison: NotRequired[ComparisonInput]
-    """
-    How the key's current state must compare with the one given here. Less: the current one is
-    less.
-    """
+    """The comparison operator, with the key's current state on the left and the given one on the right."""
     create: NotRequired[int | None]
     """Index of the entry that created the key; 0 for an absent key."""
     key: NotRequired[str | None]
@@ -927,7 +923,7 @@ class ConditionInput(TypedDict):
 
 
 class ConfigGetInput(TypedDict):
-    """Names a setting."""
+    """The setting to read."""
 
     key: str
     """A key like `backup.to`."""
@@ -939,13 +935,13 @@ class ConfigSetInput(TypedDict):
     key: str
     """A key like `backup.to`."""
     value: NotRequired[str | None]
-    """A TOML value, or a text without quotes. Null gives the key its default."""
+    """A TOML value or an unquoted string. Null resets the key to its default."""
 
 
 class ConfigureInput(TypedDict):
     """
-    A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
-    and `gpu` or `gpu=yes` for the jobs that require this label.
+    Changes to the queue's rules. A selector is `*` for all jobs, `type=NAME` for one job type, or a label like `gpu` or
+    `gpu=yes` for jobs that require it.
     """
 
     keep_jobs: NotRequired[int | None]
@@ -955,7 +951,7 @@ class ConfigureInput(TypedDict):
     limit: NotRequired[dict[str, int]]
     """Maximum number of jobs running at once, by selector."""
     pause: NotRequired[list[str]]
-    """Selectors whose jobs no worker may claim."""
+    """Selectors to pause. Workers cannot claim matching jobs."""
     queue_jobs: NotRequired[int | None]
     """Maximum number of open jobs per author."""
     resume: NotRequired[list[str]]
@@ -965,10 +961,10 @@ class ConfigureInput(TypedDict):
 
 
 class ConfirmInput(TypedDict):
-    """A change whose transaction the client has submitted."""
+    """Confirms that the client has submitted a prepared transaction."""
 
     ticket: str
-    """The ticket that came with the transaction."""
+    """The ticket returned with the prepared transaction."""
 
 
 CopyInput = TypedDict(
@@ -989,12 +985,12 @@ CredentialKind: TypeAlias = Literal[
 
 
 class CredentialSecret(TypedDict):
-    """The secret of a credential. It has no `Debug`, so no log can show it."""
+    """A credential's secret. Deliberately not `Debug`, to keep it out of logs."""
 
     expires_us: NotRequired[int | None]
     """When the access token expires, in microseconds since the Unix epoch."""
     header: NotRequired[str | None]
-    """The header that takes the API key, unless the key is a bearer token."""
+    """The header to send the API key in. Absent for a bearer token."""
     kind: CredentialKind
     """`password`, `api-key` or `oauth`."""
     name: str
@@ -1002,34 +998,45 @@ class CredentialSecret(TypedDict):
     secret: str
     """The password, the key or the access token. No operation returns a refresh token."""
     user: NotRequired[str | None]
-    """The user that goes with the password or the token."""
+    """The user name for the password or token."""
 
 
 CredentialState: TypeAlias = Literal['connected', 'failing', 'reconnect']
-"""The state of an account with OAuth."""
+"""An OAuth account's connection state."""
 
 
 class CredentialsDeleteInput(TypedDict):
-    """A credential."""
+    """The credential to delete."""
 
     name: str
-    """Its name."""
+    """The credential's name."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
 
 
 class CredentialsGetInput(TypedDict):
-    """A password, an API key or an account with OAuth."""
+    """The password, API key or OAuth credential to read."""
 
     name: str
     """The name of the credential."""
 
 
 class CredentialsListInput(TypedDict):
-    """The credentials of people, or those of one extension."""
+    """Selects either user credentials or one extension's credentials."""
 
     extension: NotRequired[str | None]
     """List only the credentials that this extension has stored."""
+
+
+DataVersion = TypedDict(
+    'DataVersion',
+    {
+        'from': NotRequired[str | None],
+        'index': int,
+        'migrated': bool,
+        'version': str,
+    },
+)
 
 
 DateSource: TypeAlias = Literal[
@@ -1055,7 +1062,7 @@ class Denial(TypedDict):
     """A permission that a plugin lacks."""
 
     line: str
-    """The line that grants it. It replaces a line with the same key."""
+    """The TOML line that grants access, replacing any line with the same key."""
     section: str
     """The header of the plugin's section in permission.toml."""
     what: str
@@ -1063,7 +1070,7 @@ class Denial(TypedDict):
 
 
 class DescribeInput(TypedDict):
-    """Names a program."""
+    """Identifies a program."""
 
     program: str
     """The program's id."""
@@ -1075,13 +1082,13 @@ class Device(TypedDict):
     bus: str
     """The bus and the address."""
     fault: str | None
-    """The fault that it was told to simulate."""
+    """The injected fault, if any."""
     name: str
     """Its name."""
 
 
 class DeviceInput(TypedDict):
-    """A recorded switch."""
+    """Identifies a switch."""
 
     name: str
     """`DEVICE/NAME`."""
@@ -1096,21 +1103,21 @@ DevicePositionInput: TypeAlias = Literal['on', 'off']
 
 
 class DeviceRule(TypedDict):
-    """What one automation wants of a device."""
+    """An automation's demand on a device."""
 
     automation: str
     """The automation's name."""
     wants: DevicePosition | None
-    """Null if it asks for nothing now."""
+    """The requested position, or null if there is none."""
     why: str
-    """Completes "because ..."."""
+    """The reason, worded to follow "because"."""
 
 
 class DeviceSwitchInput(TypedDict):
-    """A change by hand."""
+    """A manual switch request."""
 
     for_seconds: NotRequired[int | None]
-    """Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing."""
+    """Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies."""
     name: str
     """`DEVICE/NAME`."""
     state: DevicePositionInput
@@ -1136,13 +1143,13 @@ class Disabled(TypedDict):
     index: int
     """Index of the entry that disabled the program."""
     key: str
-    """Public key that signed that entry."""
+    """Public key that disabled the program."""
     removing: bool
     """Whether the program's keys are being deleted. If so, the program cannot be enabled again."""
 
 
 class DisconnectInput(TypedDict):
-    """The account to forget."""
+    """The account to remove."""
 
     account: str
     """The name of the account."""
@@ -1156,38 +1163,38 @@ class DispatchInput(TypedDict):
     after: NotRequired[list[int]]
     """The job waits until these jobs are done."""
     arguments: NotRequired[dict[str, Any]]
-    """The arguments, as the schema of the type describes them."""
+    """The arguments, matching the job type's schema."""
     attempts: NotRequired[int | None]
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    """Number of failed attempts after which the job becomes a dead letter. Default: 3."""
     backoff_us: NotRequired[int | None]
     """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
+    Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    10 seconds.
     """
     deadline_at_us: NotRequired[int | None]
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    """Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch."""
     deadline_in_us: NotRequired[int | None]
-    """The same, in microseconds from the time at which the job may start."""
+    """Relative deadline, in microseconds after the job's earliest start time."""
     folder: NotRequired[str | None]
-    """Files go into this folder of the first place, like `2026/june`."""
+    """Subfolder for output files within the first of `places`, like `2026/june`."""
     group: NotRequired[str | None]
-    """The realm counts the jobs of a group together."""
+    """Name of a group whose jobs are counted together."""
     idempotency_key: NotRequired[str | None]
-    """If the realm still has a job of the caller with this key, that job is returned."""
+    """Deduplicates requests: if the caller's earlier job with this key is still retained, that job is returned."""
     inputs: NotRequired[list[str]]
     """Paths of the files that the job reads."""
     places: NotRequired[list[str]]
-    """The result may write at and below these paths only. Files go to the first place."""
+    """Paths at or below which the job may write results. Output files go to the first one."""
     priority: NotRequired[int | None]
     """Higher numbers run first. Default: 0."""
     requires: NotRequired[list[str]]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     start_at_us: NotRequired[int | None]
     """The job waits until this time, in microseconds since the Unix epoch."""
     start_in_us: NotRequired[int | None]
-    """The same, in microseconds from the entry that creates the job."""
+    """Start delay, in microseconds after the job is created."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
+    """A job type from `query:jobs.types.v1`, or the path of a task package."""
 
 
 class DispatchManyInput(TypedDict):
@@ -1195,13 +1202,13 @@ class DispatchManyInput(TypedDict):
 
     jobs: list[DispatchInput]
     """
-    1 to 256 requests. A refusal of one request does not undo the others. If each request has an
-    idempotency key, the call is safe to repeat.
+    1 to 256 requests. Rejecting one does not undo the others. The call is safe to retry if every request has an
+    idempotency key.
     """
 
 
 class DoctorCheck(TypedDict):
-    """One check."""
+    """The summary of one health check."""
 
     check: str
     """
@@ -1209,7 +1216,7 @@ class DoctorCheck(TypedDict):
     `backup` or `house`.
     """
     seen: str
-    """The facts that the check has seen, in a few sentences."""
+    """What the check observed, in a few sentences."""
 
 
 class DoctorFinding(TypedDict):
@@ -1218,13 +1225,13 @@ class DoctorFinding(TypedDict):
     check: str
     """The check that found the problem."""
     command: NotRequired[str | None]
-    """A command that applies the remedy or shows more."""
+    """A command that fixes the problem or shows details."""
     finding: str
-    """The problem and its consequence, in whole sentences."""
+    """The problem and its consequence, in full sentences."""
     id: str
-    """Stays the same for as long as the problem lasts. A problem from the house's status keeps its id."""
+    """An id that is stable while the problem lasts. Problems from the realm's status keep their original id."""
     remedy: str
-    """The remedy, in whole sentences."""
+    """How to fix the problem, in full sentences."""
 
 
 class Done(TypedDict):
@@ -1247,7 +1254,7 @@ class DownloadFileInput(TypedDict):
     """A file to download."""
 
     inline: NotRequired[bool]
-    """Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved."""
+    """Let the browser display video, audio, raster images and PDFs inline. Other files are always downloaded."""
     path: str
     """Its path."""
     raw: NotRequired[bool]
@@ -1264,21 +1271,21 @@ class DownloadZipInput(TypedDict):
 
 
 class DrainInput(TypedDict):
-    """The member whose membership is about to end."""
+    """The member to drain before it is removed."""
 
     member: NotRequired[int | None]
-    """The number of the member. Default: this node."""
+    """The member's id. Default: this node."""
 
 
 class EmbedInput(TypedDict):
-    """A text."""
+    """The text to embed."""
 
     text: str
     """The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words."""
 
 
 class Embedded(TypedDict):
-    """The effect of new embeddings."""
+    """The result of storing embeddings."""
 
     changed: int
     """Entries that had no embedding or a different one."""
@@ -1294,7 +1301,7 @@ class Embedding(TypedDict):
     model: str
     """The name of the model."""
     provider: str
-    """`local`."""
+    """Always `local`."""
     truncated: bool
     """Whether the model read only the beginning of the text."""
 
@@ -1341,7 +1348,7 @@ class EntryEmbeddingInput(TypedDict):
     """An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes."""
 
     embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` returned."""
+    """A vector returned by `query:ai.generate_embedding.v1`."""
     entry: str
     """The UUID or the path of the entry."""
     text: NotRequired[str | None]
@@ -1349,10 +1356,10 @@ class EntryEmbeddingInput(TypedDict):
 
 
 class EntryInput(TypedDict):
-    """An entry."""
+    """Identifies a tree entry."""
 
     entry: str
-    """Its UUID, or its path."""
+    """The entry's UUID or path."""
 
 
 class EventLogged(TypedDict):
@@ -1363,10 +1370,10 @@ class EventLogged(TypedDict):
 
 
 class ExpectedInput(TypedDict):
-    """The state in which the key must be now: exactly one of absent, value, value_base64 and modify."""
+    """A key's expected current state. Set exactly one of absent, value, value_base64 and modify."""
 
     absent: NotRequired[bool | None]
-    """The key does not exist. The only value is true."""
+    """Expect the key not to exist. Must be true if set."""
     modify: NotRequired[int | None]
     """The entry with this index was the last to change the key."""
     value: NotRequired[str | None]
@@ -1376,7 +1383,7 @@ class ExpectedInput(TypedDict):
 
 
 class Export(TypedDict):
-    """The realm keys in the clear."""
+    """The unencrypted realm keys."""
 
     keys: list[str]
     """The keys in hexadecimal, the oldest first."""
@@ -1385,7 +1392,7 @@ class Export(TypedDict):
 
 
 class ExportInput(TypedDict):
-    """The realm keys in the clear."""
+    """The unencrypted realm keys."""
 
     keys: list[str]
     """The keys in hexadecimal, the oldest first."""
@@ -1394,10 +1401,10 @@ class ExportInput(TypedDict):
 
 
 class ExtensionListInput(TypedDict):
-    """All extensions, or one."""
+    """An optional filter for the extension list."""
 
     name: NotRequired[str | None]
-    """Only this extension. If the realm does not have it, the answer is `not-found`."""
+    """List only this extension. Fails with `not-found` if it is not installed."""
 
 
 class ExtensionNameInput(TypedDict):
@@ -1408,12 +1415,23 @@ class ExtensionNameInput(TypedDict):
 
 
 class ExtensionRollbackInput(TypedDict):
-    """An earlier version."""
+    """The version to roll back to."""
 
     name: str
     """The name of the extension."""
     to: NotRequired[str | None]
     """Its `version`, or at least 8 digits of its `id`. Default: the version that was active last."""
+
+
+class ExtensionScheduleInput(TypedDict):
+    """The times at which an extension receives a `schedule` event."""
+
+    cron: str
+    """A cron expression, like `0 17 * * *`."""
+    name: str
+    """The name in its events: `a-z 0-9 - _`."""
+    zone: NotRequired[str | None]
+    """A time zone like `Europe/Berlin`, or a POSIX rule. Default: that of the node that installs the extension."""
 
 
 class ExtensionSignatureInput(TypedDict):
@@ -1446,9 +1464,9 @@ class FanInput(TypedDict):
     node: str
     """The machine: a member with a board, or a spoke."""
     speed: NotRequired[float | None]
-    """From 0, off, to 1. Null gives the fan back to the plugins."""
+    """The speed, from 0 (off) to 1. Null returns control to the plugins."""
     within_ms: NotRequired[int | None]
-    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
+    """The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000."""
 
 
 class FaultInput(TypedDict):
@@ -1470,7 +1488,7 @@ class FaultOutput(TypedDict):
 
 
 class FolderListInput(TypedDict):
-    """A place in the tree."""
+    """The path whose snapshots to list."""
 
     path: NotRequired[str]
     """A file or a folder. Default: `/`."""
@@ -1488,31 +1506,31 @@ class FolderRemoveInput(TypedDict):
 
 
 class FolderScheduleInput(TypedDict):
-    """The schedule of a folder."""
+    """A folder's snapshot schedule."""
 
     every_seconds: NotRequired[int | None]
     """The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept."""
     folder: str
     """The folder."""
     keep: NotRequired[int | None]
-    """The number of its own snapshots that the schedule keeps. Default: as before, or 30."""
+    """How many scheduled snapshots to retain. Default: the previous setting, or 30."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
 
 
 class FolderSnapshot(TypedDict):
-    """The files that a folder had at one moment."""
+    """A point-in-time snapshot of a folder."""
 
     folder: str
     """The folder."""
     index: int
-    """The moment, as an entry of the log."""
+    """The log index at which the snapshot was taken."""
     name: str
     """The name."""
     scheduled: bool
     """Whether a schedule took the snapshot, and will remove it."""
     time_us: int
-    """The moment, in microseconds since the Unix epoch."""
+    """When the snapshot was taken, in microseconds since the Unix epoch."""
 
 
 class FolderTakeInput(TypedDict):
@@ -1521,7 +1539,7 @@ class FolderTakeInput(TypedDict):
     folder: str
     """The folder."""
     name: NotRequired[str | None]
-    """The name. Default: the time."""
+    """The snapshot name. Default: the current time."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
 
@@ -1530,27 +1548,27 @@ class ForkSide(TypedDict):
     """One member's side of a fork, as of the last comparison."""
 
     last: int
-    """Its last entry."""
+    """Index of the member's last entry."""
     last_us: int
-    """The time of the last write that it has applied, in microseconds since the Unix epoch."""
+    """Time of the member's last applied write, in microseconds since the Unix epoch."""
     member: int
-    """The member."""
+    """Member id."""
 
 
 class Gap(TypedDict):
     """A period in which values may have been lost. Times are in microseconds since the Unix epoch."""
 
     from_us: int
-    """Its start."""
+    """The start time."""
     to_us: int
-    """Its end."""
+    """The end time."""
 
 
 class GenesisShown(TypedDict):
-    """The document that founded the realm."""
+    """The realm's genesis document."""
 
     genesis_base64: str
-    """The genesis, a message in base64."""
+    """The encoded genesis message, in base64."""
     realm: str
     """The realm's id: the hash of the genesis."""
 
@@ -1572,7 +1590,7 @@ class Grant(TypedDict):
     expires_us: NotRequired[int | None]
     """When the grant expires, in microseconds since the Unix epoch."""
     id: int
-    """The grant's number. `action:grant.revoke.v1` needs it."""
+    """The grant's id, as required by `action:grant.revoke.v1`."""
     method: str
     """A method, several separated by `|`, or `*`."""
     prefix: NotRequired[str | None]
@@ -1596,11 +1614,11 @@ class GrantAddInput(TypedDict):
     """A method, or `*`. Queries are methods too."""
     prefix: NotRequired[str | None]
     """
-    Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-    everywhere. A final `/*` means the folder; any other star needs a backslash before it.
+    Path prefix as text, matching whole segments. If neither prefix nor prefix_base64 is set, the grant applies to
+    all paths. A trailing `/*` means the folder; any other `*` must be escaped with a backslash.
     """
     prefix_base64: NotRequired[str | None]
-    """Path prefix of whole segments, in base64."""
+    """Path prefix in base64, matching whole segments."""
     program: str
     """A program's id, or `*`."""
     subject: str
@@ -1626,11 +1644,11 @@ class GrantShown(TypedDict):
     need: str
     """The required permission."""
     prefix: NotRequired[str]
-    """The path prefix that it covers. Empty means everywhere."""
+    """The grant's path prefix. Empty means all paths."""
     program: str
-    """The program it is for, or `*`."""
+    """The program that the grant applies to, or `*`."""
     subject: str
-    """Whom the grant is given to."""
+    """The grant's subject."""
 
 
 class Grants(TypedDict):
@@ -1644,15 +1662,15 @@ class Guests(TypedDict):
     """How this node runs programs."""
 
     backend: str
-    """How their code runs: `native` or `portable`."""
+    """Execution backend: `native` or `portable`."""
     images_preparing: int
-    """Images that the node is compiling, or will soon."""
+    """Number of images being compiled or queued for compilation."""
     images_ready: int
     """Images that are ready to be called."""
     memory: str
-    """How their memory is reserved: `full`, `small` or `on-demand`."""
+    """Memory reservation mode: `full`, `small` or `on-demand`."""
     queries_waiting: int
-    """Waiting queries."""
+    """Number of queued queries."""
     query_threads: int
     """Number of queries that can run at the same time."""
 
@@ -1667,10 +1685,10 @@ class Header(TypedDict):
 
 
 class HeldInput(TypedDict):
-    """A lease of the caller."""
+    """Identifies a lease held by the caller."""
 
     fence: int
-    """The fence that came with the lease."""
+    """The fence returned when the lease was acquired."""
     name: str
     """The name."""
 
@@ -1694,7 +1712,7 @@ class HistoryOutput(TypedDict):
     """Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap."""
 
     gaps: NotRequired[list[Gap]]
-    """The periods in which no node was listening, so that messages of the device may have been lost."""
+    """Periods in which no node was listening, so device messages may have been lost."""
     max: list[float | None]
     """The maximum of each row."""
     mean: list[float | None]
@@ -1716,20 +1734,20 @@ class HistoryOutput(TypedDict):
 
 
 HouseEffectKind: TypeAlias = Literal['lost', 'at-risk', 'stops', 'unknown']
-"""The kind of an effect. The worst comes first."""
+"""The severity of an effect, ordered worst first."""
 
 
 class HouseRoom(TypedDict):
-    """The room for files with the default placement, on the machines that are responding."""
+    """File storage capacity of the responding machines, assuming the default placement."""
 
     copies: int
-    """The copies that a file should get."""
+    """Target number of copies per file."""
     free_bytes: NotRequired[int | None]
-    """The size of the further files that would get all their copies. Absent if buckets set no bound."""
+    """How many more bytes can be stored with full replication. Absent if buckets make the capacity unlimited."""
     stored_bytes: int
-    """The size of the files, with the trash, before compression and dedupe."""
+    """Total size of all files, including the trash, before compression and deduplication."""
     text: str
-    """The same in words."""
+    """A human-readable summary of the capacity."""
 
 
 HouseState: TypeAlias = Literal['well', 'catching-up', 'away', 'unfit']
@@ -1742,7 +1760,7 @@ class HttpAnswer(TypedDict):
     body: NotRequired[str | None]
     """The body, if it is UTF-8."""
     body_base64: NotRequired[str | None]
-    """Any other body, in base64."""
+    """The body in base64, if it is not UTF-8."""
     capsule: NotRequired[str | None]
     """The path of the file, if the body was stored in one."""
     headers: dict[str, str]
@@ -1753,7 +1771,7 @@ class HttpAnswer(TypedDict):
     status: int
     """The status, like 200."""
     url: str
-    """The address that answered, after all redirects."""
+    """The final URL after redirects."""
 
 
 class HttpRequestInput(TypedDict):
@@ -1774,7 +1792,7 @@ class HttpRequestInput(TypedDict):
     method: NotRequired[str | None]
     """Default: `GET`. The query accepts only `GET` and `HEAD`."""
     timeout_ms: NotRequired[int | None]
-    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
+    """Total timeout, including redirects and the body. Default: 30,000. Maximum: 300,000."""
     url: str
     """The address, like `https://api.example.com/v1/rates?of=EUR`."""
 
@@ -1783,14 +1801,14 @@ class IdInput(TypedDict):
     """Identifies a job."""
 
     id: int
-    """The number of the job."""
+    """The job id."""
 
 
 class IdsInput(TypedDict):
     """Identifies several jobs."""
 
     ids: list[int]
-    """The numbers of 1 to 256 jobs."""
+    """1 to 256 job ids."""
 
 
 class Image(TypedDict):
@@ -1831,15 +1849,18 @@ class ImageStatus(TypedDict):
     """The state of an image on this node."""
 
     functions_done: int
-    """Number of functions that are compiled."""
+    """Number of functions compiled so far."""
     functions_total: int
     """Number of functions in the image. 0 until the node begins to compile."""
     members: NotRequired[list[str]]
-    """From `image.prepare`: each member's progress, until this node, the leader and most voters are ready."""
+    """
+    Each member's progress. Returned by `image.prepare` until this node, the leader and a majority of voters are
+    ready.
+    """
     reason: NotRequired[str | None]
     """Why the image was refused, or why this node could not compile it."""
     state: ImageState
-    """This node's progress with the image."""
+    """The image's preparation stage on this node."""
 
 
 class Imported(TypedDict):
@@ -1855,7 +1876,7 @@ class Imported(TypedDict):
 
 
 class IndexInput(TypedDict):
-    """A page of a folder."""
+    """Selects the page of entries to index."""
 
     after: NotRequired[str | None]
     """The `next` of the previous page."""
@@ -1866,12 +1887,12 @@ class IndexInput(TypedDict):
 
 
 class Indexed(TypedDict):
-    """One page of indexing."""
+    """The result of indexing one page of entries."""
 
     indexed: int
     """Entries that got a new embedding."""
     next: NotRequired[str | None]
-    """If there is another page, its `after`."""
+    """Pass as `after` to index the next page, if there is one."""
     unchanged: int
     """Entries whose embedding was up to date."""
     unread: list[ActionVdfsIndexEntriesV1Unread]
@@ -1879,16 +1900,16 @@ class Indexed(TypedDict):
 
 
 class InfoOutput(TypedDict):
-    """The actor after the entry."""
+    """The actor after the operation was applied."""
 
     actor: str
     """The actor's id."""
     author: str
-    """Public key that signed that entry."""
+    """Public key that signed the actor's creation."""
     chain: str
     """Hash chain over all steps."""
     generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
+    """Sequence number of the last program upgrade applied to this actor, or 0 if there was none."""
     history_bytes: int
     """Length of the history, in bytes."""
     index: int
@@ -1912,12 +1933,12 @@ class InfoOutput(TypedDict):
 
 
 class InstallModelInput(TypedDict):
-    """A model and its files."""
+    """The model to install, with its uploaded files."""
 
     name: str
     """The name of the model: `ocr` or `embeddings`."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     uploads: list[ExtensionUploadInput]
     """An upload for each of the `paths` that `query:models.list.v1` returns, in the same order."""
 
@@ -1957,19 +1978,19 @@ class InviteShown(TypedDict):
     """An open invitation."""
 
     author: str
-    """Public key of its creator."""
+    """Public key of the invitation's creator."""
     expires_us: int
-    """Not valid from this time on, in microseconds since the Unix epoch."""
+    """Expiry time, in microseconds since the Unix epoch."""
     index: int
-    """Index of the entry that made it."""
+    """Index of the entry that created the invitation."""
     invite: str
-    """Its public key, in hexadecimal. Use it to revoke the invitation."""
+    """The invitation's public key, in hexadecimal. Use it to revoke the invitation."""
     role: str
-    """What the machine becomes: `voter` or `learner`."""
+    """Role of the invited machine: `voter` or `learner`."""
 
 
 class IssueInput(TypedDict):
-    """A token for every node."""
+    """A request for a token that is valid on every node."""
 
     name: str
     """The caller's name."""
@@ -1978,9 +1999,12 @@ class IssueInput(TypedDict):
     positions: NotRequired[bool | None]
     """Whether a guest sees where photos and videos were taken. Default: false."""
     prefix: NotRequired[str | None]
-    """Only at this path and below it. A star is a part of the name."""
+    """Restricts access to this path and below. `*` is literal, not a wildcard."""
     role: str
-    """Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read."""
+    """
+    The token's role. A `guest` can read the current data under `prefix`, which the token's creator must be able to
+    read.
+    """
     ttl_seconds: NotRequired[int | None]
     """The token expires after this time."""
 
@@ -1989,7 +2013,7 @@ class Item(TypedDict):
     """A key with its value."""
 
     capsule_bytes: NotRequired[int | None]
-    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
+    """The capsule's size in bytes, if the value is a capsule record."""
     create: int
     """Index of the entry that created the key."""
     key: NotRequired[str | None]
@@ -2005,14 +2029,14 @@ class Item(TypedDict):
 
 
 class JobCheckpoint(TypedDict):
-    """The bytes that the next attempt of a job begins with."""
+    """The saved state that a job's next attempt resumes from."""
 
     checkpoint_base64: str | None
-    """The bytes, if an attempt has saved any."""
+    """The checkpoint data, if an attempt saved any."""
 
 
 class JobCounts(TypedDict):
-    """Numbers of jobs by state."""
+    """Job counts by state."""
 
     blocked: int
     """Jobs that wait for other jobs."""
@@ -2021,24 +2045,24 @@ class JobCounts(TypedDict):
     dead: int
     """Dead letters."""
     delayed: int
-    """Jobs that wait for a time."""
+    """Jobs waiting for their start time or next attempt."""
     done: int
-    """Jobs with a result."""
+    """Completed jobs."""
     queued: int
     """Jobs that a worker may claim."""
     running: int
-    """Jobs that a worker holds."""
+    """Jobs claimed by a worker."""
 
 
 class JobGroup(TypedDict):
-    """Jobs that the realm counts together."""
+    """A named group of jobs that are counted together."""
 
     begun_us: int
     """Time of the first request."""
     changed_us: int
     """Time of the last change."""
     counts: JobCounts
-    """Jobs that the realm no longer keeps still count."""
+    """Job counts by state, including jobs that are no longer retained."""
     name: str
     """The name of the group."""
 
@@ -2049,7 +2073,7 @@ class JobHeldInput(TypedDict):
     fence: int
     """The fence of the attempt's lease."""
     id: int
-    """The number of the job."""
+    """The job id."""
 
 
 class JobProgress(TypedDict):
@@ -2060,7 +2084,7 @@ class JobProgress(TypedDict):
     note: str
     """The worker's description of the current step."""
     total: int
-    """All steps; 0 if unknown."""
+    """Total steps, or 0 if unknown."""
 
 
 class JobRefusal(TypedDict):
@@ -2084,7 +2108,7 @@ class JobRules(TypedDict):
     limits: dict[str, int]
     """Maximum number of jobs running at once, by selector."""
     paused: list[str]
-    """Selectors whose jobs no worker may claim."""
+    """Paused selectors. Workers cannot claim matching jobs."""
     queue_jobs: int
     """Maximum number of open jobs per author."""
 
@@ -2102,12 +2126,12 @@ JobStateInput: TypeAlias = Literal[
 
 
 class JobStatus(TypedDict):
-    """A job after an action."""
+    """A job's status after an action."""
 
     existed: bool
-    """Whether the idempotency key named an earlier job."""
+    """Whether the idempotency key matched an existing job."""
     id: int
-    """The number of the job."""
+    """The job id."""
     index: int
     """Index of the log entry."""
     state: JobState
@@ -2118,19 +2142,19 @@ class JobType(TypedDict):
     """A type of job."""
 
     description: str
-    """The purpose of the type."""
+    """What jobs of this type do."""
     kind: str
     """`command` or `task`."""
     labels: list[str]
-    """The labels of these workers, like `gpu=yes`."""
+    """Labels of the workers in `workers`, like `gpu=yes`."""
     name: str
-    """The name that a request gives as `type`."""
+    """The name to pass as `type` in a request."""
     place: str | None
-    """The place that the package of a task suggests for results."""
+    """The output path suggested by the task's package."""
     schema: Any
     """JSON Schema of the arguments."""
     workers: list[str]
-    """The workers that run the type and are online."""
+    """Online workers that can run this type."""
 
 
 class JobTypes(TypedDict):
@@ -2151,9 +2175,9 @@ class JobWait(TypedDict):
     `next`, `silent`, `start`, `backoff` or `after`.
     """
     remedy: str | None
-    """A shell command that helps."""
+    """A suggested shell command to unblock the job."""
     text: str
-    """The reason in words, like `no worker has the label gpu=yes`."""
+    """A human-readable reason, like `no worker has the label gpu=yes`."""
 
 
 class JobsChanged(TypedDict):
@@ -2162,18 +2186,18 @@ class JobsChanged(TypedDict):
     jobs: list[JobStatus]
     """The jobs that the realm accepted, in the order of the input."""
     refused: list[JobRefusal]
-    """The other items of the input."""
+    """The rejected items."""
 
 
 class JobsListInput(TypedDict):
-    """A page of jobs. A job must match all given fields."""
+    """Filters and pagination for listing jobs. A job must match all given filters."""
 
     group: NotRequired[str | None]
     """Only jobs of this group."""
     limit: NotRequired[int | None]
     """Maximum number of jobs to return, up to 1,000. Default: 100."""
     next: NotRequired[str | None]
-    """The field `next` of the previous page."""
+    """The `next` cursor from the previous page."""
     state: NotRequired[JobStateInput | None]
     """Only jobs in this state."""
     type: NotRequired[str | None]
@@ -2200,7 +2224,7 @@ class JobsWaiting(TypedDict):
     """Queued jobs of one type that wait for the same reason."""
 
     jobs: int
-    """The number of the jobs."""
+    """Number of jobs."""
     type: str
     """The type of the jobs."""
     waits: JobWait
@@ -2213,33 +2237,33 @@ class JoinDraft(TypedDict):
     invite: str
     """The public key for action:member.invite.v1."""
     token: str
-    """The secret for `althing join`. No node keeps it."""
+    """The secret for `althing join`. It is not stored on any node."""
 
 
 class Keep(TypedDict):
     """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
 
     hour_days: int | None
-    """The mean, minimum and maximum of each hour."""
+    """Days to keep the hourly mean, minimum and maximum."""
     minute_days: int | None
-    """The mean, minimum and maximum of each minute."""
+    """Days to keep the per-minute mean, minimum and maximum."""
     raw_days: int | None
-    """Measured values."""
+    """Days to keep raw values."""
 
 
 class KeepInput(TypedDict):
     """How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null."""
 
     hour_days: NotRequired[int | None]
-    """The mean, minimum and maximum of each hour."""
+    """Days to keep the hourly mean, minimum and maximum."""
     minute_days: NotRequired[int | None]
-    """The mean, minimum and maximum of each minute."""
+    """Days to keep the per-minute mean, minimum and maximum."""
     raw_days: NotRequired[int | None]
-    """Measured values."""
+    """Days to keep raw values."""
 
 
 class KeepOutput(TypedDict):
-    """The result of a change."""
+    """The result of changing the retention setting."""
 
     index: int
     """Index of the log entry."""
@@ -2306,7 +2330,7 @@ class KvDeleteInput(TypedDict):
 
 
 class KvGetInput(TypedDict):
-    """A key."""
+    """The key to read."""
 
     key: NotRequired[str | None]
     """The key, as text. Exactly one of key and key_base64."""
@@ -2315,12 +2339,12 @@ class KvGetInput(TypedDict):
 
 
 class KvListInput(TypedDict):
-    """A page of keys."""
+    """Options for listing keys."""
 
     after: NotRequired[str | None]
     """Only keys after this one, as text. For the next page, give the last key of this page."""
     after_base64: NotRequired[str | None]
-    """The key of `after`, in base64."""
+    """Like `after`, but in base64."""
     keys_only: NotRequired[bool]
     """Return the keys without their values."""
     limit: NotRequired[int | None]
@@ -2346,7 +2370,7 @@ class KvPutInput(TypedDict):
     """The key to write, and its value."""
 
     bind: NotRequired[bool | None]
-    """Whether the key disappears with the lease. Default, if there is a lease: true."""
+    """Whether the key is deleted when the lease ends. Defaults to true if a lease is given."""
     fence: NotRequired[int | None]
     """The fence that the lease must have. Default: any fence."""
     key: NotRequired[str | None]
@@ -2365,7 +2389,7 @@ class Lag(TypedDict):
     """How far an instance is behind."""
 
     entries: int
-    """The entries of the log that the node has not yet searched for its events."""
+    """The number of log entries not yet scanned for events."""
     events: int
     """The events in its queue, including the one being handled."""
     oldest_us: int | None
@@ -2380,32 +2404,32 @@ class LastBackup(TypedDict):
     capsules: bool
     """Whether it includes file contents."""
     id: str
-    """Its id at its place."""
+    """The backup's id within its archive."""
     index: int
-    """The last entry in its state."""
+    """The index of the last log entry in the backed-up state."""
     is_encrypted: bool
-    """Whether only the recovery key opens it."""
+    """Whether the backup is encrypted to the recovery key."""
     is_scheduled: bool
-    """Whether the schedule took it."""
+    """Whether this was a scheduled backup."""
     member: int
-    """The number of the member that took it."""
+    """The id of the member that took the backup."""
     recipient: NotRequired[str | None]
-    """The public half of the recovery key that opens it. An older node leaves this out."""
+    """The public recovery key that the backup is encrypted to. Omitted by older nodes."""
     time_us: int
-    """Its start, in microseconds since the Unix epoch."""
+    """Start time, in microseconds since the Unix epoch."""
     to: str
-    """Its file, folder or bucket."""
+    """The destination file, folder or bucket."""
 
 
 class LeasesGetInput(TypedDict):
-    """A name."""
+    """The lease to look up."""
 
     name: str
     """The name."""
 
 
 class LeasesListInput(TypedDict):
-    """A page of leases."""
+    """Options for listing leases."""
 
     after: NotRequired[str | None]
     """Only names after this one. For the next page, give the last name of this page."""
@@ -2419,24 +2443,24 @@ class LedInput(TypedDict):
     """A colour for one LED."""
 
     colour: NotRequired[str | None]
-    """Like `#ff8000`. Null gives the LED back to the plugins."""
+    """A colour such as `#ff8000`. Null returns control to the plugins."""
     index: int
     """The position of the LED in its row, from 0."""
     node: str
     """The machine: a member with a board, or a spoke."""
     within_ms: NotRequired[int | None]
-    """If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000."""
+    """The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000."""
 
 
 class Left(TypedDict):
-    """The end of a membership."""
+    """The result of leaving the realm."""
 
     index: NotRequired[int | None]
     """Index of the entry that ended the membership; absent when the node lost contact before it learned the index."""
 
 
 class LettersInput(TypedDict):
-    """A page of dead letters."""
+    """Options for listing dead letters."""
 
     actor: NotRequired[str | None]
     """Only letters for this actor. Default: letters for all actors."""
@@ -2454,17 +2478,17 @@ class Limits(TypedDict):
     """The limits of an extension."""
 
     calls_per_minute: int
-    """Calls of operations in a minute. They may all come at once."""
+    """Maximum operation calls per minute. They may be made in one burst."""
     cpu_ms_max: int
     """CPU time for one call of an export."""
     jobs_max: NotRequired[int]
     """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: int
-    """Linear memory."""
+    """Maximum linear memory size."""
     payload_bytes_max: int
-    """The input of an operation."""
+    """Maximum size of an operation's input."""
     reply_bytes_max: int
-    """The output of an operation."""
+    """Maximum size of an operation's output."""
     wall_ms_max: int
     """Elapsed time for one call of an export, including any waiting."""
 
@@ -2473,17 +2497,17 @@ class LimitsInput(TypedDict):
     """The limits of an extension."""
 
     calls_per_minute: NotRequired[int]
-    """Calls of operations in a minute. They may all come at once."""
+    """Maximum operation calls per minute. They may be made in one burst."""
     cpu_ms_max: NotRequired[int]
     """CPU time for one call of an export."""
     jobs_max: NotRequired[int]
     """The number of its jobs that may be waiting or running at once."""
     memory_bytes_max: NotRequired[int]
-    """Linear memory."""
+    """Maximum linear memory size."""
     payload_bytes_max: NotRequired[int]
-    """The input of an operation."""
+    """Maximum size of an operation's input."""
     reply_bytes_max: NotRequired[int]
-    """The output of an operation."""
+    """Maximum size of an operation's output."""
     wall_ms_max: NotRequired[int]
     """Elapsed time for one call of an export, including any waiting."""
 
@@ -2512,16 +2536,16 @@ class Listed(TypedDict):
 
     created_us: int
     """
-    When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
-    is not recorded.
+    Creation time in microseconds since the Unix epoch. 0 for realm-wide tokens, whose creation time is not
+    recorded.
     """
     ends_us: int | None
     """
-    When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
-    do nothing.
+    Expiry time of the token, or else of its last grant, in microseconds since the Unix epoch. 0 means never. Null
+    means that the token has no permissions.
     """
     has_ended: bool
-    """Whether every node used to accept the token, and none does now."""
+    """Whether this is a realm-wide token that is no longer valid."""
     is_everywhere: bool
     """Whether every node of the realm accepts the token. Otherwise only this one does."""
     key: str
@@ -2534,17 +2558,17 @@ class ListedModel(TypedDict):
     """A model that this node can run."""
 
     installed: bool
-    """Whether the realm has the files."""
+    """Whether the model's files are stored in the realm."""
     licence: str
     """The licence, as an SPDX identifier."""
     model: str
-    """The name that the makers gave the model."""
+    """The model's upstream name."""
     name: str
     """The name for `althing models install`."""
     paths: list[str]
     """The paths of the files in the realm."""
     size: int
-    """The total size of its files, in bytes."""
+    """The total size of the model's files, in bytes."""
 
 
 class LogExplainInput(TypedDict):
@@ -2585,7 +2609,7 @@ class LogShown(TypedDict):
     """A line of a program's log."""
 
     actor: NotRequired[str | None]
-    """The actor that wrote it, if the program has actors."""
+    """The actor that logged the line, for actor programs."""
     level: str
     """`debug`, `info`, `warn` or `error`."""
     program: str
@@ -2604,16 +2628,13 @@ class LoggedLine(TypedDict):
     level: str
     """`debug`, `info`, `warn` or `error`."""
     number: int
-    """
-    Number of the line, counted for each program since the node started. Give it as `after` to read
-    the lines that follow.
-    """
+    """Line number, counted per program since the node started. Pass it as `after` to read later lines."""
     text: str
     """The text."""
 
 
 class Logs(TypedDict):
-    """The last lines of an extension on one node, since that node started."""
+    """An extension's recent log lines on one node, since that node started."""
 
     lines: list[LogLine]
     """The lines, oldest first."""
@@ -2633,7 +2654,7 @@ class MailFetched(TypedDict):
 
 
 class MailSourceInput(TypedDict):
-    """A mailbox, and the folder that gets its messages."""
+    """A mailbox and the destination folder for its messages."""
 
     address: str
     """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
@@ -2642,7 +2663,7 @@ class MailSourceInput(TypedDict):
     credential: str
     """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
     folders: NotRequired[list[str]]
-    """The folders on the server. The server announces new mail of the first one only."""
+    """The server folders to fetch. Only the first gets new-mail notifications."""
     mark_read: NotRequired[bool]
     """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
     path: NotRequired[str]
@@ -2691,31 +2712,31 @@ MediaKind: TypeAlias = Literal['picture', 'video', 'raw']
 
 
 class MediaListInput(TypedDict):
-    """A page of the pictures and videos in a folder."""
+    """A request for one page of a folder's pictures and videos."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
     limit: NotRequired[int | None]
-    """The maximum number of files and folders to look at, up to 1,000, which is the default."""
+    """The maximum number of files and folders to scan. Default and upper limit: 1,000."""
     path: NotRequired[str]
     """The folder. Default: `/`."""
     recursive: NotRequired[bool]
-    """List the files of deeper folders too, and no folders."""
+    """Include files in subfolders, and omit the folders themselves."""
     taken: NotRequired[str | None]
-    """Only those taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`."""
+    """Only list files taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`."""
     utc_offset_minutes: NotRequired[int]
-    """How far the caller's time zone is ahead of UTC. It decides the day of a time that is known only in UTC."""
+    """The caller's UTC offset. Determines the local date for capture times known only in UTC."""
 
 
 class MediaShowInput(TypedDict):
-    """A picture or a video."""
+    """The picture or video to show."""
 
     path: str
-    """Its path."""
+    """The file's path."""
 
 
 class Member(TypedDict):
-    """A key, and a role that the key has."""
+    """A role assignment."""
 
     key: str
     """Public key that holds the role."""
@@ -2731,16 +2752,19 @@ class MemberListInput(TypedDict):
 
 
 MemberPresence: TypeAlias = Literal['answers', 'silent', 'gone', 'leaving']
-"""Whether a member takes part."""
+"""A member's availability."""
 
 
 class MemberRemoveInput(TypedDict):
     """The member to remove."""
 
     id: int
-    """The member's number, as query:member.list.v1 shows it."""
+    """The member id, as listed by query:member.list.v1."""
     lose_files: NotRequired[bool]
-    """Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set."""
+    """
+    Remove the member immediately, even if it may have the only good copy of some files. Also requires
+    sys/member_set.
+    """
 
 
 MemberRoleInput: TypeAlias = Literal['voter', 'learner']
@@ -2748,14 +2772,14 @@ MemberRoleInput: TypeAlias = Literal['voter', 'learner']
 
 
 class MemberSemantics(TypedDict):
-    """A member, and the semantics that its binary runs."""
+    """The semantics version that a member supports."""
 
     answers: bool
     """Whether the member answered within 3 seconds."""
     id: int
-    """The member's number."""
+    """Member id."""
     runs: NotRequired[int | None]
-    """The highest number that the member's binary runs. Absent if the member is not responding."""
+    """Highest semantics version that the member supports. Absent if the member is not responding."""
     version: NotRequired[str | None]
     """Version of the member's binary. Absent if the member is not responding."""
     votes: bool
@@ -2771,14 +2795,11 @@ class MemberSetInput(TypedDict):
     Empty: other members cannot reach it.
     """
     given: NotRequired[dict[str, Any] | None]
-    """
-    All labels that people give the member, by name. They override the labels that the member
-    reports.
-    """
+    """The complete set of user-assigned labels. They override the labels that the member reports."""
     id: int
-    """The member's number, as query:member.list.v1 shows it."""
+    """The member id, as listed by query:member.list.v1."""
     priority: NotRequired[int | None]
-    """Leader priority. Of the voters that can lead, the voter with the highest number leads."""
+    """Leader priority. The eligible voter with the highest priority becomes leader."""
     role: NotRequired[MemberRoleInput | None]
     """Whether the member votes."""
 
@@ -2813,33 +2834,33 @@ class Models(TypedDict):
     """The models that this node can run."""
 
     lack: str | None
-    """If no member can run the models: the reason, and the remedy."""
+    """The reason and remedy, if no member can run the models."""
     models: list[ListedModel]
     """The models, installed or not."""
 
 
 class MqttAvailability(TypedDict):
-    """A topic at which a device, or its last will, says whether it is online."""
+    """A topic on which a device or its last will reports whether it is online."""
 
     field: NotRequired[str | None]
-    """If the messages are JSON: the field with the word. Default: `state`."""
+    """For JSON messages, the field that holds the status. Default: `state`."""
     offline: str
-    """The word for offline."""
+    """The payload that means offline."""
     online: str
-    """The word for online, in any letter case."""
+    """The payload that means online, ignoring case."""
     topic: str
     """The topic."""
 
 
 class MqttAvailabilityInput(TypedDict):
-    """A topic at which a device, or its last will, says whether it is online."""
+    """A topic on which a device or its last will reports whether it is online."""
 
     field: NotRequired[str | None]
-    """If the messages are JSON: the field with the word. Default: `state`."""
+    """For JSON messages, the field that holds the status. Default: `state`."""
     offline: str
-    """The word for offline."""
+    """The payload that means offline."""
     online: str
-    """The word for online, in any letter case."""
+    """The payload that means online, ignoring case."""
     topic: str
     """The topic."""
 
@@ -2848,37 +2869,37 @@ class MqttCommand(TypedDict):
     """The messages that switch a device."""
 
     off: str
-    """The payload that switches it off."""
+    """The payload that switches the device off."""
     on: str
-    """The payload that switches it on."""
+    """The payload that switches the device on."""
     topic: str
-    """The topic that takes them."""
+    """The command topic."""
 
 
 class MqttCommandInput(TypedDict):
     """The messages that switch a device."""
 
     off: str
-    """The payload that switches it off."""
+    """The payload that switches the device off."""
     on: str
-    """The payload that switches it on."""
+    """The payload that switches the device on."""
     topic: str
-    """The topic that takes them."""
+    """The command topic."""
 
 
 MqttInputKind: TypeAlias = Literal['measurement', 'state', 'button']
-"""What the messages of an input stand for."""
+"""How an input's messages are interpreted."""
 
 
 MqttInputKindInput: TypeAlias = Literal['measurement', 'state', 'button']
-"""What the messages of an input stand for."""
+"""How an input's messages are interpreted."""
 
 
 class MqttPublishInput(TypedDict):
-    """A message."""
+    """The message to publish."""
 
     payload: str
-    """The text of the message, up to 256 KiB. It goes out unchanged."""
+    """The message text, up to 256 KiB. It is sent unchanged."""
     retain: NotRequired[bool]
     """Whether the broker keeps the message for later subscribers."""
     topic: str
@@ -2886,7 +2907,7 @@ class MqttPublishInput(TypedDict):
 
 
 class MqttRemoveInput(TypedDict):
-    """An input."""
+    """The input to remove."""
 
     name: str
     """`DEVICE/NAME`."""
@@ -2895,7 +2916,7 @@ class MqttRemoveInput(TypedDict):
 
 
 class MqttSetInput(TypedDict):
-    """A broker."""
+    """The broker settings."""
 
     address: str
     """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
@@ -2904,7 +2925,7 @@ class MqttSetInput(TypedDict):
     credential: NotRequired[str | None]
     """The credential with the user's password. It must be stored for `address`."""
     discovery: NotRequired[str | None]
-    """The topic below which Home Assistant looks for sensors. Default: `homeassistant`."""
+    """Home Assistant's discovery prefix. Default: `homeassistant`."""
     lease_s: NotRequired[int | None]
     """If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
     sign: NotRequired[bool]
@@ -2912,11 +2933,11 @@ class MqttSetInput(TypedDict):
     topic: NotRequired[str | None]
     """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
     user: NotRequired[str | None]
-    """The name of the user at the broker."""
+    """The user name for the broker."""
 
 
 class MqttSource(TypedDict):
-    """A place where a device reports a value."""
+    """A topic and optional field in which a device reports a value."""
 
     field: NotRequired[str | None]
     """If the messages are JSON: the field with the value."""
@@ -2925,7 +2946,7 @@ class MqttSource(TypedDict):
 
 
 class MqttSourceInput(TypedDict):
-    """A place where a device reports a value."""
+    """A topic and optional field in which a device reports a value."""
 
     field: NotRequired[str | None]
     """If the messages are JSON: the field with the value."""
@@ -2938,12 +2959,12 @@ MqttState: TypeAlias = Literal['off', 'connecting', 'connected', 'failing']
 
 
 class MqttTrouble(TypedDict):
-    """A fault between the realm and its broker."""
+    """A problem with the broker connection."""
 
     command: NotRequired[str | None]
     """The command that fixes the fault, if there is one."""
     may_pass: bool
-    """Whether the fault may end without a person, as when the broker restarts."""
+    """Whether the fault may be transient, such as a broker restart."""
     reason: str
     """The fault, as a sentence."""
     remedy: str
@@ -2961,38 +2982,38 @@ Named = TypedDict(
 
 
 class Names(TypedDict):
-    """The names that the node knows for keys."""
+    """Display names for public keys."""
 
     names: list[Named]
     """Names that this node knows for public keys. A key may have several."""
 
 
 class Need(TypedDict):
-    """Something that a person has to do."""
+    """A fault that needs manual attention."""
 
     command: NotRequired[str | None]
     """The command that fixes the problem or shows more, if there is one."""
     id: str
-    """Stays the same for as long as the problem lasts."""
+    """An identifier that is stable while the problem lasts."""
     reason: str
     """When the fault began, and its consequence."""
     remedy: str
-    """The remedy."""
+    """How to fix the problem."""
     since_us: NotRequired[int | None]
-    """Since when, in microseconds since the Unix epoch, where that is known."""
+    """When the problem began, if known, in microseconds since the Unix epoch."""
     title: str
     """The fault, in a few words."""
 
 
 class NodeFacts(TypedDict):
-    """A member that offers to keep chunks."""
+    """A member that offers chunk storage."""
 
     free_bytes: int
     """Free space, in coarse steps. A member with 0 is full."""
     id: int
     """The id of the member."""
     is_absent: bool
-    """Whether the member has been offline for so long that it counts as gone."""
+    """Whether the member has been offline long enough to be considered lost."""
     labels: dict[str, str]
     """The labels of the member."""
 
@@ -3009,7 +3030,7 @@ class NotifyInput(TypedDict):
     """A notice. It needs at least one receiver."""
 
     idempotency_key: NotRequired[str | None]
-    """The id by which a receiver recognises a repeated notice."""
+    """An id that lets receivers detect duplicate notices."""
     mqtt: NotRequired[bool]
     """Whether to publish the notice at the realm's MQTT broker."""
     text: str
@@ -3052,7 +3073,7 @@ class OcrAttachment(TypedDict):
     """An XML file inside a PDF."""
 
     name: str
-    """The name that the PDF gives the file."""
+    """The attachment's file name."""
     text: str
     """The content."""
 
@@ -3071,22 +3092,22 @@ class OcrBox(TypedDict):
 
 
 class OcrLine(TypedDict):
-    """Words that belong together, like a label or an amount."""
+    """A contiguous run of text, such as a label or an amount."""
 
     box: OcrBox
-    """The place on the upright page."""
+    """The bounding box, after rotating the page upright."""
     confidence: float
     """From 0 to 1: the mean probability of the characters."""
     page: int
-    """The number of the page, from 1."""
+    """The 1-based page number."""
     row: int
-    """The index of the row in the whole text, from 0."""
+    """The 0-based row index in the full text."""
     text: str
     """The words, without control characters."""
 
 
 class OcrPagesInput(TypedDict):
-    """A range of pages. Pages count from 1."""
+    """A range of pages, numbered from 1."""
 
     first: NotRequired[int | None]
     """The first page to read. Default: 1."""
@@ -3095,11 +3116,11 @@ class OcrPagesInput(TypedDict):
 
 
 OcrSource: TypeAlias = Literal['text', 'pixels']
-"""The origin of the text of a page."""
+"""How a page's text was extracted."""
 
 
 class OffInput(TypedDict):
-    """The signer of the change."""
+    """Options for removing the broker configuration."""
 
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
@@ -3139,7 +3160,7 @@ class PageOutput(TypedDict):
     """The address of a plugin's page."""
 
     path: str
-    """Path at this node that shows the page once, within a minute, without a token."""
+    """Single-use URL path for the page on this node. It is valid for a minute and needs no token."""
 
 
 class Pair(TypedDict):
@@ -3177,7 +3198,7 @@ Parsed = TypedDict(
 
 
 class PathInput(TypedDict):
-    """A path in the tree."""
+    """The path whose permissions to report."""
 
     path: str
     """A key, a file or a folder."""
@@ -3187,7 +3208,7 @@ class PathRight(TypedDict):
     """The methods that one grant gives to one key or program."""
 
     detour: NotRequired[str | None]
-    """Present if the method shows contents without a grant for the path: its effect, in words."""
+    """If the method gives indirect access to the contents without a grant for the path, a description of how."""
     grant: Grant
     """The grant. Its prefix may be below the path."""
     methods: list[str]
@@ -3209,7 +3230,7 @@ class Permit(TypedDict):
     """A grant without its subject."""
 
     method: str
-    """The method, like `put`. Several have `|` between them."""
+    """The method, like `put`. Separate several with `|`."""
     prefix: str
     """The grant applies at this path and below it. Default: everywhere."""
     program: str
@@ -3220,7 +3241,7 @@ class PermitInput(TypedDict):
     """A grant without its subject."""
 
     method: str
-    """The method, like `put`. Several have `|` between them."""
+    """The method, like `put`. Separate several with `|`."""
     prefix: NotRequired[str]
     """The grant applies at this path and below it. Default: everywhere."""
     program: str
@@ -3228,56 +3249,56 @@ class PermitInput(TypedDict):
 
 
 class PickInput(TypedDict):
-    """The owner's picks."""
+    """The tools to enable."""
 
     read_only: NotRequired[bool]
     """Of these tools, offer only the read-only ones."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     tools: NotRequired[list[str] | None]
-    """Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm."""
+    """Tool names. `vdfs_*` matches all names with that prefix. Default: the selection that a new realm starts with."""
 
 
 class Piece(TypedDict):
-    """Some bytes of a capsule or a sidecar."""
+    """Data read from a capsule or sidecar."""
 
     data_base64: str
     """The bytes, in base64."""
     hash: str
-    """Identifies the whole content. If two pieces differ here, the content changed between the reads."""
+    """Identifies the full content. If it differs between two reads, the content changed in between."""
     next: NotRequired[int | None]
-    """If more bytes follow, their `offset`."""
+    """The `offset` for the next read, if more data follows."""
 
 
 class PieceInput(TypedDict):
-    """Some bytes of an attachment."""
+    """A byte range of an attachment."""
 
     length: NotRequired[int | None]
     """The maximum number of bytes to return, up to 8 MiB, which is the default."""
     number: int
     """The number of the attachment."""
     offset: NotRequired[int]
-    """The first byte. Default: 0."""
+    """The start offset in bytes. Default: 0."""
 
 
 class PingInput(TypedDict):
-    """A text to get back."""
+    """Text to echo back."""
 
     text: NotRequired[str]
     """Any text."""
 
 
 class PlacementWarning(TypedDict):
-    """A warning of a placement program."""
+    """A warning about a placement program."""
 
     count: int
-    """The capsules with this warning."""
+    """The number of capsules with this warning."""
     path: str
-    """The path of one of them."""
+    """The path of one affected capsule."""
     program: str
     """The id of the program."""
     warning: str
-    """Why its decision was not applied."""
+    """Why the program's decision was not applied."""
 
 
 class PluginShown(TypedDict):
@@ -3294,7 +3315,7 @@ class PluginShown(TypedDict):
     kinds: list[str]
     """What it does: driver, display, page."""
     late: int
-    """Calls that it did not answer in time."""
+    """The number of calls that missed their deadline."""
     log: list[LineShown]
     """The last lines of its log."""
     memory_bytes: int
@@ -3304,7 +3325,7 @@ class PluginShown(TypedDict):
     poll_us: int
     """Duration of the last call, in microseconds."""
     polls: int
-    """Calls that it answered."""
+    """The number of completed calls."""
     reload_error: str | None
     """Why its changed file or settings have not taken effect. The old version keeps running."""
     reloads: int
@@ -3316,32 +3337,32 @@ class PluginShown(TypedDict):
     state: str
     """`starting`, `running`, `failed` or `off`."""
     world: str | None
-    """The world that it declares. A component declares none, and simply imports what it needs."""
+    """The declared WIT world. Null for components, which simply import what they need."""
 
 
 class PolicyGetInput(TypedDict):
-    """A place in the tree."""
+    """The path whose policy to look up."""
 
     path: str
     """The path of a capsule or a folder. It need not exist."""
 
 
 class PolicyPlacement(TypedDict):
-    """A placement program with its arguments. The name alone stands for the program without arguments."""
+    """A placement program and its arguments. May be written as just the name if there are none."""
 
     args: dict[str, str]
-    """Its arguments. Each value is a string, exactly as it is written."""
+    """The program's arguments. Values are kept verbatim as strings."""
     program: str
-    """The id of a program of the realm. Its active image decides."""
+    """The program's id. Its active image makes the placement decisions."""
 
 
 class PolicyPlacementInput(TypedDict):
-    """A placement program with its arguments. The name alone stands for the program without arguments."""
+    """A placement program and its arguments. May be written as just the name if there are none."""
 
     args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a string, exactly as it is written."""
+    """The program's arguments. Values are kept verbatim as strings."""
     program: str
-    """The id of a program of the realm. Its active image decides."""
+    """The program's id. Its active image makes the placement decisions."""
 
 
 class PolicyRemoveInput(TypedDict):
@@ -3357,23 +3378,23 @@ class PollInput(TypedDict):
     """A worker's request for work."""
 
     has_suspect: NotRequired[bool]
-    """Whether the worker is running a job that may have killed workers."""
+    """Whether the worker is running a job suspected of crashing workers."""
     held: NotRequired[list[JobHeldInput]]
     """The attempts that the worker is running, up to 4,096."""
     job: NotRequired[int | None]
-    """A job for which the worker asks whether another worker could take it."""
+    """Id of a job to check for another worker that could run it."""
     jobs_max: int
-    """The free slots of the worker. With 0, the poll only watches `held`."""
+    """Number of free slots on the worker. If 0, the poll only watches `held`."""
     key: NotRequired[str | None]
     """The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`."""
     room: NotRequired[dict[str, int]]
-    """The worker's own limits minus the jobs that it is running, by selector."""
+    """Remaining capacity per selector: the worker's own limit minus its running jobs."""
     seen: NotRequired[int]
-    """Index of the worker's last entry. The node does not answer from an older state."""
+    """Index of the worker's last entry. The response is at least this fresh."""
     wait_ms: NotRequired[int]
-    """The longest wait in milliseconds, up to 20,000. Default: no wait."""
+    """Long-poll timeout in milliseconds, up to 20,000. Default: return immediately."""
     worker: str
-    """The name in the worker's offer."""
+    """The worker's name, as registered in its offer."""
 
 
 class Polled(TypedDict):
@@ -3382,22 +3403,22 @@ class Polled(TypedDict):
     has_other_worker: bool
     """Whether another worker can run `job`, is online, and is not failing."""
     has_work: bool
-    """Whether a claim would get a job."""
+    """Whether a job is available to claim."""
     index: int
     """Index of the last entry that this read saw."""
     needs_offer: bool
-    """Whether the realm has no offer from the worker."""
+    """Whether the worker must send an offer because none is registered."""
     over: list[int]
     """The jobs in `held` whose attempt is over. The worker should stop these jobs."""
 
 
 class Pong(TypedDict):
-    """The answer to a ping."""
+    """The response to a ping."""
 
     key: str
-    """The public key whose grants count for the caller."""
+    """The public key whose grants apply to the caller."""
     text: str
-    """The text of the input."""
+    """The input text, echoed back."""
     version: NotRequired[str | None]
     """The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out."""
 
@@ -3406,11 +3427,11 @@ class Program(TypedDict):
     """A program of the realm."""
 
     active: NotRequired[Image | None]
-    """The image that calls run."""
+    """The active image, which handles calls."""
     disabled: NotRequired[Disabled | None]
     """Present while the program is disabled: it refuses calls and queries."""
     held_bytes: NotRequired[int]
-    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    """Total size of the held capsules, counting each once. Absent if there are none."""
     held_capsules: NotRequired[int]
     """Number of capsules that the program holds. Absent if there are none."""
     owner: str
@@ -3440,7 +3461,7 @@ class ProgramActivateInput(TypedDict):
 
 
 class ProgramDescription(TypedDict):
-    """The description that a program gives of itself."""
+    """A program's self-description."""
 
     description: Any
     """
@@ -3449,7 +3470,7 @@ class ProgramDescription(TypedDict):
     optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
     """
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     kind: str
     """`contract`, `actor` or `placement`."""
     program: str
@@ -3465,8 +3486,45 @@ class ProgramInput(TypedDict):
     """The program's id."""
 
 
+class ProgramKey(TypedDict):
+    """A contract's key with its value."""
+
+    key: NotRequired[str | None]
+    """The key, if it is text."""
+    key_base64: NotRequired[str | None]
+    """The key in base64, if it is not text."""
+    value: NotRequired[str | None]
+    """The value, if it is text."""
+    value_base64: NotRequired[str | None]
+    """The value in base64, if it is not text."""
+
+
+class ProgramKeys(TypedDict):
+    """A page of a contract's keys."""
+
+    index: int
+    """Index of the state that was read."""
+    items: list[ProgramKey]
+    """The keys, in order."""
+    next: NotRequired[str | None]
+    """The `after_base64` of the next page, if there is one."""
+
+
+class ProgramKeysInput(TypedDict):
+    """Selects keys of a contract."""
+
+    after_base64: NotRequired[str | None]
+    """Only keys after this one, in base64. For the next page, give the `next` of this page."""
+    limit: NotRequired[int | None]
+    """Maximum number of keys to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str | None]
+    """Only keys that start with this text. Default: all keys."""
+    program: str
+    """The program's id."""
+
+
 class ProgramLogsInput(TypedDict):
-    """Lines of a program's log."""
+    """Selects lines from a program's log."""
 
     after: NotRequired[int]
     """Only lines with a number above this one."""
@@ -3499,26 +3557,23 @@ class ProgramRemoveOutput(TypedDict):
     keys: int
     """Keys deleted."""
     more: bool
-    """Whether the program has more keys. If so, it still exists: remove it again."""
+    """Whether keys remain. If so, the program still exists and the removal must be repeated."""
 
 
 class ProgramRollbackInput(TypedDict):
-    """A program, and the version to go back to."""
+    """A program, and the version to roll back to."""
 
     image: NotRequired[str | None]
-    """
-    BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
-    before the current one.
-    """
+    """BLAKE3 of a retained version's image, in hexadecimal. Default: the previously active version."""
     program: str
     """The program's id."""
 
 
 class ProgramShowInput(TypedDict):
-    """Names a program."""
+    """Identifies a program."""
 
     count_keys: NotRequired[bool]
-    """Whether to count the program's keys. The node reads all of them for it."""
+    """Whether to count the program's keys, which requires scanning them."""
     program: str
     """The program's id."""
 
@@ -3527,20 +3582,19 @@ class ProgramShown(TypedDict):
     """A program, with the number of its keys."""
 
     active: NotRequired[Image | None]
-    """The image that calls run."""
+    """The active image, which handles calls."""
+    data: NotRequired[DataVersion | None]
+    """The version of the program's data. Absent until the program is activated under semantics 3."""
     disabled: NotRequired[Disabled | None]
     """Present while the program is disabled: it refuses calls and queries."""
     held_bytes: NotRequired[int]
-    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    """Total size of the held capsules, counting each once. Absent if there are none."""
     held_capsules: NotRequired[int]
     """Number of capsules that the program holds. Absent if there are none."""
     keys: NotRequired[int | None]
-    """Number of the program's keys. Present if the input asked for it."""
+    """Number of the program's keys. Present if `count_keys` was set."""
     keys_more: NotRequired[bool | None]
-    """
-    Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
-    values.
-    """
+    """Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values."""
     owner: str
     """Public key of the program's owner, who may manage it."""
     program: str
@@ -3571,7 +3625,7 @@ class ProgramSignatureInput(TypedDict):
 
 
 class ProgramStageInput(TypedDict):
-    """An image, and the program that gets it."""
+    """An image to stage for a program."""
 
     image: str
     """BLAKE3 of the component, in hexadecimal. Upload the component first."""
@@ -3605,7 +3659,7 @@ class PromptProvider(TypedDict):
     leaves: bool
     """Whether the endpoint is on a different machine from that member."""
     member: int
-    """The member whose owner has set the endpoint."""
+    """The member on which the endpoint is configured."""
     model: str
     """The name of the language model."""
     provider: str
@@ -3616,7 +3670,7 @@ class Providers(TypedDict):
     """Where a text with a prompt would be sent."""
 
     member: int
-    """The node that was asked."""
+    """The member that handled this query."""
     prompts: PromptProvider
     """The endpoint that would get the text now."""
 
@@ -3660,7 +3714,7 @@ class Published(TypedDict):
     payload: Any
     """The publisher's JSON."""
     publisher: str
-    """`node`, `extension:NAME` or `key:HEX`."""
+    """`node`, `extension:NAME`, `program:NAME` or `key:HEX`."""
     time_us: int
     """The time of that entry, in microseconds since the Unix epoch."""
     topic: str
@@ -3677,7 +3731,7 @@ class Publisher(TypedDict):
 
 
 class PutOutput(TypedDict):
-    """The entries that created the key and last changed it, by index."""
+    """The log indices at which the key was created and last modified."""
 
     create: int
     """Index of the entry that created the key."""
@@ -3703,7 +3757,7 @@ QualityShown: TypeAlias = Literal['good', 'uncertain', 'bad']
 
 
 class QueryInput(TypedDict):
-    """A query."""
+    """A contract query to run."""
 
     args: NotRequired[Any]
     """The args, as any JSON. The program gets the JSON text."""
@@ -3716,17 +3770,17 @@ class QueryInput(TypedDict):
 
 
 class QueryVdfsCountUnreadV1Unread(TypedDict):
-    """A number of entries."""
+    """The count of unread entries."""
 
     count: int
-    """The unread entries that the caller may list."""
+    """The number of unread entries that the caller may list."""
 
 
 class QueryVdfsSearchSimilarV1SearchInput(TypedDict):
     """A search. Give one of `text`, `embedding` and `like`."""
 
     embedding: NotRequired[list[float] | None]
-    """The numbers that `query:ai.generate_embedding.v1` returned."""
+    """A vector returned by `query:ai.generate_embedding.v1`."""
     like: NotRequired[str | None]
     """The UUID or the path of an indexed entry. That entry is not among the results."""
     limit: NotRequired[int | None]
@@ -3738,20 +3792,20 @@ class QueryVdfsSearchSimilarV1SearchInput(TypedDict):
 
 
 class QueryVdfsSearchV1SearchInput(TypedDict):
-    """A page of the entries that meet all conditions."""
+    """Search criteria. An entry must match all of them."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
     entry_type: NotRequired[str | None]
-    """The type."""
+    """The required entry type."""
     limit: NotRequired[int | None]
     """The maximum number of entries to return, up to 1,000. Default: 100."""
     metadata: NotRequired[dict[str, dict[str, Any]]]
-    """Namespaces that the entry has, each with the fields that must be equal."""
+    """Required metadata namespaces, each with field values that must match."""
     path: NotRequired[str]
-    """The folder, with all folders in it. Default: `/`."""
+    """The folder to search, including subfolders. Default: `/`."""
     text: NotRequired[str]
-    """Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form."""
+    """Text to find in the name, path or metadata strings, ignoring case and Unicode normalisation."""
 
 
 class Reading(TypedDict):
@@ -3764,9 +3818,9 @@ class Reading(TypedDict):
     node: str
     """The machine that took the measurement."""
     offline: NotRequired[bool]
-    """Whether the device is known to be gone. The quality is then `bad`."""
+    """Whether the device is known to be offline. The quality is then `bad`."""
     plugin: str
-    """Its plugin."""
+    """The plugin that took the measurement."""
     quality: QualityShown
     """Whether the value can be trusted."""
     reason: NotRequired[str | None]
@@ -3847,16 +3901,16 @@ Reads = TypedDict(
 
 
 class Refused(TypedDict):
-    """A machine that wants to be a spoke. Any machine on the network can put itself on this list."""
+    """A machine whose push was rejected. Any machine on the network can add itself to this list."""
 
     command: str | None
-    """If only a grant is missing, the command that gives it."""
+    """The command that adds the missing grant, if that is the only problem."""
     key: str
-    """The public key that it has proved, in hexadecimal."""
+    """The machine's verified public key, in hexadecimal."""
     name: str
-    """The name that it asks for."""
+    """The requested name."""
     reason: str
-    """The hub's answer."""
+    """The reason for the rejection."""
     since_us: int
     """Time of the first refusal, in microseconds since the Unix epoch."""
 
@@ -3871,12 +3925,12 @@ class ReloadInput(TypedDict):
 
 
 class RemoveModelInput(TypedDict):
-    """A model of the realm."""
+    """The model to remove."""
 
     name: str
     """The name of the model: `ocr` or `embeddings`."""
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
 
 
 ReplayInput = TypedDict(
@@ -3891,25 +3945,22 @@ ReplayInput = TypedDict(
 
 
 class Replayed(TypedDict):
-    """The result of running an actor's steps again."""
+    """The result of replaying an actor's history."""
 
     chain: NotRequired[str | None]
-    """Hash chain over the history. Present if the replay agreed up to the newest step."""
+    """Hash chain over the history. Present if the replay matched up to the newest step."""
     first_difference: NotRequired[Difference | None]
     """The first difference from the history."""
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     last: int
-    """The last step that ran and agreed."""
+    """The last replayed step that matched."""
     next: NotRequired[int | None]
-    """
-    The next page starts with this step: give it as `from`, together with `state`. Absent on the last
-    page.
-    """
+    """The next step to replay. Pass it as `from`, together with `state`. Absent on the last page."""
     state: Any
     """The state after the last step."""
     steps: int
-    """Number of steps that ran and agreed with the history."""
+    """Number of replayed steps that matched the history."""
     to: int
     """The last step of the whole replay."""
 
@@ -3920,7 +3971,7 @@ class Report(TypedDict):
     bytes: int
     """Bytes of the capsules at all paths, before compression and dedupe."""
     cache_bytes: int
-    """Bytes in the cache of results."""
+    """The size of the transform result cache."""
     damaged: int
     """Capsules in which this node found a chunk that no node has."""
     degraded: int
@@ -3930,17 +3981,17 @@ class Report(TypedDict):
     full: bool
     """Whether the disk is too full for new chunks."""
     has_stand_ins: NotRequired[bool]
-    """Whether enough other keepers have room, so that a full disk here costs nothing."""
+    """Whether enough other keepers have free space to compensate if this disk is full."""
     is_other_disk: bool
-    """Whether the folder of capsules is not the one that this node had, as when its disk is not mounted."""
+    """Whether the capsule directory differs from the one previously used, for example because its disk is not mounted."""
     is_stale: bool
-    """Whether the counts of capsules may be out of date, as after a start or without the realm keys."""
+    """Whether the capsule counts may be stale, for example after startup or while the realm keys are missing."""
     keeps: bool
-    """Whether this node is a keeper: the default placement gives it copies."""
+    """Whether this node is a keeper, meaning that it stores copies under the default placement."""
     keys: int
     """The number of realm keys that this node has."""
     left_bytes: int
-    """Bytes of capsules that this node has yet to obtain or to read back."""
+    """Capsule bytes that this node still has to fetch or verify."""
     lost: int
     """Capsules that cannot be read because members are gone."""
     moving: int
@@ -3952,60 +4003,62 @@ class Report(TypedDict):
     paths: int
     """Paths in the realm that hold a capsule. In a mount, each capsule counts once."""
     placed: int
-    """Capsules of which a placement program has given this node copies or shards."""
+    """Capsules for which a placement program assigned copies or shards to this node."""
     surplus: int
     """Copies and shards that this node has yet to delete."""
     to_fill: int
     """Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete."""
     to_measure: int
-    """Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes."""
+    """Capsules whose transformed size and ETag the leader has yet to compute. 0 on other nodes."""
     trash_bytes: int
-    """Bytes of the versions that the trash and the snapshots keep, before compression and dedupe."""
+    """The size of the versions in the trash and snapshots, before compression and deduplication."""
     trash_cut_us: NotRequired[int | None]
     """When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch."""
     trash_versions: int
-    """Versions that the trash and the snapshots of folders keep."""
+    """The number of versions in the trash and folder snapshots."""
     uploads: int
     """Uploads that are in progress or waiting to be resumed."""
 
 
 class ReportAnswer(TypedDict):
-    """The answer of one member, or its error."""
+    """One member's response or error."""
 
     answer: Report | None
-    """The answer. Null if there is an error."""
+    """The response, or null on error."""
     error: str | None
-    """The reason why there is no answer."""
+    """The error, if the request failed."""
     member: int
-    """The number of the member."""
+    """The member's id."""
 
 
 class ReportAnswers(TypedDict):
     """The responses of all members that support capsules."""
 
     members: list[ReportAnswer]
-    """The answers, in the order of the members' numbers."""
+    """The responses, sorted by member id."""
 
 
 class RequestInput(TypedDict):
-    """One request for the owner to approve."""
+    """A permission request for the owner to approve."""
 
     accounts: NotRequired[list[str]]
     """The names of the mail accounts, for operations that fetch mail."""
     allowed_domains: NotRequired[list[str]]
-    """The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`."""
+    """Allowed HTTP destinations, like `api.example.com` or `GET https://*.example.com:8443/v1`."""
     credentials: NotRequired[list[str]]
     """The names of the credentials that the operations may use."""
+    devices: NotRequired[list[str]]
+    """The switches, as `DEVICE/NAME`, whose state the extension may demand."""
     job_types: NotRequired[list[str]]
-    """The job types, for operations that dispatch jobs. `path` is then the place for their results."""
+    """The job types, for operations that dispatch jobs. Their results go under `path`."""
     method: NotRequired[str | None]
-    """The method of that program. Default: all."""
+    """The method of `program` to allow. Default: all."""
     operations: list[str]
     """Names of operations. A name that ends with `*` stands for all names with that prefix: `query:vdfs.*`."""
     path: NotRequired[str | None]
     """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched emails go there."""
     private_addresses: NotRequired[bool]
-    """These places may have loopback, private or link-local addresses."""
+    """Whether HTTP destinations may resolve to loopback, private or link-local addresses."""
     program: NotRequired[str | None]
     """The program, for operations that call one."""
     prompts: NotRequired[bool]
@@ -4013,20 +4066,20 @@ class RequestInput(TypedDict):
     reason: str
     """The purpose, in the author's words."""
     topics: NotRequired[list[str]]
-    """The topics, for operations that publish events or subscribe to them."""
+    """The topics, for operations that publish or subscribe to events, or publish MQTT messages."""
 
 
 class RequestShown(TypedDict):
-    """One request for the owner to approve."""
+    """A permission request for the owner to approve."""
 
     granted: bool
-    """Whether the extension has them all."""
+    """Whether all of these grants have been given."""
     grants: list[Permit]
     """The grants."""
     reason: str
     """The purpose, in the author's words."""
     words: list[str]
-    """The grants in the node's words, like "read and write everything under /notes"."""
+    """Descriptions generated by the node, like "read and write everything under /notes"."""
 
 
 class Resources(TypedDict):
@@ -4060,7 +4113,7 @@ class RevokeInput(TypedDict):
     """Identifies a grant."""
 
     id: int
-    """The grant's number, as query:grant.list.v1 shows it."""
+    """The grant id, as listed by query:grant.list.v1."""
 
 
 class Revoked(TypedDict):
@@ -4071,7 +4124,7 @@ class Revoked(TypedDict):
 
 
 class RoleInput(TypedDict):
-    """A key, and a role that it has."""
+    """A key's membership in a role."""
 
     key: str
     """The public key, in hexadecimal."""
@@ -4087,7 +4140,7 @@ class Roles(TypedDict):
 
 
 class RotateInput(TypedDict):
-    """The signer of the rotation."""
+    """Options for key rotation."""
 
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
@@ -4110,31 +4163,31 @@ class RulesInput(TypedDict):
 
 
 class RunningJob(TypedDict):
-    """A job that a worker holds."""
+    """A job that a worker is running."""
 
     claimed_us: int
-    """Time of the claim."""
+    """When the worker claimed the job."""
     id: int
-    """The number of the job."""
+    """The job id."""
     input: str | None
     """The first input of the job."""
     progress: JobProgress | None
-    """The last report of the worker."""
+    """The progress last reported by the worker."""
     type: str
     """The type of the job."""
 
 
 class S3Input(TypedDict):
-    """How to reach the buckets of one server."""
+    """S3 connection settings."""
 
     access_key: NotRequired[str]
-    """The public half of the credentials."""
+    """The access key id."""
     endpoint: NotRequired[str]
     """The server, like `https://s3.example.org`."""
     region: NotRequired[str]
     """The region of the bucket; empty for `us-east-1`."""
     secret_key: NotRequired[str]
-    """The secret half."""
+    """The secret access key."""
 
 
 SafeState: TypeAlias = Literal['on', 'off', 'none']
@@ -4187,27 +4240,27 @@ Schema: TypeAlias = dict[str, Any] | bool
 
 
 class SealInput(TypedDict):
-    """A token that is to work over S3 too."""
+    """A token to enable for S3."""
 
     sign: NotRequired[bool]
-    """Return the transaction for the client's own signature."""
+    """Return the transaction for the client to sign."""
     token: str
-    """A token that every node takes."""
+    """A token that is valid on every node."""
 
 
 class SemanticsShown(TypedDict):
-    """The semantics of a realm and of its members."""
+    """The semantics versions of a realm and its members."""
 
     leader: NotRequired[int | None]
     """The current leader."""
     members: list[MemberSemantics]
     """The members, by id. An observer lists none."""
     newest: int
-    """The highest number that the binary of this node runs."""
+    """The highest semantics version that this node supports."""
     semantics: int
-    """The number in force."""
+    """The active semantics version."""
     unsettled: NotRequired[str | None]
-    """Why the number in force may be out of date on this node."""
+    """Why the reported version may be stale."""
 
 
 class SendAtInput(TypedDict):
@@ -4223,7 +4276,7 @@ class SendAtInput(TypedDict):
     message: Any
     """Any JSON; 64 KiB at most."""
     timer: str
-    """The timer's name. The timer replaces the actor's timer of the same name."""
+    """The timer's name. Replaces any of the actor's timers with the same name."""
 
 
 class SendEveryInput(TypedDict):
@@ -4241,14 +4294,14 @@ class SendEveryInput(TypedDict):
     period_us: int
     """Microseconds between two messages, at least 100,000."""
     timer: str
-    """The timer's name. The timer replaces the actor's timer of the same name."""
+    """The timer's name. Replaces any of the actor's timers with the same name."""
 
 
 class Sent(TypedDict):
-    """A command that is waiting for its machine."""
+    """A command queued for delivery."""
 
     id: int
-    """The index of its entry. `query:command.show.v1` returns the result."""
+    """The command's id, which is its log index. Pass it to `query:command.show.v1` for the result."""
 
 
 class Session(TypedDict):
@@ -4274,25 +4327,25 @@ class SessionListInput(TypedDict):
 
 
 class SetDateInput(TypedDict):
-    """A picture or a video, and its true date."""
+    """A date correction for a picture or video."""
 
     path: str
-    """Its path."""
+    """The file's path."""
     taken: NotRequired[str | None]
-    """Like `1965-06-01`, which means noon, or `1965-06-01T14:30`. Leave it out to undo the correction."""
+    """The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction."""
 
 
 class Setting(TypedDict):
     """A setting of one node, as it will be at the next start."""
 
     key: str
-    """Its section, a dot, and its name."""
+    """The key, as `section.name`."""
     needs_restart: bool
     """Whether the node uses a different value until it is restarted."""
     overridden_by: str | None
     """The flag or the variable that overrides the value in the file."""
     value: str
-    """A text without quotes, or a TOML value. A secret is `(hidden)`."""
+    """An unquoted string or a TOML value. Secrets are shown as `(hidden)`."""
 
 
 class ShareCheckInput(TypedDict):
@@ -4301,9 +4354,9 @@ class ShareCheckInput(TypedDict):
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
     path: str
-    """The folder. Its subfolders count too."""
+    """The folder to check, including subfolders."""
     paths: NotRequired[list[str] | None]
-    """Only these files and folders in it, up to 200."""
+    """Restricts the check to these files and subfolders, up to 200."""
 
 
 class ShownActor(TypedDict):
@@ -4312,11 +4365,11 @@ class ShownActor(TypedDict):
     actor: str
     """The actor's id."""
     author: str
-    """Public key that signed that entry."""
+    """Public key that signed the actor's creation."""
     chain: str
     """Hash chain over all steps."""
     generation: int
-    """Number of the program's upgrade that the actor is at. 0: before any upgrade."""
+    """Sequence number of the last program upgrade applied to this actor, or 0 if there was none."""
     history_bytes: int
     """Length of the history, in bytes."""
     program: str
@@ -4341,11 +4394,11 @@ class ShownCheckpoint(TypedDict):
     """The values of a checkpoint."""
 
     entry_chain: str
-    """Chain over entries."""
+    """Hash chain over all entries."""
     index: int
-    """The entry after which these values apply."""
+    """The log index that the checkpoint covers."""
     result_chain: str
-    """Chain over results."""
+    """Hash chain over all results."""
     state_hash: str
     """Hash of the state."""
 
@@ -4356,13 +4409,13 @@ class ShownEvent(TypedDict):
     data: NotRequired[Any]
     """The data, if it is JSON."""
     data_base64: NotRequired[str | None]
-    """The data in base64, if it is neither."""
+    """The data in base64, if it is neither JSON nor text."""
     data_text: NotRequired[str | None]
     """The data, if it is text and not JSON."""
     program: str
-    """Who emitted it."""
+    """The program that emitted the event."""
     topic: str
-    """What it is about."""
+    """The event's topic."""
 
 
 class ShownFailure(TypedDict):
@@ -4380,91 +4433,91 @@ class ShownJob(TypedDict):
     after: list[int]
     """The jobs that this job still waits for."""
     arguments: dict[str, Any]
-    """The arguments, as the schema of the type describes them."""
+    """The arguments, matching the job type's schema."""
     attempt: int
-    """Claims so far."""
+    """Number of attempts started so far."""
     attempts: int | None
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    """Number of failed attempts after which the job becomes a dead letter. Default: 3."""
     author: str
     """The key that requested the job."""
     backoff_us: int | None
     """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
+    Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    10 seconds.
     """
     changed: int
-    """Index of the entry that gave the job its state."""
+    """Index of the entry that last changed the job's state."""
     changed_us: int
-    """Time of that entry."""
+    """When the job's state last changed."""
     claimed_us: int | None
     """Time of the last claim."""
     deadline_at_us: int | None
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    """Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch."""
     deadline_in_us: int | None
-    """The same, in microseconds from the time at which the job may start."""
+    """Relative deadline, in microseconds after the job's earliest start time."""
     error: str | None
     """Why the last attempt failed, or why the job is dead."""
     folder: str | None
-    """Files go into this folder of the first place, like `2026/june`."""
+    """Subfolder for output files within the first of `places`, like `2026/june`."""
     group: str | None
     """The group of the job."""
     has_checkpoint: bool
-    """Whether the next attempt begins at a checkpoint."""
+    """Whether the next attempt resumes from a checkpoint."""
     id: int
-    """The number of the job."""
+    """The job id."""
     idempotency_key: str | None
     """The idempotency key of the request."""
     inputs: list[str]
     """Paths of the files that the job reads."""
     lost: int
-    """Attempts whose lease ran out."""
+    """Number of attempts whose lease expired."""
     places: list[str]
-    """The result may write at and below these paths only. Files go to the first place."""
+    """Paths at or below which the job may write results. Output files go to the first one."""
     priority: int | None
     """Higher numbers run first. Default: 0."""
     progress: JobProgress | None
-    """The last report of the worker."""
+    """The progress last reported by the worker."""
     requested: int
     """Index of the entry that created the job."""
     requested_us: int
-    """Time of that entry."""
+    """When the job was created."""
     requires: list[str]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     schedule: str | None
     """The schedule that created the job."""
     start_us: int | None
-    """If the job is delayed, the end of the delay."""
+    """When a delayed job becomes ready to run."""
     state: JobState
     """The state of the job."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
+    """A job type from `query:jobs.types.v1`, or the path of a task package."""
     value: str | None
-    """The answer of a job that is done."""
+    """The return value of a completed job."""
     waits: JobWait | None
-    """If the job is queued, delayed or blocked, the reason."""
+    """Why the job is queued, delayed or blocked."""
     worker: str | None
-    """The worker of the last claim."""
+    """The worker that last claimed the job."""
     written: list[str]
-    """The first keys that the result put. Keys that are not valid text are only counted."""
+    """The first keys written by the job's result. Keys that are not valid text are counted but not listed."""
     written_count: int
-    """The number of all keys that the result put."""
+    """Total number of keys written by the job's result."""
 
 
 class ShownLease(TypedDict):
-    """One key's hold on a name."""
+    """A named lease and its holder."""
 
     ends_us: int
     """When the lease expires by the log's clock, in microseconds since the Unix epoch."""
     fence: int
     """Index of the entry that granted the lease."""
     holder: str
-    """The key that holds the name, in hexadecimal."""
+    """The holder's public key, in hexadecimal."""
     name: str
     """The name."""
     note: str
     """The holder's description of itself."""
     ttl_us: int
-    """The time that the lease lasts without a renewal, in microseconds."""
+    """How long the lease lasts unless renewed, in microseconds."""
 
 
 class ShownOut(TypedDict):
@@ -4473,10 +4526,7 @@ class ShownOut(TypedDict):
     hash: str
     """BLAKE3 of the message as canonical JSON."""
     message: NotRequired[Any]
-    """
-    The message. Absent in the history, and in an outcome if the message is too long: there is
-    only its hash.
-    """
+    """The message. Omitted from the history, and from an outcome if too long, leaving only its hash."""
     to: str
     """The receiver's id."""
 
@@ -4485,21 +4535,21 @@ class ShownOutcome(TypedDict):
     """The outcome of an instruction."""
 
     events: NotRequired[list[ShownEvent]]
-    """What it emitted."""
+    """The emitted events."""
     fuel: int
     """Fuel used."""
     index: int
-    """Index of the entry in which it ran: for a retry, the first one."""
+    """The log index at which the instruction ran. For a retry, this is the original index."""
     kind: NotRequired[str | None]
     """Kind of error."""
     message: NotRequired[str | None]
     """The error's text."""
     ok: bool
-    """Whether it succeeded."""
+    """Whether the instruction succeeded."""
     output: NotRequired[Any]
-    """The output, if it is JSON; that of native programs is shown as JSON."""
+    """The output, if it is JSON. Native programs' output is converted to JSON."""
     output_base64: NotRequired[str | None]
-    """The output in base64, if it is not."""
+    """The output in base64, if it is not JSON."""
     retry_after_ms: NotRequired[int | None]
     """When to try again, in milliseconds."""
 
@@ -4508,32 +4558,32 @@ class ShownSchedule(TypedDict):
     """A schedule."""
 
     arguments: dict[str, Any]
-    """The arguments, as the schema of the type describes them."""
+    """The arguments, matching the job type's schema."""
     attempts: int | None
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    """Number of failed attempts after which the job becomes a dead letter. Default: 3."""
     author: str
-    """The key whose grants count at each firing."""
+    """The key whose grants are checked each time the schedule fires."""
     backoff_us: int | None
     """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
+    Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    10 seconds.
     """
     cron: str
-    """The times of the firings."""
+    """The cron expression."""
     deadline_at_us: int | None
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    """Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch."""
     deadline_in_us: int | None
-    """The same, in microseconds from the time at which the job may start."""
+    """Relative deadline, in microseconds after the job's earliest start time."""
     folder: str | None
-    """Files go into this folder of the first place, like `2026/june`."""
+    """Subfolder for output files within the first of `places`, like `2026/june`."""
     inputs: list[str]
     """Paths of the files that the job reads."""
     is_refused: bool
-    """Whether someone must fix the cause in `skipped`."""
+    """Whether the cause in `skipped` needs manual intervention."""
     last_job: int | None
-    """The newest job of the schedule."""
+    """The most recent job created by the schedule."""
     last_state: JobState | None
-    """The state of that job, while the realm keeps the job. Only the query has it."""
+    """The state of `last_job`, if it is still retained. Returned only by the query."""
     later_us: list[int]
     """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
     missed: Missed
@@ -4543,27 +4593,27 @@ class ShownSchedule(TypedDict):
     next_us: int | None
     """The next firing, if there is one, in microseconds since the Unix epoch."""
     obstacle: JobWait | None
-    """Why no worker could take a job of the schedule now. Only the query has it."""
+    """Why no worker could currently run the schedule's job. Returned only by the query."""
     overlap: Overlap
     """What to do if the schedule fires while its previous job is still open."""
     places: list[str]
-    """The result may write at and below these paths only. Files go to the first place."""
+    """Paths at or below which the job may write results. Output files go to the first one."""
     priority: int | None
     """Higher numbers run first. Default: 0."""
     requires: list[str]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     skipped: str | None
     """Why the last firing did not create a job."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
+    """A job type from `query:jobs.types.v1`, or the path of a task package."""
     zone: str
-    """The POSIX rule of the time zone."""
+    """The time zone as a POSIX TZ string."""
     zone_name: str | None
     """The name of the time zone."""
 
 
 class ShownSubscription(TypedDict):
-    """A subscription of an actor: events that it gets as messages."""
+    """A subscription that delivers events to an actor as messages."""
 
     actor: str
     """The actor's id."""
@@ -4572,11 +4622,11 @@ class ShownSubscription(TypedDict):
     index: int
     """Index of the entry that created the subscription."""
     prefix: NotRequired[str | None]
-    """Only keys under this prefix count. Present if the prefix is text."""
+    """Matches only keys under this prefix. Present if the prefix is text."""
     prefix_base64: NotRequired[str | None]
     """The prefix in base64. Present if the prefix is not text."""
     program: str
-    """The program that emits the events. Program sys with topic kv stands for keys that change."""
+    """The program that emits the events. Program `sys` with topic `kv` means key changes."""
     topic: str
     """The events' topic."""
 
@@ -4589,13 +4639,13 @@ class ShownTimer(TypedDict):
     author: str
     """Public key that signed the timer."""
     due_us: int
-    """When the timer sends next, in microseconds since the Unix epoch."""
+    """When the timer next fires, in microseconds since the Unix epoch."""
     index: int
     """Index of the entry that set the timer."""
     message: Any
     """The message that the timer sends."""
     period_us: NotRequired[int | None]
-    """Microseconds between two messages. Absent if the timer sends only one."""
+    """Interval between messages, in microseconds. Absent for a one-shot timer."""
     timer: str
     """The timer's name."""
 
@@ -4604,7 +4654,7 @@ class ShownUpgraded(TypedDict):
     """How an upgrade ended."""
 
     actor: NotRequired[str | None]
-    """The actor at which the upgrade failed."""
+    """The actor whose migration failed."""
     failure: NotRequired[ShownFailure | None]
     """Why the upgrade failed. The previous version keeps running."""
     image: str
@@ -4616,7 +4666,7 @@ class ShownUpgraded(TypedDict):
 
 
 class ShownUpgrading(TypedDict):
-    """An upgrade in progress. The program's actors handle no messages until it ends."""
+    """An upgrade in progress. The program's actors are paused until it finishes."""
 
     image: str
     """BLAKE3 of the new component."""
@@ -4629,10 +4679,10 @@ class ShownUpgrading(TypedDict):
 
 
 class ShownWorker(TypedDict):
-    """A worker, as its last offer describes it."""
+    """A worker, as described by its latest offer."""
 
     is_away: bool
-    """Whether the worker has stopped, or has missed two offers."""
+    """Whether the worker has stopped, or has missed two of its periodic offers."""
     key: str
     """The key that signs the worker's results."""
     labels: dict[str, str]
@@ -4642,7 +4692,7 @@ class ShownWorker(TypedDict):
     offered_us: int
     """Time of the last offer."""
     running: list[RunningJob]
-    """The jobs that the worker holds."""
+    """The jobs that the worker is running."""
     runs_tasks: bool
     """Whether the worker runs tasks."""
     slots: int
@@ -4657,13 +4707,13 @@ class Sidecar(TypedDict):
     modified_us: int
     """The time of the write, in microseconds since the Unix epoch."""
     name: str
-    """The name that its writer gave."""
+    """The name chosen by the writer."""
     path: str
-    """Its key in the tree, for `althing kv del`."""
+    """The sidecar's storage key, for use with `althing kv del`."""
     size: int
     """The number of bytes."""
     writer: str
-    """`extension:NAME` or `key:HEX`."""
+    """The writer: `extension:NAME` or `key:HEX`."""
 
 
 class Sidecars(TypedDict):
@@ -4682,14 +4732,14 @@ SilentInput: TypeAlias = Literal['keep', 'on', 'off']
 
 
 class SnapshotSchedule(TypedDict):
-    """Takes snapshots of a folder."""
+    """A schedule for periodic snapshots of a folder."""
 
     every_seconds: int
     """The time between two snapshots."""
     folder: str
     """The folder."""
     keep: int
-    """The number of its own snapshots that the schedule keeps."""
+    """How many scheduled snapshots to retain."""
 
 
 class SpawnInput(TypedDict):
@@ -4702,14 +4752,14 @@ class SpawnInput(TypedDict):
 
 
 class SpokeShown(TypedDict):
-    """A spoke, as its hub knows it."""
+    """A spoke, as seen by its hub."""
 
     heard_us: int
     """Time of its last push, in microseconds since the Unix epoch."""
     key: str
-    """The public key of its node, in hexadecimal."""
+    """The spoke's public key, in hexadecimal."""
     name: str
-    """The name with which its series begin."""
+    """The spoke's name, as used in its series."""
 
 
 class StateInput(TypedDict):
@@ -4727,11 +4777,11 @@ class StateOutput(TypedDict):
     hash: str
     """BLAKE3 of the state as canonical JSON."""
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     info: ShownActor
-    """The actor as it is now."""
+    """Current information about the actor."""
     replay_from: NotRequired[int | None]
-    """If the state is absent, a replay from this step computes it."""
+    """If the state is absent, the step to replay from to recompute it."""
     state: NotRequired[Any]
     """The state. Absent if the realm no longer keeps it."""
     step: int
@@ -4739,7 +4789,7 @@ class StateOutput(TypedDict):
 
 
 class Status(TypedDict):
-    """A realm on this node, at one moment."""
+    """A realm's current status on this node."""
 
     actors: Actors | None
     """The actors of the realm. Null if this node can no longer read its state."""
@@ -4755,7 +4805,7 @@ class Status(TypedDict):
     durable_index: int
     """Index up to which the state is on disk."""
     entry_chain: str
-    """Chain over entries at `index`."""
+    """Entry chain hash at `index`."""
     failures: int
     """Instructions that failed since the node started."""
     first_kept: int
@@ -4765,7 +4815,7 @@ class Status(TypedDict):
     fuel: int
     """Fuel used since the node started."""
     guests: Guests
-    """Guests on this node."""
+    """Guest execution status on this node."""
     index: int
     """Index of the last entry applied."""
     instructions: int
@@ -4773,15 +4823,15 @@ class Status(TypedDict):
     is_disk_low: bool
     """Whether this node refuses writes because too little space is free."""
     leader: int | None
-    """The leader's number, as far as this node knows."""
+    """The leader's member id, if known."""
     leads: bool
     """Whether this node is the leader."""
     learners: int
     """Number of members that follow without a vote."""
     log_flushes: int
-    """Flushes of the log."""
+    """Number of log flushes."""
     member: int
-    """This node's number among the members."""
+    """This node's member id."""
     name: str
     """The realm's name."""
     queued: int
@@ -4789,11 +4839,11 @@ class Status(TypedDict):
     realm: str
     """The realm's id."""
     result_chain: str
-    """Chain over results at `index`."""
+    """Result chain hash at `index`."""
     role: str
     """This node's role: `voter`, `learner` or `observer`, or `none` until the leader has added it."""
     semantics: int
-    """Number of the semantics that the realm runs."""
+    """The active semantics version."""
     state_hash: str
     """Hash of the state at `durable_index`."""
     stopped: str | None
@@ -4807,16 +4857,16 @@ class Status(TypedDict):
     waits_for: str | None
     """What this node is waiting for before it is fully operational. Null if it is not waiting."""
     went_light: NotRequired[str | None]
-    """For an observer that was meant to run entries: why it no longer does."""
+    """Why this observer stopped executing entries and fell back to light mode, if it did."""
 
 
 class Stripe(TypedDict):
     """Any `data` of the `data + parity` shards of a chunk are enough to rebuild it."""
 
     data: int
-    """Shards that hold a part of the chunk."""
+    """Number of data shards."""
     parity: int
-    """Extra shards. This many nodes can be lost without losing data."""
+    """Number of parity shards. This many nodes can fail without data loss."""
 
 
 class SubmitInput(TypedDict):
@@ -4839,11 +4889,14 @@ class SubscribeInput(TypedDict):
     """A topic, and a position in the log."""
 
     after: NotRequired[int | None]
-    """Only events after this entry of the log: the `next` of the last answer. Default: events from now on."""
+    """Return events after this log index, usually the previous response's `next`. Default: only new events."""
     limit: NotRequired[int | None]
-    """The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000."""
+    """Stop after the log entry that brings the event count to this limit: 1 to 1,000. Default: 1,000."""
     topic: NotRequired[str | None]
-    """The topic. Default: all topics."""
+    """
+    The topic. Default: all published events. A contract's events are at `program:NAME/TOPIC`, and require the grant
+    `NAME/events` instead.
+    """
     wait_ms: NotRequired[int]
     """If there is no event, the call waits this long for one: 0 to 30,000. Default: 0."""
 
@@ -4852,7 +4905,7 @@ class Subscriptions(TypedDict):
     """A page of subscriptions."""
 
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     more: bool
     """Whether there are more items after this page."""
     subscriptions: list[ShownSubscription]
@@ -4860,7 +4913,7 @@ class Subscriptions(TypedDict):
 
 
 class SubscriptionsInput(TypedDict):
-    """A page of an actor's subscriptions."""
+    """Options for listing an actor's subscriptions."""
 
     actor: str
     """The actor's id."""
@@ -4882,52 +4935,12 @@ SwitchChecked = TypedDict(
 
 
 class SwitchInput(TypedDict):
-    """A switch of the semantics."""
+    """A request to raise the semantics version."""
 
     anyway: NotRequired[bool]
-    """Continue without learners that are not responding or cannot run the new number."""
+    """Proceed even if some learners are not responding or do not support the new version."""
     to: int
-    """The new number. It must be higher than the number in force."""
-
-
-class SwitchedDevice(TypedDict):
-    """A recorded switch, with the state that it should have, and the reason."""
-
-    afterwards: str | None
-    """What happens at that time, as a sentence."""
-    by_hand_seconds: int | None
-    """How long a change by hand stands, if the node controls the device."""
-    by_hand_until_ms: int | None
-    """If a change by hand stands: its end, in milliseconds since the Unix epoch."""
-    command: MqttCommand
-    """The messages that switch it."""
-    desired: DevicePosition | None
-    """Null if nothing asks for a state."""
-    history: list[AutomationEvent]
-    """Oldest first. Empty in a list."""
-    name: str
-    """`DEVICE/NAME`."""
-    problem: str | None
-    """What is wrong, with the remedy."""
-    releasable: bool
-    """Whether `action:switch.release.v1` would change anything."""
-    reported: str
-    """`on`, `off`, `moving`, `offline` or `unknown`."""
-    rules: list[DeviceRule]
-    """The automations that switch it."""
-    safe: SafeState | None
-    """Null until its owner has named it. Only then does the node control the device."""
-    series: str
-    """The series of its state."""
-    why: str
-    """Explains its state."""
-
-
-class SwitchedDeviceList(TypedDict):
-    """The switches that the caller may see."""
-
-    devices: list[SwitchedDevice]
-    """Sorted by name."""
+    """The new semantics version. Must be higher than the current one."""
 
 
 class Target(TypedDict):
@@ -4936,18 +4949,18 @@ class Target(TypedDict):
     is_spoke: bool
     """Whether it is a spoke rather than a member."""
     name: str
-    """The name with which its series begin."""
+    """The machine's name, as used in its series."""
 
 
 class TaskError(TypedDict):
     """The last error of a background task."""
 
     kind: str
-    """Like `unavailable`."""
+    """The error kind, such as `unavailable`."""
     message: NotRequired[str | None]
-    """It may name a private path, so only a reader of the log gets it."""
+    """The error message. Shown only to callers who may read the log, since it may contain private paths."""
     time_us: int
-    """In microseconds since the Unix epoch."""
+    """When the error occurred, in microseconds since the Unix epoch."""
 
 
 class TaskStatus(TypedDict):
@@ -4956,22 +4969,22 @@ class TaskStatus(TypedDict):
     feature: str
     """The feature that owns the task."""
     has_crashed: bool
-    """Whether a panic has ended it. Only restarting the node brings it back."""
+    """Whether the task panicked. It stays down until the node restarts."""
     last_error: NotRequired[TaskError | None]
-    """The last error, after which the task continued."""
+    """The most recent non-fatal error."""
     name: str
-    """Its name within that feature."""
+    """The task's name within its feature."""
     state: str
-    """Its state in a few words, like `runs` or `waits for its lease`."""
+    """A short status, such as `runs` or `waits for its lease`."""
 
 
 class TestInput(TypedDict):
-    """An image, and a page of capsules."""
+    """A placement program and the capsules to test it on."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
     args: NotRequired[dict[str, Any] | None]
-    """The arguments. Default: those in the policy of each capsule."""
+    """The program's arguments. Default: those in each capsule's policy."""
     image: str
     """BLAKE3 of a placement program that was uploaded to this node."""
     limit: NotRequired[int | None]
@@ -4981,7 +4994,7 @@ class TestInput(TypedDict):
 
 
 class Thumbnail(TypedDict):
-    """A small copy of a picture, or of one page."""
+    """A thumbnail of an image or document page."""
 
     data_base64: str
     """An upright JPEG, in base64."""
@@ -4990,14 +5003,14 @@ class Thumbnail(TypedDict):
 
 
 ThumbnailSizeInput: TypeAlias = Literal['tile', 'screen']
-"""The size of a thumbnail. A smaller picture keeps its size."""
+"""Thumbnail size. Smaller images are not upscaled."""
 
 
 class Timers(TypedDict):
     """A page of timers."""
 
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     more: bool
     """Whether there are more items after this page."""
     timers: list[ShownTimer]
@@ -5005,7 +5018,7 @@ class Timers(TypedDict):
 
 
 class TimersInput(TypedDict):
-    """A page of an actor's timers."""
+    """Options for listing an actor's timers."""
 
     actor: str
     """The actor's id."""
@@ -5020,18 +5033,21 @@ TitleKindInput: TypeAlias = Literal['series', 'automation', 'person']
 
 
 class Titles(TypedDict):
-    """The names that people have given, by id."""
+    """User-assigned display names, keyed by id."""
 
     automations: dict[str, str]
-    """By the name of the automation."""
+    """Automation titles, keyed by automation name."""
     people: dict[str, str]
-    """By the public key of the person's token, in hexadecimal."""
+    """People's titles, keyed by their token's public key in hexadecimal."""
     series: dict[str, str]
-    """By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read."""
+    """
+    Titles of devices, keyed by `NODE/PLUGIN`, and of series, keyed by `NODE/PLUGIN/NAME`. Includes only those the
+    caller may read.
+    """
 
 
 class TokenInput(TypedDict):
-    """Names a token."""
+    """Identifies a token."""
 
     name: str
     """The caller's name."""
@@ -5041,11 +5057,11 @@ class TokenShown(TypedDict):
     """A new token."""
 
     key: str
-    """Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`."""
+    """The caller's public key, in hexadecimal. Use `key:KEY` as the subject of its grants."""
     name: str
     """The caller's name."""
     token: str
-    """The token. It is shown this once."""
+    """The token. It is shown only once."""
 
 
 class ToolsInput(TypedDict):
@@ -5054,20 +5070,20 @@ class ToolsInput(TypedDict):
     all: NotRequired[bool]
     """Also list the tools that the owner has not picked."""
     name: NotRequired[str | None]
-    """Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`."""
+    """Return only this tool, regardless of the caller's grants. Fails with `not-found` if the tool is not picked."""
 
 
 class TopicInput(TypedDict):
-    """An actor, and the events that it gets as messages."""
+    """An actor, and the events to deliver to it as messages."""
 
     actor: str
     """The actor's id."""
     prefix: NotRequired[str | None]
-    """With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys."""
+    """For `sys` and `kv`: a key prefix to filter by, as text. Matches whole path segments. Default: all keys."""
     prefix_base64: NotRequired[str | None]
     """The prefix, in base64."""
     program: str
-    """The program that emits the events. Program sys with topic kv stands for keys that change."""
+    """The program that emits the events. Program `sys` with topic `kv` means key changes."""
     topic: str
     """The events' topic."""
 
@@ -5092,7 +5108,7 @@ class Transferred(TypedDict):
 
 
 class TrashListInput(TypedDict):
-    """A page of the trash."""
+    """Options for listing the trash."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
@@ -5122,7 +5138,7 @@ class TrashedVersion(TypedDict):
     size: int
     """The size of the original, in bytes."""
     until_us: int
-    """When it expires from the trash. A snapshot may keep it for longer."""
+    """When the version expires from the trash. A snapshot may keep it for longer."""
 
 
 Trigger: TypeAlias = Literal['on-read', 'on-write']
@@ -5145,7 +5161,7 @@ class TrustAddInput(TypedDict):
 
 
 class TrustRemoveInput(TypedDict):
-    """A publisher that the realm trusts."""
+    """The publisher to stop trusting."""
 
     key: str
     """The publisher's public key, in hexadecimal."""
@@ -5157,26 +5173,26 @@ class Trusted(TypedDict):
     """All trusted publishers."""
 
     publishers: list[Publisher]
-    """The publishers, in the order of their keys."""
+    """The publishers, sorted by key."""
 
 
 class UndeleteInput(TypedDict):
-    """The versions to restore. By default, the newest one of each free path."""
+    """The versions to restore. Defaults to the newest version of each path that no longer exists."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous call."""
     path: str
     """A file or a folder."""
     replace: NotRequired[bool]
-    """Also replace the current values. Files among them go to the trash."""
+    """Overwrite existing values. Overwritten files are moved to the trash."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     since_us: NotRequired[int | None]
     """For each path, the first version that was deleted or replaced at this time or later."""
     snapshot: NotRequired[str | None]
-    """The versions of this snapshot."""
+    """Restore the versions in this snapshot."""
     version: NotRequired[str | None]
-    """Only the version of the file `path` whose UUID starts with this text."""
+    """Restore only the version of `path` with this UUID prefix."""
 
 
 class UninviteInput(TypedDict):
@@ -5200,22 +5216,22 @@ class Unsigned(TypedDict):
     """A change that is waiting for the client's signature."""
 
     action: NotRequired[str | None]
-    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    """The action to submit `txn` to, if not the default: `action:capsule.write.v1` for paths in a mount like `/zfs`."""
     ticket: str
-    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    """The ticket to pass to `action:capsule.confirm.v1` on the same node, after submitting the transaction."""
     txn: Any
     """The input for `action:kv.txn.v1`."""
 
 
 class UpdateInput(TypedDict):
-    """New fields of one namespace."""
+    """An update to one metadata namespace."""
 
     entry: str
     """The UUID or the path of the entry."""
     fields: dict[str, Any]
     """The fields to set. `null` removes a field."""
     if_revision: NotRequired[int | None]
-    """Write only while the entry's content has this revision."""
+    """Write only if the entry's content is at this revision."""
     namespace: str
     """The namespace. It is removed along with its last field."""
     replace: NotRequired[bool]
@@ -5223,14 +5239,14 @@ class UpdateInput(TypedDict):
 
 
 class UpgradeOutput(TypedDict):
-    """The upgrades of a program's actors."""
+    """Upgrade status for a program's actors."""
 
     actors: int
     """Number of the program's actors."""
     generation: int
-    """Number of the last upgrade that changed the program's version. 0: none did."""
+    """Sequence number of the last upgrade that changed the program's version, or 0 if there was none."""
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     last: NotRequired[ShownUpgraded | None]
     """How the last upgrade ended."""
     program: str
@@ -5243,22 +5259,22 @@ class Uploaded(TypedDict):
     """The progress of an upload."""
 
     offset: int
-    """The number of bytes that the node has. 0 for an upload that the node does not know."""
+    """The number of bytes received so far, or 0 for an unknown upload."""
 
 
 class VdfsEntry(TypedDict):
-    """An entry of the tree."""
+    """A file or value in the tree, with its metadata."""
 
     content_type: NotRequired[str | None]
     """The media type of a capsule. Absent for plain bytes."""
     entry_type: str
-    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
+    """The type set by the creator. Default: `file` for a capsule, `value` for plain bytes."""
     hash: str
     """Identifies the bytes that a read returns."""
     id: str
-    """The UUID. New content and `move_entry` keep it."""
+    """The UUID, which is stable across content changes and `move_entry`."""
     metadata: dict[str, dict[str, Any]]
-    """Fields by namespace."""
+    """Metadata fields, grouped by namespace."""
     modified_us: NotRequired[int | None]
     """The time at which a capsule was put, in microseconds since the Unix epoch."""
     name: str
@@ -5268,11 +5284,11 @@ class VdfsEntry(TypedDict):
     revision: int
     """Index of the log entry that wrote the content."""
     size: int
-    """Bytes of the content."""
+    """The content size in bytes."""
 
 
 class VdfsListInput(TypedDict):
-    """A page of a folder."""
+    """Options for listing a folder."""
 
     after: NotRequired[str | None]
     """The `next` value of the previous page."""
@@ -5281,11 +5297,11 @@ class VdfsListInput(TypedDict):
     path: NotRequired[str]
     """The folder. Default: `/`."""
     recursive: NotRequired[bool]
-    """List the entries of deeper folders too, and no folders."""
+    """List the entries in subfolders instead of the subfolders themselves."""
 
 
 class VdfsReadInput(TypedDict):
-    """A piece of a sidecar."""
+    """The byte range to read from a sidecar."""
 
     entry: str
     """The UUID or the path of the entry."""
@@ -5294,13 +5310,13 @@ class VdfsReadInput(TypedDict):
     name: str
     """The name of the sidecar."""
     offset: NotRequired[int]
-    """The first byte. Default: 0."""
+    """The byte offset to start at. Default: 0."""
     writer: NotRequired[str | None]
     """`extension:NAME` or `key:HEX`. Default: the caller."""
 
 
 class VdfsSetInput(TypedDict):
-    """Entries with their embeddings. All of them change, or none."""
+    """Embeddings to store in one atomic update."""
 
     entries: list[EntryEmbeddingInput]
     """1 to 64 entries."""
@@ -5332,7 +5348,7 @@ class VerifyInput(TypedDict):
 
 
 class WaitingOutput(TypedDict):
-    """A message that is waiting for its actor."""
+    """The result of queueing a message for an actor."""
 
     index: int
     """Index of the log entry."""
@@ -5371,32 +5387,32 @@ WindowInput = TypedDict(
 
 
 class WithheldFile(TypedDict):
-    """A file that a link without positions does not give out."""
+    """A file that is withheld from share links that hide locations."""
 
     path: str
-    """Its path."""
+    """The file's path."""
     reason: str
     """The reason, like `the video has a GPS track`."""
 
 
 class WithheldFiles(TypedDict):
-    """One page of the files whose position cannot be removed."""
+    """One page of files whose location metadata cannot be removed."""
 
     files: list[WithheldFile]
-    """The files, in the order of their paths."""
+    """The files, sorted by path."""
     next: NotRequired[str | None]
-    """The `after` value for the next page, if there is one. An empty page may have it too."""
+    """The `after` value for the next page, if any. May be set even if this page is empty."""
 
 
 class WithoutInput(TypedDict):
-    """The machines to leave out."""
+    """The machines whose failure to simulate."""
 
     machines: list[str]
-    """Each by its name or its number."""
+    """Machine names or member ids."""
 
 
 class WriteInput(TypedDict):
-    """A sidecar with its bytes."""
+    """The sidecar to write."""
 
     data: NotRequired[str | None]
     """The bytes, as text."""
@@ -5405,11 +5421,11 @@ class WriteInput(TypedDict):
     entry: str
     """The UUID or the path of the entry."""
     if_revision: NotRequired[int | None]
-    """Write only while the entry's content has this revision."""
+    """Write only if the entry's content is at this revision."""
     name: str
-    """Any name."""
+    """The sidecar's name."""
     upload: NotRequired[ExtensionUploadInput | None]
-    """The bytes, as an upload for the path of the entry followed by `/.vdfs`."""
+    """The content, as an upload to the entry's path plus `/.vdfs`."""
 
 
 class ExtensionPlacementLabels(TypedDict):
@@ -5485,7 +5501,7 @@ class ShownSenderActor(TypedDict):
     """The actor's id."""
     kind: Literal['actor']
     program: str
-    """The actor's program at that time."""
+    """The actor's program when the message was sent."""
 
 
 class ShownSenderTimer(TypedDict):
@@ -5722,7 +5738,7 @@ class ActorPage(TypedDict):
     actors: list[ShownActor]
     """The actors, sorted by id."""
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     more: bool
     """Whether there are more actors after this page."""
 
@@ -5739,7 +5755,7 @@ class AlarmDelivery(TypedDict):
 
 
 class AlarmNotice(TypedDict):
-    """The start or the end of a firing."""
+    """A notice that an alarm fired or cleared."""
 
     deliveries: list[AlarmDelivery]
     """Its delivery to each receiver."""
@@ -5755,13 +5771,13 @@ class AlarmSetInput(TypedDict):
     """An alarm's rule. It replaces any existing rule with this name."""
 
     above: NotRequired[LimitInput | None]
-    """A greater value is trouble. The unit is the current unit of the series."""
+    """Triggers above this value, in the series' current unit."""
     below: NotRequired[LimitInput | None]
-    """A smaller value is trouble."""
+    """Triggers below this value."""
     calm_seconds: NotRequired[int | None]
     """The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`."""
     for_seconds: NotRequired[int | None]
-    """Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`."""
+    """How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`."""
     mqtt: NotRequired[bool]
     """Whether to publish the alarm at the realm's MQTT broker."""
     name: str
@@ -5771,7 +5787,7 @@ class AlarmSetInput(TypedDict):
     series: NotRequired[str]
     """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
     silent: NotRequired[bool]
-    """Whether a series without values is trouble."""
+    """Whether to trigger when the series stops reporting values."""
     webhooks: NotRequired[list[str]]
     """Names of up to four credentials, each with the address of a webhook."""
 
@@ -5780,39 +5796,39 @@ class AlarmShown(TypedDict):
     """An alarm."""
 
     above: float | None
-    """A greater value is trouble."""
+    """Triggers above this value."""
     below: float | None
-    """A smaller value is trouble."""
+    """Triggers below this value."""
     calm_seconds: int
     """The series must be back to normal for this long before the alarm ends."""
     failing: list[AlarmDelivery]
     """Deliveries that have failed several times. The leader keeps trying."""
     for_seconds: int
-    """Trouble must last this long before the alarm fires."""
+    """How long the condition must hold before the alarm fires."""
     mqtt: bool
-    """Whether the MQTT broker gets its notices."""
+    """Whether notices are published to the MQTT broker."""
     name: str
-    """Its name."""
+    """The alarm's name."""
     needs: bool
     """Whether it sends a notice for each problem that `althing status` shows."""
     rule: str
-    """The rule in words."""
+    """A human-readable description of the rule."""
     series: str
     """The series that it watches. Empty for an alarm on problems."""
     set_by: str
     """The caller that set the rule."""
     silent: bool
-    """Whether a series without values is trouble."""
+    """Whether the alarm triggers when the series stops reporting values."""
     since_us: int | None
-    """When that trouble started, in microseconds since the Unix epoch."""
+    """When the condition began, in microseconds since the Unix epoch."""
     state: AlarmState
     """Its current state."""
     trouble: str | None
-    """While it is waiting or on: the trouble in words, such as `above -15 °C`."""
+    """What triggered the alarm, such as `above -15 °C`. Set while it is waiting or on."""
     unit: str
     """The unit of both limits."""
     webhooks: list[str]
-    """The credentials of the webhooks that get its notices."""
+    """Credential names of the webhooks to notify."""
 
 
 class AlarmTrial(TypedDict):
@@ -5833,18 +5849,18 @@ class AuditPage(TypedDict):
     """A page of the audit."""
 
     first_kept: int
-    """First entry that this node keeps. The audit knows nothing of earlier entries."""
+    """The oldest log index retained on this node. Earlier entries cannot be searched."""
     grants: list[AuditGrant]
     """
-    The grants that the records name. A revoked grant is missing if the log no longer has the entry that
-    gave it.
+    The grants that the records refer to. A revoked grant is omitted if the entry that created it was truncated from
+    the log.
     """
     last: int
-    """Last entry that is applied."""
+    """The last applied log index."""
     next: NotRequired[int | None]
     """Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`."""
     records: list[AuditRecord]
-    """The instructions that were found, oldest first. A page may have none although `next` is present."""
+    """The matching instructions, oldest first. May be empty even if `next` is present."""
 
 
 class AutomationDevice(TypedDict):
@@ -5855,7 +5871,7 @@ class AutomationDevice(TypedDict):
     other_rules: list[str]
     """The other automations that switch it."""
     safe: SafeState | None
-    """Null until its owner has named it."""
+    """The device's safe state, or null if not configured."""
 
 
 class Backup(TypedDict):
@@ -5864,28 +5880,28 @@ class Backup(TypedDict):
     added_bytes: int
     """The bytes that this backup added to the archive."""
     bytes: int
-    """The size of its streams."""
+    """The total size of all streams."""
     gaps: NotRequired[int]
     """The number of items missing from the backup, such as files whose disk was missing. Absent if there are none."""
     header: BackupHeader
-    """Its realm, its time and its kind."""
+    """The backup's realm, time and type."""
     id: str
-    """Its number in the archive, its time in UTC, and four random digits."""
+    """The backup's id: sequence number, UTC time and four random digits."""
     recipient: str | None
-    """The public half of the recovery key that opens it. Null if the backup is not encrypted."""
+    """The public recovery key that the backup is encrypted to. Null if unencrypted."""
     streams: int
-    """The number of its streams."""
+    """The number of streams."""
 
 
 class BackupStatus(TypedDict):
-    """The backups of the realm."""
+    """The realm's backup status."""
 
     flaw: NotRequired[BackupFlaw | None]
     """Present if the newest backup cannot be restored in full."""
     last: NotRequired[LastBackup | None]
     """The last good backup, manual or scheduled."""
     recovery_key: NotRequired[str | None]
-    """The public half of the realm's recovery key, if the realm has one."""
+    """The realm's public recovery key, if any."""
     schedule: NotRequired[BackupSchedule | None]
     """The schedule, if a member has one."""
 
@@ -5901,8 +5917,8 @@ class BackupTakeInput(TypedDict):
     """Add the secret keys of the node and of its callers. Only for the caller `local`."""
     to: NotRequired[str | None]
     """
-    The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
-    of the node's settings. Only the caller `local` may name a place.
+    The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: the
+    node's `backup.to` setting. Only for the caller `local`.
     """
 
 
@@ -5933,9 +5949,9 @@ class Capsule(TypedDict):
     hash: NotRequired[str | None]
     """BLAKE3 of the original. Absent if the caller may not read the original."""
     id: str
-    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again."""
+    """The UUID. Copies and moves preserve it, unless the destination's policy requires rewriting the data."""
     metadata: dict[str, str]
-    """Names and values set by the writer."""
+    """User-defined metadata."""
     modified_us: int
     """When the file was written, in microseconds since the Unix epoch."""
     path: str
@@ -5949,25 +5965,25 @@ class Capsule(TypedDict):
     size: int
     """The size of the original, in bytes."""
     transforms: list[str]
-    """Names of the transforms that a read runs."""
+    """Names of the transforms applied on read."""
 
 
 class CapsulePage(TypedDict):
-    """Capsules and folders, each in the order of their paths."""
+    """Capsules and folders, each sorted by path."""
 
     capsules: list[Capsule]
-    """The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3."""
+    """The capsules. An empty capsule whose path ends with a slash is an S3 folder marker."""
     folders: list[str]
-    """The folders, each with a slash at its end."""
+    """The folders, each with a trailing slash."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one."""
 
 
 class CasInput(TypedDict):
-    """The key to write, the state in which it must be now, and its new value."""
+    """The key to write, its expected current state, and its new value."""
 
     expected: ExpectedInput
-    """The state in which the key must be now."""
+    """The key's expected current state."""
     key: NotRequired[str | None]
     """The key, as text. Exactly one of key and key_base64."""
     key_base64: NotRequired[str | None]
@@ -5984,13 +6000,13 @@ class CommandShown(TypedDict):
     device: str
     """`buzzer`, `fan` or `led/INDEX`."""
     id: int
-    """The index of its entry."""
+    """The command's id, which is its log index."""
     node: str
     """The machine."""
     reason: str | None
-    """Why it was not carried out."""
+    """Why the command was not executed."""
     says: str
-    """The command in words. Empty if it was replaced."""
+    """A description of the command. Empty if it was replaced."""
     sent_us: int | None
     """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
     state: CommandState
@@ -6012,14 +6028,14 @@ class Concluded(TypedDict):
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     unsigned: NotRequired[Unsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
+    """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
 
 class CreateInput(TypedDict):
     """A new entry."""
 
     content_type: NotRequired[str | None]
-    """The media type. Default: by the file extension."""
+    """The media type. Default: inferred from the file extension."""
     data: NotRequired[str | None]
     """The content, as text."""
     data_base64: NotRequired[str | None]
@@ -6027,13 +6043,13 @@ class CreateInput(TypedDict):
     entry_type: NotRequired[str | None]
     """A type of the caller's choice. Default: `file`."""
     metadata: NotRequired[dict[str, dict[str, Any]]]
-    """Fields by namespace."""
+    """Metadata fields, grouped by namespace."""
     name: NotRequired[str | None]
     """The display name. Default: the last part of the path."""
     on_conflict: NotRequired[OnConflictInput]
-    """Default: `fail`."""
+    """What to do if the path exists. Default: `fail`."""
     path: str
-    """The path. A missing slash in front is added."""
+    """The path. A leading slash is added if missing."""
     upload: NotRequired[ExtensionUploadInput | None]
     """The content, as an upload for `path`."""
 
@@ -6044,13 +6060,13 @@ class Credential(TypedDict):
     client: NotRequired[OauthClient | None]
     """For `oauth`: the settings with which the account was connected."""
     command: NotRequired[str | None]
-    """In the state `reconnect`: the command that connects the account again."""
+    """The CLI command to reconnect the account, if the state is `reconnect`."""
     expires_us: NotRequired[int | None]
     """When the access token expires, in microseconds since the Unix epoch."""
     kind: CredentialKind
     """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
     name: str
-    """Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`."""
+    """The credential's unique name, in the form `EXTENSION/NAME` if an extension stored it."""
     reason: NotRequired[str | None]
     """Why the last refresh failed."""
     receiver: NotRequired[str | None]
@@ -6060,29 +6076,29 @@ class Credential(TypedDict):
     since_us: NotRequired[int | None]
     """The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch."""
     state: NotRequired[CredentialState | None]
-    """For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again."""
+    """For `oauth`: `connected`, `failing` while refreshes are retried, or `reconnect` if the user must log in again."""
     user: NotRequired[str | None]
-    """The user that goes with the password or the token."""
+    """The user name for the password or token."""
 
 
 class CredentialList(TypedDict):
     """The credentials of the realm."""
 
     credentials: list[Credential]
-    """In the order of their names."""
+    """The credentials, sorted by name."""
 
 
 class CredentialsConnectInput(TypedDict):
-    """The answer that a provider gave to a browser, and the settings of the account."""
+    """The authorisation code from the provider's redirect, and the account settings."""
 
     client: OauthClientInput
     """The registered OAuth application."""
     client_secret: NotRequired[str | None]
-    """Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint."""
+    """The client secret, if any. Defaults to this credential's stored one if the client id and token endpoint match."""
     code: str
     """The authorization code."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
+    """The credential name: 1 to 64 characters from `a-z 0-9 - _`. Replaces any credential with this name."""
     receivers: list[str]
     """The only addresses that may receive the access token, such as `imaps://imap.example.com`."""
     redirect_uri: str
@@ -6090,7 +6106,7 @@ class CredentialsConnectInput(TypedDict):
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     user: NotRequired[str | None]
-    """The user that goes with the token. IMAP requires it."""
+    """The account's user name. Required for IMAP."""
     verifier: str
     """The PKCE verifier."""
 
@@ -6099,7 +6115,7 @@ class Descriptor(TypedDict):
     """The description of an operation."""
 
     example: NotRequired[Any]
-    """An input that works."""
+    """A valid example input."""
     grant: GrantNeeded
     """The grant that the caller needs."""
     input: Schema
@@ -6107,13 +6123,13 @@ class Descriptor(TypedDict):
     kind: OperationKind
     """Whether it reads or makes changes."""
     name: str
-    """`query:` or `action:`, a dotted name, a version."""
+    """The operation's name: `query:` or `action:`, followed by a dotted name and a version."""
     output: Schema
     """JSON schema of the output."""
     replicated: bool
-    """Whether it becomes instructions in the log."""
+    """Whether the operation is written to the log as instructions."""
     summary: str
-    """One sentence."""
+    """A one-sentence summary."""
 
 
 class Descriptors(TypedDict):
@@ -6123,15 +6139,41 @@ class Descriptors(TypedDict):
     """All operations, by name."""
 
 
+class DeviceDemandInput(TypedDict):
+    """An extension's demand on a device. It replaces that extension's previous demand."""
+
+    based_on: NotRequired[list[str] | None]
+    """The series, among the manifest's `readings`, that must have fresh values. Default: all of them."""
+    for_seconds: NotRequired[int | None]
+    """How long the demand lasts unless it is renewed: 1 to 86,400. Default: 900. One for the safe state never expires."""
+    name: str
+    """`DEVICE/NAME`."""
+    state: NotRequired[DevicePositionInput | None]
+    """The state. Null withdraws the demand."""
+
+
+class DeviceExtension(TypedDict):
+    """An extension's demand on a device."""
+
+    extension: str
+    """The extension's name."""
+    until_ms: int | None
+    """When its demand expires, in milliseconds since the Unix epoch."""
+    wants: DevicePosition | None
+    """The position that counts for it, or null if there is none."""
+    why: str
+    """The reason, worded to follow "because"."""
+
+
 class DeviceSetInput(TypedDict):
     """The settings of a device."""
 
     by_hand_seconds: NotRequired[int | None]
-    """How long a change by hand stands, up to 31 days. Default: as before, and at first an hour."""
+    """How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour."""
     name: str
     """`DEVICE/NAME`."""
     safe: SafeStateInput
-    """The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on."""
+    """The state to enter when any rule demands it, or a rule's sensor is unreliable."""
 
 
 class Devices(TypedDict):
@@ -6144,41 +6186,41 @@ class Devices(TypedDict):
     interval_us: int
     """Time from one poll to the next, in microseconds."""
     leds: list[str]
-    """Colours of the row of LEDs, as #rrggbb."""
+    """The LED strip's colours, as #rrggbb."""
     node: str
     """The machine's name, which is the first part of its series' names."""
     notices: list[str]
     """Things that need attention, such as an ignored file, or two plugins that set the same LED."""
     permission_error: str | None
-    """The error that keeps that file from taking effect."""
+    """Why permission.toml could not be applied."""
     permission_file: str | None
     """The path of permission.toml on the machine."""
     plugins: list[PluginShown]
     """All plugins, in order. If two plugins set the same LED, the later one wins."""
     screen: bool
-    """Whether the board has a picture to show: GET /v1/board/screen.png."""
+    """Whether a display image is available at GET /v1/board/screen.png."""
 
 
 class Diagnosis(TypedDict):
-    """The result of all checks of one node."""
+    """The results of a node's health checks."""
 
     checks: list[DoctorCheck]
     """Each check, with or without findings."""
     findings: list[DoctorFinding]
     """The problems, in the order of the checks. Empty for a healthy node."""
     is_running: bool
-    """Whether the node answered. If not, the command has read the node's data directory."""
+    """Whether the node responded. If not, the results come from its data directory."""
     tasks: list[TaskStatus]
     """The background tasks of a running node."""
 
 
 class EntryPage(TypedDict):
-    """Entries and folders, each in the order of their paths."""
+    """Entries and folders, each sorted by path."""
 
     entries: list[VdfsEntry]
     """The entries."""
     folders: list[str]
-    """The folders, each with a slash at its end."""
+    """The folders, each with a trailing slash."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
 
@@ -6208,24 +6250,24 @@ class Error(TypedDict):
 
 
 class EventPage(TypedDict):
-    """The next events of a subscriber."""
+    """A page of events."""
 
     events: list[Published]
     """The events, in the order of the log."""
     gap: bool
     """
-    Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    Whether events between `after` and `next` may be missing, because they are no longer in the log or predate the
     caller's grant.
     """
     next: int
-    """The `after` of the next call, at any member."""
+    """Pass as `after` in the next call, to any member."""
 
 
 class ExtensionActivateInput(TypedDict):
     """The owner's approval of a staged version."""
 
     accept: NotRequired[str | None]
-    """The `id` of the staged version, to say that the owner has seen its `waits_for`."""
+    """The staged version's `id`, confirming that the owner has reviewed its `waits_for`."""
     grants: NotRequired[list[PermitInput]]
     """The grants to add, from the `requests` of the version."""
     name: str
@@ -6250,18 +6292,18 @@ class Facts(TypedDict):
     """The input of a placement program."""
 
     args: dict[str, str]
-    """The `args` of `placement` in the policy."""
+    """The policy's `placement.args`."""
     capsule: CapsuleFacts
-    """The capsule."""
+    """The capsule to place."""
     nodes: list[NodeFacts]
-    """The members that offer to keep chunks."""
+    """The members that offer chunk storage."""
 
 
 class FetchInput(TypedDict):
     """A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path."""
 
     account: str
-    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended."""
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. Each fetch resumes after the previous one with this name."""
     limit: NotRequired[int | None]
     """The maximum number of new messages to process: 1 to 1000. Default: 1000."""
     source: MailSourceInput
@@ -6271,30 +6313,30 @@ class FetchInput(TypedDict):
 
 
 class FolderSnapshots(TypedDict):
-    """Snapshots and schedules, in the order of their folders."""
+    """Snapshots and schedules, sorted by folder."""
 
     schedules: list[SnapshotSchedule]
     """The schedules."""
     snapshots: list[FolderSnapshot]
-    """The snapshots, the oldest of a folder first."""
+    """The snapshots, oldest first within each folder."""
 
 
 class Fork(TypedDict):
-    """Two members have different entries at the same place in the log."""
+    """A divergence in which two members have different entries at the same log index."""
 
     ours: ForkSide
-    """The side of the reporting member."""
+    """The reporting member's side of the fork."""
     shared: int
-    """The last entry that both are known to share."""
+    """Index of the last entry known to be in both logs."""
     theirs: ForkSide
-    """The side of the other member."""
+    """The other member's side of the fork."""
 
 
 class Found(TypedDict):
-    """The lease on one name."""
+    """The result of a lease lookup."""
 
     lease: ShownLease | None
-    """Null if the name is free."""
+    """The lease, or null if nobody holds it."""
 
 
 class Granted(TypedDict):
@@ -6303,11 +6345,11 @@ class Granted(TypedDict):
     grant: Permit
     """The grant."""
     words: str
-    """The grant in words."""
+    """A human-readable description of the grant."""
 
 
 class GrantsInput(TypedDict):
-    """An extension, and some grants."""
+    """The grants to add to or revoke from an extension."""
 
     grants: list[PermitInput]
     """The grants."""
@@ -6316,27 +6358,30 @@ class GrantsInput(TypedDict):
 
 
 class HouseEffect(TypedDict):
-    """One consequence of the loss of machines."""
+    """One consequence of losing machines."""
 
     files: NotRequired[int | None]
-    """The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number."""
+    """Number of affected files, including those in the trash. An upper bound for `at-risk`."""
     kind: HouseEffectKind
     """`lost`, `at-risk` (it may be lost), `stops` or `unknown`."""
     part: str
-    """The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`."""
+    """
+    What is affected: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or
+    `jobs/TYPE`.
+    """
     text: str
-    """A clause for people, like "12 files are lost"."""
+    """A human-readable clause, like "12 files are lost"."""
 
 
 class HouseOutlook(TypedDict):
-    """The house without some machines. Machines that are offline now are assumed to stay offline."""
+    """The predicted effect of losing some machines. Offline machines are assumed to stay offline."""
 
     effects: list[HouseEffect]
     """What would stop or be lost, the worst first. Empty if everything keeps working."""
     members: list[int]
-    """The numbers of the machines that are left out."""
+    """Member ids of the machines assumed to fail."""
     names: list[str]
-    """Their names."""
+    """Names of the machines assumed to fail."""
 
 
 class Input(TypedDict):
@@ -6345,19 +6390,19 @@ class Input(TypedDict):
     also: NotRequired[list[MqttSource]]
     """Other messages that carry the same value."""
     availability: NotRequired[list[MqttAvailability]]
-    """The device is offline while one of these topics says so."""
+    """Availability topics. The device is offline while any of them reports offline."""
     command: NotRequired[MqttCommand | None]
-    """If the input is the state of a switch: how to switch it."""
+    """The commands to control the device, if the input is a switch's state."""
     field: NotRequired[str | None]
     """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
     interval_s: int
-    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
+    """The expected time between messages, in seconds. The reading is stale after three intervals without a value."""
     kind: NotRequired[MqttInputKind]
     """`measurement`; `state`, which is on or off; or `button`, where each message is a press."""
     map: NotRequired[dict[str, float]]
-    """The numbers that words stand for, in any letter case."""
+    """Maps text payloads to numbers, ignoring case."""
     off_delay_s: NotRequired[int | None]
-    """For a sensor that only ever says "on": the seconds after which it counts as off again."""
+    """Seconds after which the state resets to off, for sensors that only report "on"."""
     topic: str
     """The topic."""
     unit: str
@@ -6367,8 +6412,10 @@ class Input(TypedDict):
 class InstanceShown(TypedDict):
     """An extension on one member."""
 
+    flood: NotRequired[str | None]
+    """The limit that it has exceeded since the last reload, like "30 notices an hour"."""
     lag: Lag | None
-    """Only `query:extension.list.v1` asks the member for this. None if the member is not responding."""
+    """How far behind the instance is. Only set by `query:extension.list.v1`, and only if the member responds."""
     member: int
     """The id of the member."""
     skipped: int
@@ -6383,27 +6430,27 @@ class InstructionShown(TypedDict):
     """What an instruction did."""
 
     args: NotRequired[Any]
-    """The args, if they are JSON; those of native programs are shown as JSON."""
+    """The arguments, if they are JSON. Native programs' arguments are converted to JSON."""
     args_base64: NotRequired[str | None]
-    """The args in base64, if they are not."""
+    """The arguments in base64, if they are not JSON."""
     author: str
-    """Who signed it."""
+    """The signer's public key."""
     calls: list[CallShown]
-    """The host calls that its program made, in order."""
+    """The program's host calls, in order."""
     calls_dropped: NotRequired[int]
     """Number of further calls that are not listed."""
     grants: list[GrantShown]
-    """The permissions that it required, and the grants that provided them."""
+    """The required permissions and the grants that provided them."""
     method: str
-    """Its method."""
+    """The method."""
     outcome: NotRequired[ShownOutcome | None]
-    """Its outcome."""
+    """The instruction's outcome."""
     program: str
     """The program."""
     ran: bool
-    """Whether it ran; if not, it was refused, or is a retry of one that was decided before."""
+    """Whether the instruction ran. False if it was rejected or was a retry of an earlier one."""
     sequence: int
-    """Its number in the session."""
+    """The sequence number within the session."""
     session: int
     """The author's session."""
     writes: list[ChangeShown]
@@ -6418,21 +6465,18 @@ class InviteInput(TypedDict):
     expires_us: int
     """When the invitation expires, in microseconds since the Unix epoch."""
     invite: str
-    """
-    Public half of a key made for this invitation, in hexadecimal. The secret half goes into
-    the join token only.
-    """
+    """Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token."""
     role: MemberRoleInput
     """The machine's role in the realm."""
 
 
 class JobLogs(TypedDict):
-    """The end of the text that the attempts of a job printed."""
+    """The tail of a job's log output, across all attempts."""
 
     dropped: int
-    """Bytes between `from` and `text` that the realm no longer keeps."""
+    """Number of bytes between `from` and the start of `text` that are no longer retained."""
     next: int
-    """To get only later text, give this number as `from`."""
+    """Offset to pass as `from` to get only newer output."""
     state: JobState
     """The state of the job."""
     text: str
@@ -6447,9 +6491,9 @@ class JobPage(TypedDict):
     jobs: list[ShownJob]
     """The jobs, newest first."""
     next: str | None
-    """For the next page, give this text as `next`. A page can be empty without being the last page."""
+    """Cursor to pass as `next` for the following page. An empty page is not necessarily the last."""
     now_us: int
-    """The log's clock."""
+    """The current time according to the log."""
 
 
 class JobSchedules(TypedDict):
@@ -6463,21 +6507,21 @@ class JobsOverview(TypedDict):
     """The queue at a glance."""
 
     counts: JobCounts
-    """The jobs that the realm keeps."""
+    """Number of retained jobs in each state."""
     entered: JobCounts
-    """How often a job has entered each state."""
+    """Cumulative number of transitions into each state."""
     groups: list[JobGroup]
     """Up to 50 groups: groups with open jobs first, then the newest."""
     index: int
     """Index of the last entry that this read saw."""
     lost: int
-    """Attempts whose lease ran out."""
+    """Number of attempts whose lease expired."""
     now_us: int
     """The log's clock, in microseconds since the Unix epoch."""
     rules: JobRules
     """The rules of the queue."""
     waiting: list[JobsWaiting]
-    """The queued jobs, by type and by the reason why they wait. Stuck jobs come first."""
+    """Queued jobs, grouped by type and wait reason. Stuck jobs come first."""
     workers: list[ShownWorker]
     """The workers, by name."""
 
@@ -6486,58 +6530,58 @@ class JobsScheduleInput(TypedDict):
     """A schedule."""
 
     arguments: NotRequired[dict[str, Any]]
-    """The arguments, as the schema of the type describes them."""
+    """The arguments, matching the job type's schema."""
     attempts: NotRequired[int | None]
-    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    """Number of failed attempts after which the job becomes a dead letter. Default: 3."""
     backoff_us: NotRequired[int | None]
     """
-    The longest wait after the first failed attempt, in microseconds. Each further attempt
-    doubles the wait. Default: 10 seconds.
+    Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+    10 seconds.
     """
     cron: str
     """Minute, hour, day, month and weekday, like `30 2 * * *`."""
     deadline_at_us: NotRequired[int | None]
-    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    """Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch."""
     deadline_in_us: NotRequired[int | None]
-    """The same, in microseconds from the time at which the job may start."""
+    """Relative deadline, in microseconds after the job's earliest start time."""
     folder: NotRequired[str | None]
-    """Files go into this folder of the first place, like `2026/june`."""
+    """Subfolder for output files within the first of `places`, like `2026/june`."""
     inputs: NotRequired[list[str]]
     """Paths of the files that the job reads."""
     missed: NotRequired[MissedInput]
     """Default: `one`."""
     name: str
-    """The schedule replaces the schedule of the same name."""
+    """The schedule's name. Replaces any schedule with the same name."""
     overlap: NotRequired[OverlapInput]
     """Default: `skip`."""
     places: NotRequired[list[str]]
-    """The result may write at and below these paths only. Files go to the first place."""
+    """Paths at or below which the job may write results. Output files go to the first one."""
     priority: NotRequired[int | None]
     """Higher numbers run first. Default: 0."""
     requires: NotRequired[list[str]]
-    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    """Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
     type: str
-    """A name that `query:jobs.types.v1` lists, or the path of a file with a task package."""
+    """A job type from `query:jobs.types.v1`, or the path of a task package."""
     zone: NotRequired[str | None]
-    """The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
+    """The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
     zone_name: NotRequired[str | None]
-    """The name of that zone, like `Europe/Berlin`. For display only."""
+    """The time zone's name, like `Europe/Berlin`. For display only."""
 
 
 class Layout(TypedDict):
-    """The members that keep the chunks of a capsule."""
+    """The members that store a capsule's chunks."""
 
     members: list[int]
-    """No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    """Distinct member ids. With erasure coding, the nth member stores the nth shard of each chunk."""
     stripe: NotRequired[Stripe | None]
-    """Absent if each of the members has full copies."""
+    """Erasure coding parameters. Absent if every member stores full copies."""
 
 
 class LeasesPage(TypedDict):
     """A page of leases."""
 
     leases: list[ShownLease]
-    """The leases, in the order of their names."""
+    """The leases, sorted by name."""
     more: bool
     """Whether there are more leases after this page."""
     now_us: int
@@ -6555,7 +6599,7 @@ class Link(TypedDict):
     """The connection from a spoke to its hub."""
 
     command: str | None
-    """If only a grant is missing, the command that gives it on the hub."""
+    """The command to run on the hub to add the missing grant, if that is the only problem."""
     name: str
     """The name of this machine at the hub."""
     reason: str | None
@@ -6593,22 +6637,22 @@ class Machine(TypedDict):
     """A machine of the realm."""
 
     address: NotRequired[str | None]
-    """Where other members reach it."""
+    """The address that other members connect to."""
     behind: NotRequired[int | None]
-    """Entries that the leader has and it has not."""
+    """Number of entries by which this machine lags behind the leader."""
     heard_us: NotRequired[int | None]
     """
-    When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
-    it began to lead, that time.
+    When the leader last heard from this machine, in microseconds since the Unix epoch. If it has not since becoming
+    leader, the time it became leader.
     """
     here: bool
-    """Whether it is the machine that gives this report."""
+    """Whether this machine produced the report."""
     id: int
-    """Its number among the members."""
+    """The member id."""
     key: str
     """Its public key, in hexadecimal."""
     leads: bool
-    """Whether it leads."""
+    """Whether this machine is the leader."""
     name: str
     """Its display name."""
     role: str
@@ -6620,7 +6664,7 @@ class Machine(TypedDict):
     version: NotRequired[str | None]
     """Version of its binary."""
     without: NotRequired[list[HouseEffect] | None]
-    """What would stop or be lost without it, the worst first. Absent if the node cannot tell."""
+    """What would stop or be lost if this machine failed, worst first. Absent if unknown."""
 
 
 class MailAccount(TypedDict):
@@ -6633,29 +6677,34 @@ class MailAccount(TypedDict):
     credential: str
     """The name of the credential."""
     failed: NotRequired[list[str]]
-    """Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again."""
+    """Messages that failed to download, in the form `UID 7 of INBOX`. They are retried on each poll."""
     folders: list[str]
     """The folders on the server."""
     is_followed: bool
-    """Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`."""
+    """Whether a node fetches the account continuously. Otherwise, only `action:mail.fetch.v1` fetches it."""
     is_pushed: bool
     """Whether the server announces new mail (IDLE). Otherwise, the node polls."""
     last_mail_us: NotRequired[int | None]
     """When a node last stored a new message, in microseconds since the Unix epoch."""
     mails: int
-    """Messages that were stored."""
+    """The number of messages stored."""
     may_pass: bool
-    """Whether the fault may end without a person, as when the server restarts."""
+    """Whether the fault may be transient, such as a server restart."""
     member: NotRequired[int | None]
-    """The number of the member that made the last connection."""
+    """The id of the member that connected most recently."""
     name: str
     """The name of the account."""
     path: str
     """The folder in which the messages are stored."""
+    reason: NotRequired[str | None]
+    """The text of `trouble` without that command."""
     since_us: NotRequired[int | None]
     """When this state began, in microseconds since the Unix epoch."""
     state: MailState
-    """`connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well)."""
+    """
+    `connecting`, `connected`, `failing`, `reconnect` (the user must log in again), or `fetched` (a one-off fetch
+    succeeded).
+    """
     too_large: int
     """Messages that were skipped because of their size."""
     trouble: NotRequired[str | None]
@@ -6666,11 +6715,11 @@ class MailAccountList(TypedDict):
     """The mail accounts of the realm."""
 
     accounts: list[MailAccount]
-    """By name."""
+    """The accounts, sorted by name."""
 
 
 class MailConnectInput(TypedDict):
-    """A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path."""
+    """A mailbox to fetch continuously. `role:node` needs `sys/get` and `sys/put` at the path."""
 
     account: str
     """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
@@ -6685,25 +6734,25 @@ class MailConnectInput(TypedDict):
 
 
 class McpTool(TypedDict):
-    """An operation as a tool."""
+    """An operation exposed as a tool."""
 
     is_picked: bool
     """Whether the realm offers the tool."""
     name: str
     """The name, like `kv_get`."""
     only_reads: bool
-    """Whether the tool changes nothing."""
+    """Whether the tool is read-only."""
     operation: Descriptor
     """The operation that the tool calls."""
 
 
 class McpTools(TypedDict):
-    """The tools of one caller."""
+    """The tools available to the caller."""
 
     picks: McpPicks
-    """The current picks."""
+    """The current tool selection."""
     tools: list[McpTool]
-    """The tools, by name."""
+    """The tools, sorted by name."""
 
 
 class MediaItem(TypedDict):
@@ -6712,41 +6761,41 @@ class MediaItem(TypedDict):
     capsule: Capsule
     """The file."""
     kind: MediaKind
-    """Its kind."""
+    """The media kind."""
     pending: bool
-    """Whether the nodes have yet to read the file, so that the time may still change."""
+    """Whether date extraction is still pending, so that `taken` may change."""
     taken: str
-    """When it was taken: `2019-07-01T12:30:00` on the local clock, or with a final `Z` in UTC."""
+    """The capture time: `2019-07-01T12:30:00` in local time, or with a trailing `Z` in UTC."""
     taken_from: DateSource
-    """Where that time comes from."""
+    """The source of `taken`."""
 
 
 class MediaPage(TypedDict):
-    """Pictures and videos in the order of their paths."""
+    """A page of pictures and videos, sorted by path."""
 
     folders: list[str]
-    """The folders, each with a slash at its end."""
+    """The folders, each with a trailing slash."""
     items: list[MediaItem]
     """The pictures and videos."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one. A short or empty page may have one, too."""
     others: int
-    """The number of files of other kinds that this page skipped."""
+    """The number of non-media files skipped on this page."""
     pending: int
-    """The number of pictures and videos that the nodes have yet to read. `taken` may have missed them."""
+    """The number of pictures and videos awaiting date extraction. The `taken` filter may have missed them."""
 
 
 class MemberHealth(TypedDict):
-    """One member's share of the health report."""
+    """One member's section of the health report."""
 
     left_bytes: int
-    """Bytes of capsules that the member has yet to obtain or to read back."""
+    """Capsule bytes that the member still has to fetch or verify."""
     member: int
-    """The number of the member."""
+    """The member's id."""
     obstacle: str | None
     """Why the member is not responding or not making progress."""
     state: MemberPresence
-    """Whether the member takes part."""
+    """The member's availability."""
 
 
 MemberNow = TypedDict(
@@ -6774,21 +6823,21 @@ class MemberShown(TypedDict):
     """A member's configuration and current status."""
 
     address: NotRequired[str | None]
-    """`HOST:PORT` at which other members reach it."""
+    """The member's advertised `HOST:PORT`."""
     id: int
-    """Its number, which no other member ever has."""
+    """Member id. Never reused."""
     joined: int
-    """Index of the entry that made it a member; 0 for the first one."""
+    """Index of the entry that added the member; 0 for the first member."""
     key: str
     """The node's public key, in hexadecimal."""
     labels: dict[str, str]
-    """Its own labels and those that others have set for it, which take precedence."""
+    """The member's labels. Those set by others override self-reported ones."""
     live: NotRequired[MemberNow | None]
-    """Its current status."""
+    """The member's current status."""
     priority: int
     """The voter with the highest priority becomes the leader, if it is able to."""
     removed: NotRequired[int | None]
-    """Index of the entry that ended its membership."""
+    """Index of the entry that removed the member."""
     role: str
     """`voter` or `learner`."""
 
@@ -6799,32 +6848,32 @@ class MoveInput(TypedDict):
     entry: str
     """The UUID or the path of the entry."""
     on_conflict: NotRequired[OnConflictInput]
-    """Default: `fail`."""
+    """What to do if the destination exists. Default: `fail`."""
     to: str
     """The new path."""
 
 
 class MqttAddInput(TypedDict):
-    """A topic, and the series that it becomes."""
+    """A topic to record as a series."""
 
     also: NotRequired[list[MqttSourceInput]]
     """Up to four other messages that carry the same value."""
     availability: NotRequired[list[MqttAvailabilityInput]]
-    """The device is offline while one of these topics says so. Up to four."""
+    """Up to four availability topics. The device is offline while any of them reports offline."""
     command: NotRequired[MqttCommandInput | None]
-    """If the input is the state of a switch: how to switch it."""
+    """The commands to control the device, if the input is a switch's state."""
     field: NotRequired[str | None]
-    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
+    """For JSON messages, the field that holds the value. Use dots for nested objects and arrays."""
     interval_s: NotRequired[int | None]
-    """The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days."""
+    """The expected time between messages, in seconds. Default: 3600 for a measurement, otherwise 31 days."""
     kind: NotRequired[MqttInputKindInput]
     """`measurement`; `state`, which is on or off; or `button`, where each message is a press."""
     map: NotRequired[dict[str, float]]
-    """The numbers that words stand for, in any letter case, such as `{"single": 1}`."""
+    """Maps text payloads to numbers, ignoring case. For example, `{"single": 1}`."""
     name: str
     """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
     off_delay_s: NotRequired[int | None]
-    """For a sensor that only ever says "on": the seconds after which it counts as off again."""
+    """Seconds after which the state resets to off, for sensors that only report "on"."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     topic: str
@@ -6837,28 +6886,28 @@ class MqttEntity(TypedDict):
     """One sensor, switch or button of a device."""
 
     command_topic: str | None
-    """The topic that takes its commands."""
+    """The entity's command topic."""
     device_title: NotRequired[str | None]
-    """The same for its device."""
+    """The device's announced display name, which may be non-ASCII."""
     input: Input | None
-    """The input that records it, if the node understands the announcement."""
+    """An input that would record this entity, if its announcement is supported."""
     reason: str | None
     """Why there is no input."""
     title: NotRequired[str | None]
-    """Its name as the device announces it, in any script."""
+    """The entity's announced display name, which may be non-ASCII."""
 
 
 class MqttStatus(TypedDict):
-    """The broker of the realm, and the state of the connection."""
+    """The realm's broker settings and connection status."""
 
     broker: NotRequired[Broker | None]
     """The settings, unless the state is `off` or they are damaged."""
     inputs: dict[str, Input]
-    """The topics that become series, by `DEVICE/NAME`."""
+    """The topics recorded as series, keyed by `DEVICE/NAME`."""
     member: NotRequired[int | None]
-    """The number of the member that has the lease."""
+    """The id of the member that holds the lease."""
     reliable: NotRequired[list[str]]
-    """The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected."""
+    """The inputs whose last value used QoS 1. The broker queues their messages while no node is connected."""
     since_us: NotRequired[int | None]
     """When this state began, in microseconds since the Unix epoch."""
     state: MqttState
@@ -6877,22 +6926,22 @@ class OcrInput(TypedDict):
     path: NotRequired[str | None]
     """The path of a file. Requires `sys/get` there. The policy's transforms run first."""
     upload: NotRequired[ExtensionUploadInput | None]
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+    """Data that the caller has uploaded to `/.althing/scratch`."""
 
 
 class OcrPage(TypedDict):
-    """A page that was read. A picture is one page."""
+    """A page processed by OCR. An image counts as one page."""
 
     height: float
-    """The height of that rectangle."""
+    """The height of the upright page's bounding box."""
     number: int
-    """The number in the file, from 1."""
+    """The 1-based page number."""
     rotation: float
-    """Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it."""
+    """The clockwise rotation that OCR applied, in degrees, relative to how a viewer displays the page."""
     source: OcrSource
     """The origin of the text."""
     width: float
-    """The width of the rectangle around the upright page, in the unit of the boxes."""
+    """The width of the upright page's bounding box, in the same unit as the text boxes."""
 
 
 OpOutput: TypeAlias = OpOutputPut | OpOutputDelete | OpOutputMounted | OpOutputGet
@@ -6900,7 +6949,7 @@ OpOutput: TypeAlias = OpOutputPut | OpOutputDelete | OpOutputMounted | OpOutputG
 
 
 class ParseInput(TypedDict):
-    """A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`."""
+    """An email in `.eml` format. Set one of `path`, `data_base64` and `upload`."""
 
     attachments_to: NotRequired[str | None]
     """
@@ -6914,18 +6963,18 @@ class ParseInput(TypedDict):
     path: NotRequired[str | None]
     """The path of a file. The caller needs `sys/get` there. The policy's transforms run first."""
     piece: NotRequired[PieceInput | None]
-    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
+    """Requests a byte range of one attachment. The response then omits the text and other attachments."""
     upload: NotRequired[ExtensionUploadInput | None]
-    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+    """Data that the caller has uploaded to `/.althing/scratch`."""
 
 
 class PathAccess(TypedDict):
-    """The rights at a path and below it."""
+    """Effective permissions at and below a path."""
 
     private: list[str]
     """The reserved paths above, at and below the path."""
     rights: list[PathRight]
-    """The rights, by subject."""
+    """The permissions, ordered by subject."""
 
 
 class Refusal(TypedDict):
@@ -6935,7 +6984,7 @@ class Refusal(TypedDict):
 
 
 class ReplyOutput(TypedDict):
-    """The step that an actor took for a request."""
+    """The result of an actor handling a request."""
 
     chain: str
     """Hash chain over the actor's history, up to this step."""
@@ -6954,20 +7003,20 @@ class ReplyOutput(TypedDict):
 
 
 Scheme: TypeAlias = SchemeReplicate | SchemeErasure
-"""Copies or shards."""
+"""Redundancy scheme: replication or erasure coding."""
 
 
 class ShownInstruction(TypedDict):
     """An instruction and its outcome."""
 
     args: NotRequired[Any]
-    """The args, if they are JSON; those of native programs are shown as JSON."""
+    """The arguments, if they are JSON. Native programs' arguments are converted to JSON."""
     args_base64: NotRequired[str | None]
-    """The args in base64, if they are not."""
+    """The arguments in base64, if they are not JSON."""
     method: str
-    """Its method."""
+    """The method."""
     outcome: NotRequired[ShownOutcome | None]
-    """Its outcome."""
+    """The instruction's outcome."""
     program: str
     """The program."""
 
@@ -6983,7 +7032,7 @@ ShownSender: TypeAlias = (
 
 
 class SimilarEntry(TypedDict):
-    """An entry that a search has found."""
+    """A semantic search result."""
 
     entry: VdfsEntry
     """The entry."""
@@ -6992,27 +7041,27 @@ class SimilarEntry(TypedDict):
 
 
 class Standing(TypedDict):
-    """The spokes of a realm, and the hub of a node."""
+    """The realm's spokes, and this node's connection to its hub."""
 
     hub: Link | None
     """If this node is a spoke, its connection to its hub."""
     is_hub: bool
     """Whether this node accepts pushes."""
     key: str
-    """The public key of the node that answers, in hexadecimal."""
+    """The responding node's public key, in hexadecimal."""
     refused: list[Refused]
     """Machines that this node has refused within the last minute."""
     spokes: list[SpokeShown]
-    """The spokes that the realm admits and has heard from, by name."""
+    """The admitted spokes that have pushed at least once, sorted by name."""
 
 
 class Stat(TypedDict):
     """A capsule with all its paths."""
 
     capsule: Capsule
-    """The capsule at the path that was asked for."""
+    """The capsule at the requested path."""
     paths: list[str]
-    """The first 100 of its paths that the caller may read."""
+    """Up to 100 of the capsule's paths that the caller may read."""
 
 
 StepInput: TypeAlias = StepInputPut | StepInputDelete | StepInputGet
@@ -7020,26 +7069,71 @@ StepInput: TypeAlias = StepInputPut | StepInputDelete | StepInputGet
 
 
 class StoreInput(TypedDict):
-    """A secret, and the places that may receive it."""
+    """A secret and the addresses that it may be sent to."""
 
     api_key: NotRequired[bool]
-    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
+    """Treat the secret as an API key, sent as `Authorization: Bearer KEY`."""
     format: NotRequired[WebhookFormatInput | None]
-    """The service behind a webhook. Without one, the webhook gets the whole notice as JSON."""
+    """The webhook's payload format. By default, the full notice is sent as JSON."""
     header: NotRequired[str | None]
-    """The secret is an API key, which a request carries bare in this header."""
+    """Treat the secret as an API key, sent verbatim in this header."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
+    """
+    The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
+    Replaces any credential with this name.
+    """
     receiver: NotRequired[str | None]
     """An additional entry for `receivers`."""
     receivers: NotRequired[list[str]]
     """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
     secret: str
-    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
+    """A password or API key if receivers are given, otherwise a webhook URL."""
     sign: NotRequired[bool]
     """Return the transaction for the client to sign."""
     user: NotRequired[str | None]
-    """The user that goes with the password."""
+    """The user name for the password."""
+
+
+class SwitchedDevice(TypedDict):
+    """A switch, with its desired state and the reason for it."""
+
+    afterwards: str | None
+    """A sentence describing what happens when the override expires."""
+    by_hand_seconds: int | None
+    """How long a manual override lasts, if the node controls the device."""
+    by_hand_until_ms: int | None
+    """When the manual override expires, if any, in milliseconds since the Unix epoch."""
+    command: MqttCommand
+    """The MQTT messages that control the switch."""
+    desired: DevicePosition | None
+    """The desired state. Null if no rule or override applies."""
+    extensions: NotRequired[list[DeviceExtension]]
+    """The extensions that have a demand on it."""
+    history: list[AutomationEvent]
+    """Recent events, oldest first. Empty in list responses."""
+    name: str
+    """`DEVICE/NAME`."""
+    problem: str | None
+    """The current fault and how to fix it."""
+    releasable: bool
+    """Whether `action:switch.release.v1` would change anything."""
+    reported: str
+    """`on`, `off`, `moving`, `offline` or `unknown`."""
+    rules: list[DeviceRule]
+    """The automations that switch it."""
+    safe: SafeState | None
+    """The safe state. Null if not configured, in which case the node does not control the device."""
+    series: str
+    """The series that records the switch's state."""
+    why: str
+    """An explanation of the current state."""
+
+
+class SwitchedDeviceList(TypedDict):
+    """The switches that the caller may see."""
+
+    devices: list[SwitchedDevice]
+    """Sorted by name."""
 
 
 class Taken(TypedDict):
@@ -7054,10 +7148,10 @@ class Taken(TypedDict):
 
 
 class ThumbnailInput(TypedDict):
-    """A file, and the thumbnail to make of it."""
+    """A thumbnail request."""
 
     deleted: NotRequired[str | None]
-    """The UUID of a version in the trash, to show that one in place of the present file."""
+    """The UUID of a version in the trash to use instead of the current file."""
     page: NotRequired[int | None]
     """The page of a PDF or a TIFF. Default: 1."""
     path: str
@@ -7067,7 +7161,7 @@ class ThumbnailInput(TypedDict):
 
 
 class TitleInput(TypedDict):
-    """A name for one thing."""
+    """The title to set, and what it applies to."""
 
     id: str
     """`NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token."""
@@ -7076,45 +7170,45 @@ class TitleInput(TypedDict):
     kind: TitleKindInput
     """`series`, which includes devices, `automation` or `person`."""
     title: str
-    """Up to 80 characters in any script. The empty text removes the title."""
+    """Up to 80 characters in any script. An empty string removes the title."""
 
 
 class Transform(TypedDict):
-    """One program of a chain."""
+    """One step in a transform chain."""
 
     args: dict[str, str]
-    """Its arguments. Each value is a string, exactly as it is written: `007` stays `007`."""
+    """The transform's arguments. Values are kept verbatim as strings, so `007` stays `007`."""
     image: str
-    """Where its module is, like `file://resize.wasm`."""
+    """The module's location, such as `file://resize.wasm`."""
     name: str
-    """Its name in errors."""
+    """The name shown in error messages."""
     resources: Resources
-    """Its limits."""
+    """Resource limits."""
     trigger: Trigger
-    """When it runs."""
+    """When the transform runs."""
     verification: Verification
-    """The hash and the signature that its image must have."""
+    """The image's expected hash and signature."""
 
 
 class TransformInput(TypedDict):
-    """One program of a chain."""
+    """One step in a transform chain."""
 
     args: NotRequired[dict[str, str]]
-    """Its arguments. Each value is a string, exactly as it is written: `007` stays `007`."""
+    """The transform's arguments. Values are kept verbatim as strings, so `007` stays `007`."""
     image: str
-    """Where its module is, like `file://resize.wasm`."""
+    """The module's location, such as `file://resize.wasm`."""
     name: str
-    """Its name in errors."""
+    """The name shown in error messages."""
     resources: NotRequired[ResourcesInput]
-    """Its limits."""
+    """Resource limits."""
     trigger: NotRequired[TriggerInput]
-    """When it runs."""
+    """When the transform runs."""
     verification: NotRequired[VerificationInput]
-    """The hash and the signature that its image must have."""
+    """The image's expected hash and signature."""
 
 
 class TrashPage(TypedDict):
-    """Versions in the order of their paths, the newest first."""
+    """Trashed versions, sorted by path, then newest first."""
 
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one."""
@@ -7123,37 +7217,40 @@ class TrashPage(TypedDict):
 
 
 class TrashStep(TypedDict):
-    """One transaction on the trash."""
+    """The result of one batch of restores or permanent deletions."""
 
     bytes: int
-    """The sum of their sizes."""
+    """Total size of the restored or deleted files."""
     capsules: int
     """Files that were restored or permanently deleted."""
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     next: NotRequired[str | None]
-    """If work may be left, call again with this as `after`."""
+    """Set if more work may remain. Pass it as `after` in the next call."""
     paths: NotRequired[list[str]]
     """The paths that were restored."""
     skipped: int
     """Files that were skipped because their paths are taken or a snapshot contains them."""
     spared: NotRequired[list[str]]
-    """The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it."""
+    """
+    The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
+    explicitly.
+    """
     taken: NotRequired[list[str]]
-    """The first 100 paths that are taken."""
+    """The first 100 paths skipped because they already exist."""
     unsigned: NotRequired[Unsigned | None]
-    """Present if the input said `sign`. Nothing has changed yet."""
+    """The transaction to sign, if the input set `sign`. Nothing has been written yet."""
 
 
 class TxnInput(TypedDict):
     """Conditions, and the operations to run."""
 
     bind: NotRequired[bool | None]
-    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
+    """Whether the keys written by the transaction are deleted when the lease ends. Default: false."""
     conditions: NotRequired[list[ConditionInput]]
     """Conditions that must all hold. An empty list always holds."""
     failure: NotRequired[list[StepInput]]
-    """Operations to run if one condition does not hold."""
+    """Operations to run if any condition fails."""
     fence: NotRequired[int | None]
     """The fence that the lease must have. Default: any fence."""
     lease: NotRequired[str | None]
@@ -7194,8 +7291,12 @@ class VersionShown(TypedDict):
     """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
+    readings: NotRequired[list[str]]
+    """The series whose readings it receives."""
     requests: list[RequestShown]
-    """The grants that it asks for."""
+    """The requested grants."""
+    schedules: NotRequired[list[str]]
+    """A description of each schedule."""
     single: bool
     """Whether a lease keeps it to one instance."""
     topics: list[str]
@@ -7220,7 +7321,7 @@ class AlarmDetails(TypedDict):
     history: list[AlarmNotice]
     """The notices of its last firings, newest first."""
     lost: int
-    """The number of notices that were dropped for newer ones before every receiver had them."""
+    """The number of notices evicted before they were fully delivered."""
 
 
 class AlarmList(TypedDict):
@@ -7229,7 +7330,7 @@ class AlarmList(TypedDict):
     alarms: list[AlarmShown]
     """The alarms, sorted by name."""
     hindrance: NotRequired[Hindrance | None]
-    """Present while no alarm on a series can be set or can fire."""
+    """A setup problem that prevents series alarms from being set or firing."""
     stalled: int
     """The number of alarms that cannot fire because of `hindrance`."""
 
@@ -7238,19 +7339,22 @@ class AutomationRule(TypedDict):
     """The rule of an automation. It replaces any existing rule with this name."""
 
     all: NotRequired[bool]
-    """Whether all of these series must be beyond the limit. By default, any one is enough."""
+    """Whether all trigger series must be beyond the limit. By default, one is enough."""
     also_if: NotRequired[list[Proviso]]
     """More conditions. All must hold."""
     also_off: NotRequired[list[Action]]
     """More actions for switching off."""
     also_on: NotRequired[list[Action]]
-    """More actions for switching on. No action waits for another."""
+    """Additional actions for switching on. All actions run concurrently."""
     also_series: NotRequired[list[str]]
-    """More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set."""
+    """
+    Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
+    set.
+    """
     crossing: NotRequired[bool]
-    """The limit counts only once the value has been on its other side, so setting the rule runs nothing."""
+    """Trigger only when the value crosses the limit, so that setting the rule does not fire it."""
     days: NotRequired[list[Weekday]]
-    """The automation is off on other days. A time window belongs to the day on which it starts. Default: all days."""
+    """The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days."""
     for_seconds: int
     """The trigger must hold for this long before the automation switches on."""
     gap_seconds: int
@@ -7264,13 +7368,13 @@ class AutomationRule(TypedDict):
     only_between: Window | None
     """Outside this daily window, the automation is off."""
     only_if: Proviso | None
-    """Unless this holds, the automation is off."""
+    """A condition that must hold for the automation to be on."""
     place: NotRequired[AutomationPlace | None]
-    """Where the sun rises and sets. Default: the place of another rule."""
+    """The location for sunrise and sunset times. Default: copied from another rule."""
     silent: Silent | None
     """
     What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    notice, otherwise `keep`. A device that has a safe state goes there in any case.
+    notice, otherwise `keep`. A device with a safe state enters it regardless.
     """
     stay_seconds: NotRequired[int | None]
     """The automation stays on for this long after its trigger or a condition has ended."""
@@ -7284,19 +7388,22 @@ class AutomationRuleInput(TypedDict):
     """The rule of an automation. It replaces any existing rule with this name."""
 
     all: NotRequired[bool]
-    """Whether all of these series must be beyond the limit. By default, any one is enough."""
+    """Whether all trigger series must be beyond the limit. By default, one is enough."""
     also_if: NotRequired[list[ProvisoInput]]
     """More conditions. All must hold."""
     also_off: NotRequired[list[ActionInput]]
     """More actions for switching off."""
     also_on: NotRequired[list[ActionInput]]
-    """More actions for switching on. No action waits for another."""
+    """Additional actions for switching on. All actions run concurrently."""
     also_series: NotRequired[list[str]]
-    """More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set."""
+    """
+    Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
+    set.
+    """
     crossing: NotRequired[bool]
-    """The limit counts only once the value has been on its other side, so setting the rule runs nothing."""
+    """Trigger only when the value crosses the limit, so that setting the rule does not fire it."""
     days: NotRequired[list[WeekdayInput]]
-    """The automation is off on other days. A time window belongs to the day on which it starts. Default: all days."""
+    """The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days."""
     for_seconds: NotRequired[int]
     """The trigger must hold for this long before the automation switches on."""
     gap_seconds: NotRequired[int]
@@ -7310,13 +7417,13 @@ class AutomationRuleInput(TypedDict):
     only_between: NotRequired[WindowInput | None]
     """Outside this daily window, the automation is off."""
     only_if: NotRequired[ProvisoInput | None]
-    """Unless this holds, the automation is off."""
+    """A condition that must hold for the automation to be on."""
     place: NotRequired[AutomationPlaceInput | None]
-    """Where the sun rises and sets. Default: the place of another rule."""
+    """The location for sunrise and sunset times. Default: copied from another rule."""
     silent: NotRequired[SilentInput | None]
     """
     What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-    notice, otherwise `keep`. A device that has a safe state goes there in any case.
+    notice, otherwise `keep`. A device with a safe state enters it regardless.
     """
     stay_seconds: NotRequired[int | None]
     """The automation stays on for this long after its trigger or a condition has ended."""
@@ -7327,12 +7434,12 @@ class AutomationRuleInput(TypedDict):
 
 
 class CapsuleHealth(TypedDict):
-    """The health of all capsules of the realm."""
+    """The overall health of the realm's capsules."""
 
     being_repaired: AffectedCapsules
     """The capsules that are being repaired."""
     bytes: int
-    """The sum of their sizes."""
+    """The total size of all capsules."""
     bytes_per_second_max: int | None
     """The rate limit of the responding node. Null for no limit."""
     capsules: int
@@ -7344,15 +7451,15 @@ class CapsuleHealth(TypedDict):
     is_settled: bool
     """Whether all capsules are intact, and nothing is left to check, decide, move or delete."""
     left_bytes: int
-    """Bytes that they have yet to process."""
+    """Bytes that running repairs and moves have yet to process."""
     lost: AffectedCapsules
     """The capsules that are lost."""
     members: list[MemberHealth]
-    """The members, in the order of their numbers."""
+    """The members, sorted by id."""
     moving: int
     """Capsules that are being moved to another layout."""
     seconds_left: int | None
-    """The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left."""
+    """Estimated time until the slowest member finishes. Null if unknown, or if no work remains."""
     state: CapsuleState
     """The worst state of any capsule."""
     surplus: int
@@ -7371,28 +7478,28 @@ class Decision(TypedDict):
     """Where and how the bytes of a capsule are stored."""
 
     avoid: NotRequired[list[tuple[str, str]]]
-    """No node with any of these labels."""
+    """Labels that exclude a node."""
     compression: NotRequired[Compression | None]
-    """If absent, the policy decides."""
+    """Overrides the policy's compression."""
     encryption: NotRequired[Encryption | None]
-    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    """Overrides the policy's cipher. `none` is ignored if the policy requires encryption."""
     require: NotRequired[list[tuple[str, str]]]
-    """Only nodes with all of these labels, each as name and value."""
+    """Labels that every chosen node must have, as name-value pairs."""
     scheme: Scheme
-    """Copies or shards."""
+    """The redundancy scheme."""
     spread_by: NotRequired[str | None]
-    """No two of the nodes have the same value of this label."""
+    """A label whose value must differ between all chosen nodes."""
 
 
 class Drained(TypedDict):
-    """How far a member has handed its data over."""
+    """The progress of draining a member."""
 
     dependent: int
     """Capsules that would be lost without the member."""
     health: CapsuleHealth
     """The health of all capsules."""
     is_guarded: NotRequired[bool]
-    """Whether this node itself refuses a removal that would lose files. An older node does not."""
+    """Whether this node rejects member removals that would lose files. Older releases do not."""
 
 
 class Extension(TypedDict):
@@ -7403,13 +7510,15 @@ class Extension(TypedDict):
     cautions: list[str]
     """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
     earlier: list[VersionShown]
-    """The versions for a rollback. The version that was active last comes first."""
+    """Versions available for rollback, most recently active first."""
     grants: list[Granted]
-    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    """Grants held directly by the extension's key. Grants for `any` and for roles also apply, but are not listed."""
     instances: list[InstanceShown]
     """The members that run it, or should run it."""
     key: str
     """The public key with which it signs."""
+    missing: NotRequired[list[str]]
+    """One message for each series, device or webhook that the running version names but the realm lacks."""
     name: str
     """The name."""
     needs_rekey: bool
@@ -7436,26 +7545,33 @@ class ExtensionList(TypedDict):
 
 
 class ExtensionManifestInput(TypedDict):
-    """The name of an extension, and what it asks for."""
+    """An extension's name, configuration and requested permissions."""
 
     description: NotRequired[str]
     """For display only."""
     events: NotRequired[list[str]]
     """The extension is notified of changes at these paths and below them. It requires `sys/list` there."""
     grants: NotRequired[list[RequestInput]]
-    """The grants that it asks for."""
+    """The requested grants."""
     limits: NotRequired[LimitsInput]
-    """Its limits."""
+    """Resource limits."""
     name: str
     """Lowercase letters, digits, `-` and `_`, starting with a letter."""
     placement: NotRequired[ExtensionPlacementInput]
     """The nodes on which it may run. Default: the leader."""
+    readings: NotRequired[list[str]]
+    """The extension receives the new readings of these series."""
+    schedules: NotRequired[list[ExtensionScheduleInput]]
+    """The extension receives an event at these times."""
     settings: NotRequired[dict[str, str]]
     """The settings that the owner may change, with their defaults."""
     single: NotRequired[bool]
-    """Exactly one instance runs, on one of the nodes that `placement` names."""
+    """Whether to run exactly one instance among the nodes selected by `placement`."""
     topics: NotRequired[list[str]]
-    """The extension receives the events that are published to these topics and below them."""
+    """
+    The extension receives the events that are published to these topics and below them. A contract's events are at
+    `program:NAME/TOPIC`.
+    """
     version: NotRequired[str]
     """For display only."""
 
@@ -7475,67 +7591,67 @@ class Forecast(TypedDict):
     """The decision that a program would make for one capsule."""
 
     after: Layout
-    """The layout that a put would get, with each member that can stay."""
+    """The layout that a put would get, retaining current members where possible."""
     before: Layout
     """The current layout."""
     decision: Decision | None
-    """The answer of the program. Null if it gave none."""
+    """The program's output, or null if it produced none."""
     path: str
     """The path."""
     size: int
     """The size of the original, in bytes."""
     warning: str | None
-    """Why the default would apply."""
+    """Why placement would fall back to the default."""
 
 
 class Forecasts(TypedDict):
     """The decisions for a page of capsules."""
 
     capsules: list[Forecast]
-    """The capsules, in the order of their paths."""
+    """The capsules, sorted by path."""
     next: NotRequired[str | None]
     """The `after` value for the next page, if there is one."""
 
 
 class House(TypedDict):
-    """The house at one moment. Times are absolute: a house in which nothing happens stays the same."""
+    """The realm's status at one moment. Times are absolute, so the status of an idle realm does not change."""
 
     answering: int
-    """Those of them that are responding."""
+    """Number of voters that are responding."""
     index: int
     """Index of the last entry applied here."""
     last_backup: NotRequired[LastBackup | None]
-    """The last good backup, if the realm has had one."""
+    """The last successful backup, if any."""
     machines: list[Machine]
-    """All members, by number."""
+    """All members, ordered by id."""
     may_fail: int
-    """Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2."""
+    """How many more machines (any of them) can fail without affecting writes, files or puts: 0, 1 or 2."""
     member: int
-    """This node's number among the members."""
+    """This node's member id."""
     name: str
     """Name of the realm."""
     needs: list[Need]
     """Problems that need attention, the most urgent first."""
     reads: NotRequired[Reads | None]
-    """If this node is an observer: how far it has read."""
+    """Replication progress, if this node is an observer."""
     realm: str
     """The realm's id."""
     rest: str
     """The rest of the summary."""
     room: NotRequired[HouseRoom | None]
-    """The room for more files. Absent if a machine that keeps files has not reported it."""
+    """Free space for files. Absent if a machine that stores files has not reported its free space."""
     sentence: str
     """Whether anything needs attention, in one sentence."""
     spare: int
-    """Voters that may still fail before nothing can be written."""
+    """How many more voters can fail without stopping writes."""
     voters: int
-    """Machines that vote."""
+    """Number of voters."""
     warnings: NotRequired[list[DoctorFinding]]
-    """The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice."""
+    """Other findings from `althing doctor`. Nothing is broken yet, so they do not trigger notices."""
 
 
 class MemberList(TypedDict):
-    """The members of a realm, as one of them knows them."""
+    """A realm's members, as seen by one member."""
 
     invites: list[InviteShown]
     """Invitations that have been neither used nor revoked. Some may have expired."""
@@ -7550,25 +7666,25 @@ class MemberList(TypedDict):
     seen_by: NotRequired[int | None]
     """The member that reported the status of the others: the leader, if it is reachable."""
     unsettled: NotRequired[str | None]
-    """Why the list is only the last one known to this node, and may be out of date."""
+    """Why the list may be stale, if it could only be read from this node's local state."""
 
 
 class MqttDevices(TypedDict):
-    """The devices that announce themselves."""
+    """The discovered devices."""
 
     entities: dict[str, MqttEntity]
-    """Their sensors, switches and buttons, by `DEVICE/NAME`."""
+    """The sensors, switches and buttons, keyed by `DEVICE/NAME`."""
 
 
 class OcrOutput(TypedDict):
     """The text of a picture or PDF."""
 
     attachments: list[OcrAttachment]
-    """The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X."""
+    """XML files embedded in a PDF, such as ZUGFeRD or Factur-X invoices."""
     lines: list[OcrLine]
-    """The pieces of the rows, in the order of `text`."""
+    """The individual text segments, in the same order as in `text`."""
     model: str
-    """The model that read the pixels, or `none` if all text comes from a text layer."""
+    """The OCR model used, or `none` if all text comes from a text layer."""
     page_count: int
     """The number of pages in the file."""
     pages: list[OcrPage]
@@ -7576,7 +7692,10 @@ class OcrOutput(TypedDict):
     provider: str
     """`local`: the node read the file itself."""
     text: str
-    """The rows as printed. One space joins the lines of a row. An empty row separates two pages."""
+    """
+    The text, row by row as printed. Segments in a row are joined by a space, and pages are separated by a blank
+    line.
+    """
 
 
 class Policy(TypedDict):
@@ -7593,7 +7712,7 @@ class Policy(TypedDict):
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[Transform]
-    """The programs in their order: each gets the output of the one before it."""
+    """The transforms to apply, in order. Each receives the previous one's output."""
     trash: NotRequired[str | None]
     """How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
@@ -7612,7 +7731,7 @@ class PolicyInput(TypedDict):
     require_signature: NotRequired[bool]
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[TransformInput]]
-    """The programs in their order: each gets the output of the one before it."""
+    """The transforms to apply, in order. Each receives the previous one's output."""
     trash: NotRequired[str | None]
     """How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
@@ -7633,51 +7752,51 @@ class PolicySetInput(TypedDict):
     sign: NotRequired[bool]
     """Whether the client signs with its own key."""
     uploads: NotRequired[dict[str, str]]
-    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
+    """Maps each `file://` image in the policy to the name of an upload to `/.althing/images`."""
 
 
 class Rule(TypedDict):
-    """A policy at its prefix."""
+    """A policy and the path prefix that it applies to."""
 
     policy: Policy
-    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    """The policy, with each transform pinned to its module's SHA-256 at the time it was set."""
     prefix: str
     """
     The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
     set.
     """
     publishers: list[str]
-    """Public keys of the publishers that signed its modules."""
+    """Public keys of the publishers that signed the policy's modules."""
     seekable: bool
-    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+    """Whether the `on-read` transforms can run on just the requested range of the original."""
 
 
 class Run(TypedDict):
     """One run of a placement program."""
 
     decision: Decision | None
-    """Its answer. Null if it gave none."""
+    """The program's output, or null if it produced none."""
     facts: Facts | None
-    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+    """The program's input. Null if it was too large to record or the caller may not see it."""
     image: str | None
-    """Its active image. Null if it had none."""
+    """The program's active image, or null if it had none."""
     layout: Layout | None
-    """The members for that answer. Null if the default applies."""
+    """The selected members, or null if default placement applies."""
     program: str
     """The id of the program."""
     warning: str | None
-    """Why the default applies."""
+    """Why placement fell back to the default."""
 
 
 class ShownEntry(TypedDict):
-    """An entry, for people and programs that read JSON."""
+    """A decoded log entry."""
 
     author: NotRequired[str | None]
-    """Who signed it."""
+    """The signer's public key."""
     checkpoint: NotRequired[ShownCheckpoint | None]
     """The values of a checkpoint."""
     index: int
-    """Its index."""
+    """The log index."""
     instructions: NotRequired[list[ShownInstruction]]
     """The instructions and their outcomes."""
     kind: str
@@ -7691,11 +7810,11 @@ class ShownEntry(TypedDict):
     signature: NotRequired[str | None]
     """The author's signature, in hexadecimal."""
     summary: str
-    """What it did, in a few words that leave out who signed it: `put /notes/first`."""
+    """A short description without the author, such as `put /notes/first`."""
     term: int
-    """Term of the leader that proposed it."""
+    """The term in which the entry was proposed."""
     timestamp_us: NotRequired[int | None]
-    """When it was proposed, in microseconds since the Unix epoch."""
+    """When the entry was proposed, in microseconds since the Unix epoch."""
 
 
 ShownLetter = TypedDict(
@@ -7726,10 +7845,10 @@ ShownMail = TypedDict(
 
 
 class Similar(TypedDict):
-    """The entries that are nearest in meaning."""
+    """Semantic search results."""
 
     outdated: int
-    """Entries that would be among the results, but whose content changed after they got their embeddings."""
+    """The number of matches omitted because their content changed after being embedded."""
     results: list[SimilarEntry]
     """The entries that the caller may read, the nearest first."""
 
@@ -7742,11 +7861,11 @@ class Trial(TypedDict):
     before: Rule
     """The policy that currently applies at the prefix."""
     capsules: int
-    """The number of capsules to which it would apply."""
+    """The number of capsules that the policy would apply to."""
     notes: list[str]
     """Parts of the policy that have no effect."""
     samples: list[Sample]
-    """Reads of the first ten of them."""
+    """Sample reads of the first ten affected capsules."""
 
 
 class TryInput(TypedDict):
@@ -7806,11 +7925,11 @@ class Again(TypedDict):
     """The result of running a recorded decision again."""
 
     decision: Decision | None
-    """The answer, if there is one."""
+    """The replay's decision, if it succeeded."""
     failure: str | None
-    """Otherwise, the reason."""
+    """The error, if the replay failed."""
     is_same: bool | None
-    """Whether the image gave the recorded answer. Null if the image could not run."""
+    """Whether the replay matched the recorded decision. Null if the image could not run."""
 
 
 class Automation(TypedDict):
@@ -7821,21 +7940,21 @@ class Automation(TypedDict):
     by: str
     """The name of its author."""
     deaf: NotRequired[str | None]
-    """If it cannot rely on one of its series: which one, why, and the remedy."""
+    """A warning about an unreliable series, with the cause and fix."""
     denied: NotRequired[str | None]
-    """If its author may no longer run it, the reason. Whoever sets the rule again becomes its author."""
+    """Why the author is no longer allowed to run it, if so. Whoever sets the rule again becomes the author."""
     devices: NotRequired[list[AutomationDevice]]
-    """The recorded switches that it commands."""
+    """The switches that the automation controls."""
     failure: str | None
     """The reason, if its actions keep failing."""
     history: list[AutomationEvent]
-    """Oldest first. Empty in a list."""
+    """Recent events, oldest first. Empty in list responses."""
     owes: bool
     """Whether the action of the last switch is still pending."""
     rule: AutomationRule
     """Its rule."""
     sentence: str
-    """The rule in words."""
+    """A human-readable description of the rule."""
     state: str
     """`off`, `on`, `paused`, or `stopped` after a loop."""
     why: str
@@ -7853,19 +7972,19 @@ class Explanation(TypedDict):
     """Where a capsule is stored, and why."""
 
     again: Again | None
-    """The same image on the same facts, once more. Null if no program has decided."""
+    """A replay of the recorded run with the same image and input. Null if no program placed this capsule."""
     chunks: int | None
-    """The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost."""
+    """The number of chunks checked, up to 4,096. Null if the chunk list is lost."""
     decided: Run | None
-    """The run that decided. Null if no program has decided."""
+    """The recorded placement run. Null if no program placed this capsule."""
     is_settled: bool
-    """False while chunks are on their way to these members."""
+    """False while chunks are still being moved to the layout's members."""
     layout: Layout
     """The members that should store the chunks."""
     members: list[Keeper]
-    """The members that have some of these chunks, or that are not responding."""
+    """The members that store any of the checked chunks or did not respond."""
     now: Run | None
-    """The active program on the current facts. Null if the policy names no program."""
+    """What the active program would decide now. Null if the policy has no placement program."""
     path: str
     """The path."""
 
@@ -7874,13 +7993,13 @@ class Letters(TypedDict):
     """A page of dead letters."""
 
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     letters: list[ShownLetter]
     """The letters, oldest first."""
     next: NotRequired[int | None]
     """
-    For the next page, give this number as `after`. Absent on the last page. A page can be empty
-    without being the last one, because letters for other actors count too.
+    The `after` value for the next page. Absent on the last page. Earlier pages can be empty, since the actor filter
+    is applied after pagination.
     """
 
 
@@ -7899,7 +8018,7 @@ class Policies(TypedDict):
     """All policies."""
 
     policies: list[Rule]
-    """The policies, in the order of their prefixes."""
+    """The policies, sorted by prefix."""
 
 
 ShownStep: TypeAlias = (
@@ -7918,9 +8037,9 @@ class DeliveryShown(TypedDict):
     actor: str
     """The actor."""
     failure: NotRequired[ShownFailure | None]
-    """Why it is a dead letter, if it is."""
+    """Why delivery failed, if the message became a dead letter."""
     step: NotRequired[ShownStep | None]
-    """The step that it became; absent when it did not even reach the actor."""
+    """The resulting history step. Absent if the message never reached the actor."""
 
 
 class HistoryPage(TypedDict):
@@ -7929,7 +8048,7 @@ class HistoryPage(TypedDict):
     chain: str
     """Hash chain over all steps."""
     index: int
-    """Index of the last entry that this read saw."""
+    """The log index at which the read was served."""
     last: int
     """Number of the actor's newest step."""
     more: bool
@@ -7939,18 +8058,18 @@ class HistoryPage(TypedDict):
 
 
 class ShownExplanation(TypedDict):
-    """What an entry did when it was run again."""
+    """A trace of replaying one log entry."""
 
     agrees: NotRequired[bool | None]
-    """Whether the result is the one that this node recorded; absent if it has no record."""
+    """Whether the replay matches the result recorded on this node. Absent if none was recorded."""
     deliveries: NotRequired[list[DeliveryShown]]
     """Messages that were delivered to actors, after the instructions or by a tick, in order."""
     events: NotRequired[list[ShownEvent]]
     """The events of a tick, in order. The events of an instruction are in its outcome."""
     index: int
-    """The entry."""
+    """The entry's log index."""
     instructions: list[InstructionShown]
-    """Its instructions in order."""
+    """The entry's instructions, in order."""
     logs: NotRequired[list[LogShown]]
     """Lines that programs logged."""
     recorded: NotRequired[list[ShownOutcome]]
@@ -7960,9 +8079,9 @@ class ShownExplanation(TypedDict):
     refused: NotRequired[str | None]
     """Why the envelope was refused as a whole, if it was. In that case there are no instructions."""
     replayed_from: int
-    """The entry whose state the log was run from; 0 is genesis."""
+    """The log index that the replay started from, or 0 for genesis."""
     writes_digest: NotRequired[str | None]
-    """Digest of all its writes."""
+    """Digest of the entry's writes."""
 
 # Each operation has a name for its input and its output.
 ActionActorCancelV1Input = CancelInput
@@ -8209,6 +8328,8 @@ ActionSnapshotSaveV1Input = SaveInput
 ActionSnapshotSaveV1Output = Saved
 ActionSwitchConfigureV1Input = DeviceSetInput
 ActionSwitchConfigureV1Output = SwitchedDevice
+ActionSwitchDemandV1Input = DeviceDemandInput
+ActionSwitchDemandV1Output = Nothing
 ActionSwitchReleaseV1Input = DeviceInput
 ActionSwitchReleaseV1Output = SwitchedDevice
 ActionSwitchTurnV1Input = DeviceSwitchInput
@@ -8422,6 +8543,8 @@ QueryPolicyListV1Input = NothingInput
 QueryPolicyListV1Output = Policies
 QueryProgramDescribeV1Input = DescribeInput
 QueryProgramDescribeV1Output = ProgramDescription
+QueryProgramKeysV1Input = ProgramKeysInput
+QueryProgramKeysV1Output = ProgramKeys
 QueryProgramListV1Input = NothingInput
 QueryProgramListV1Output = Programs
 QueryProgramLogsV1Input = ProgramLogsInput

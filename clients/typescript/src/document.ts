@@ -612,6 +612,11 @@ export interface Operations {
     input: components["schemas"]["ActionSwitchConfigureV1Input"];
     output: components["schemas"]["ActionSwitchConfigureV1Output"];
   };
+  /** Demands a device's state for the calling extension. The node decides as it does for a rule. Requires the grant node/switch_demand at the path that the input gives (name). */
+  "action:switch.demand.v1": {
+    input: components["schemas"]["ActionSwitchDemandV1Input"];
+    output: components["schemas"]["ActionSwitchDemandV1Output"];
+  };
   /** Ends a change by hand, so that the rules of a device take over. Requires the grant sys/status and mqtt.publish. */
   "action:switch.release.v1": {
     input: components["schemas"]["ActionSwitchReleaseV1Input"];
@@ -1137,6 +1142,11 @@ export interface Operations {
     input: components["schemas"]["QueryProgramDescribeV1Input"];
     output: components["schemas"]["QueryProgramDescribeV1Output"];
   };
+  /** Lists a contract's keys and values, a page at a time; also needs sys/log_read. Requires the grant sys/program_keys at the path that the input gives (program). */
+  "query:program.keys.v1": {
+    input: components["schemas"]["QueryProgramKeysV1Input"];
+    output: components["schemas"]["QueryProgramKeysV1Output"];
+  };
   /** Lists the programs of the realm and their images. Requires the grant sys/programs. */
   "query:program.list.v1": {
     input: components["schemas"]["QueryProgramListV1Input"];
@@ -1283,7 +1293,7 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
-        /** @description A key. */
+        /** @description The key whose permissions to report. */
         AccessKeyInput: {
             /** @description The public key, in hexadecimal. Default: the caller's key. */
             key?: string | null;
@@ -1297,7 +1307,7 @@ export interface components {
              * @default
              */
             note?: string;
-            /** @description The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s. */
+            /** @description How long the lease lasts unless renewed, in microseconds: 1 s to 24 h. Default: 30 s. */
             ttl_us?: number | null;
         };
         /** @description A call to an operation. */
@@ -1306,7 +1316,7 @@ export interface components {
             input: {
                 [key: string]: unknown;
             };
-            /** @description Like `action:mqtt.publish.v1`. */
+            /** @description The operation's name, such as `action:mqtt.publish.v1`. */
             operation: string;
         };
         ActionActorCancelV1Input: components["schemas"]["CancelInput"];
@@ -1437,7 +1447,7 @@ export interface components {
             input: {
                 [key: string]: unknown;
             };
-            /** @description Like `action:mqtt.publish.v1`. */
+            /** @description The operation's name, such as `action:mqtt.publish.v1`. */
             operation: string;
         };
         ActionInstructionSubmitV1Input: components["schemas"]["SubmitInput"];
@@ -1562,6 +1572,8 @@ export interface components {
         ActionSnapshotSaveV1Output: components["schemas"]["Saved"];
         ActionSwitchConfigureV1Input: components["schemas"]["DeviceSetInput"];
         ActionSwitchConfigureV1Output: components["schemas"]["SwitchedDevice"];
+        ActionSwitchDemandV1Input: components["schemas"]["DeviceDemandInput"];
+        ActionSwitchDemandV1Output: components["schemas"]["Nothing"];
         ActionSwitchReleaseV1Input: components["schemas"]["DeviceInput"];
         ActionSwitchReleaseV1Output: components["schemas"]["SwitchedDevice"];
         ActionSwitchTurnV1Input: components["schemas"]["DeviceSwitchInput"];
@@ -1594,7 +1606,7 @@ export interface components {
         ActionVdfsIndexEntriesV1Unread: {
             /** @description The path. */
             path: string;
-            /** @description The reason, with the remedy. */
+            /** @description The error and how to fix it. */
             reason: string;
         };
         ActionVdfsMoveEntryV1Input: components["schemas"]["MoveInput"];
@@ -1605,17 +1617,17 @@ export interface components {
         ActionVdfsUpdateMetadataV1Output: components["schemas"]["Changed"];
         ActionVdfsWriteSidecarV1Input: components["schemas"]["WriteInput"];
         ActionVdfsWriteSidecarV1Output: components["schemas"]["Changed"];
-        /** @description The description that a program gives of itself. */
+        /** @description A program's self-description. */
         ActorDescription: {
             /**
              * @description The program's description of its messages and states. Programs made with an SDK give an object
              *     with the JSON schemas `message` and `state`. Absent if the program has no description.
              */
             description?: unknown;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
         };
-        /** @description A page of a history. */
+        /** @description Selects a page of an actor's history. */
         ActorHistoryInput: {
             /** @description The actor's id. */
             actor: string;
@@ -1634,7 +1646,7 @@ export interface components {
             /** @description The actor's id. */
             actor: string;
         };
-        /** @description A page of actors. */
+        /** @description Options for listing actors. */
         ActorListInput: {
             /** @description Only actors after this id. For the next page, give the last id of this page. */
             after?: string | null;
@@ -1645,7 +1657,7 @@ export interface components {
             /** @description Only the actor with this id, and actors below it. `bank` matches `bank/alice`, not `bankrupt`. */
             under?: string | null;
         };
-        /** @description Lines of an actor's log. */
+        /** @description Selects lines from an actor's log. */
         ActorLogsInput: {
             /** @description The actor's id. */
             actor: string;
@@ -1661,12 +1673,12 @@ export interface components {
         ActorPage: {
             /** @description The actors, sorted by id. */
             actors: components["schemas"]["ShownActor"][];
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description Whether there are more actors after this page. */
             more: boolean;
         };
-        /** @description Names a program. */
+        /** @description Identifies a program. */
         ActorProgramInput: {
             /** @description The program's id. */
             program: string;
@@ -1677,16 +1689,16 @@ export interface components {
             index: number;
             /** @description Keys deleted. */
             keys: number;
-            /** @description Whether the actor has more keys. If so, it still exists: remove it again. */
+            /** @description Whether keys remain. If so, the actor still exists and the removal must be repeated. */
             more: boolean;
         };
-        /** @description An actor, and the step to go back to. */
+        /** @description An actor, and the step to roll back to. */
         ActorRollbackInput: {
             /** @description The actor's id. */
             actor: string;
             /**
-             * @description The state after that step. Give it only if the realm no longer keeps it. It must match the
-             *     hash in the history.
+             * @description The state after step `to`. Provide it only if the realm no longer stores it. It must match the hash in the
+             *     history.
              * @default null
              */
             state?: unknown;
@@ -1695,47 +1707,44 @@ export interface components {
         };
         /** @description Counts of actors and of their pending work. */
         Actors: {
-            /** @description Dead letters that are kept. */
+            /** @description Number of stored dead letters. */
             letters: number;
-            /**
-             * @description Actors that can get a waiting message now. Actors of a program that is disabled or being upgraded
-             *     cannot.
-             */
+            /** @description Number of actors with a deliverable message. Excludes those whose program is disabled or being upgraded. */
             ready: number;
-            /** @description Subscriptions. */
+            /** @description Number of subscriptions. */
             subscriptions: number;
-            /** @description Timers. */
+            /** @description Number of timers. */
             timers: number;
-            /** @description Actors, including stopped ones. */
+            /** @description Number of actors, including stopped ones. */
             total: number;
             /** @description Programs whose actors are being migrated, or checked for waiting messages. */
             upgrading: number;
-            /** @description Waiting messages. */
+            /** @description Number of pending messages. */
             waiting: number;
-            /** @description Size of the waiting messages, in bytes. */
+            /** @description Total size of pending messages, in bytes. */
             waiting_bytes: number;
         };
         /** @description A new grant. */
         AddOutput: {
-            /** @description The grant's number. `action:grant.revoke.v1` needs it. */
+            /** @description The grant id, as used by `action:grant.revoke.v1`. */
             id: number;
             /** @description Index of the log entry. */
             index: number;
         };
         /** @description A member that listens on the network. */
         AddressMember: {
-            /** @description Whether it answers for the name while it runs. */
+            /** @description Whether the member responds to mDNS queries when online. */
             answers: boolean;
-            /** @description Its number. */
+            /** @description The member's id. */
             id: number;
-            /** @description Its public key, in hexadecimal. */
+            /** @description The member's public key, in hexadecimal. */
             node: string;
-            /** @description Its own address. */
+            /** @description The member's direct URL. */
             url: string;
         };
         /** @description A name for the realm. */
         AddressSetInput: {
-            /** @description `WORD` or `WORD.local` replaces the name for mDNS. Any other name is one from the router's DNS. */
+            /** @description `WORD` or `WORD.local` sets the mDNS name. Anything else sets the name used in the router's DNS. */
             name: string;
             /**
              * @description Return the transaction for the client to sign.
@@ -1745,21 +1754,21 @@ export interface components {
         };
         /** @description The address of the realm. */
         AddressShown: {
-            /** @description The certificate that vouches for all members, in PEM. */
+            /** @description The root CA certificate for all members, in PEM. */
             authority: string | null;
-            /** @description The value by which a token names it, in hexadecimal. */
+            /** @description The id that tokens use to pin the CA, in hexadecimal. */
             authority_id: string | null;
-            /** @description Its fingerprint, in hexadecimal. */
+            /** @description The CA certificate's SHA-256 fingerprint, in hexadecimal. */
             authority_sha256: string | null;
             /** @description The name from the router's DNS. */
             dns_name: string | null;
             /** @description The members that listen on the network, voters first. */
             members: components["schemas"]["AddressMember"][];
-            /** @description The name that the members answer for by mDNS. */
+            /** @description The realm's mDNS name. */
             name: string;
-            /** @description The same for clients of S3, if a member serves them on the network. */
+            /** @description The URL for S3 clients, if any member serves S3 on the network. */
             s3_url: string | null;
-            /** @description Why this node does not answer for the name. */
+            /** @description Why this node does not respond to mDNS queries. */
             silence: string | null;
             /**
              * @description For links and QR codes: the realm's name if that works, or else the address of a member. Null if no member listens
@@ -1767,7 +1776,7 @@ export interface components {
              */
             url: string | null;
         };
-        /** @description The signer of the change. */
+        /** @description Selects who signs the change. */
         AddressSignInput: {
             /**
              * @description Return the transaction for the client to sign.
@@ -1775,14 +1784,14 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description The capsules that are in one state. */
+        /** @description The capsules in a given health state. */
         AffectedCapsules: {
-            /** @description Their number. */
+            /** @description The number of capsules. */
             count: number;
-            /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+            /** @description Up to 100 capsule paths. Held capsules use the path at which they were first held. */
             paths: string[];
         };
-        /** @description The key of a subscription. */
+        /** @description Identifies a subscription, for use as a pagination cursor. */
         AfterTopicInput: {
             /** @description The prefix of the keys, as text. */
             prefix?: string | null;
@@ -1795,11 +1804,11 @@ export interface components {
         };
         /** @description The result of running a recorded decision again. */
         Again: {
-            /** @description The answer, if there is one. */
+            /** @description The replay's decision, if it succeeded. */
             decision: components["schemas"]["Decision"] | null;
-            /** @description Otherwise, the reason. */
+            /** @description The error, if the replay failed. */
             failure: string | null;
-            /** @description Whether the image gave the recorded answer. Null if the image could not run. */
+            /** @description Whether the replay matched the recorded decision. Null if the image could not run. */
             is_same: boolean | null;
         };
         /** @description The delivery of a notice to one receiver. */
@@ -1817,24 +1826,24 @@ export interface components {
             alarm: components["schemas"]["AlarmShown"];
             /** @description The notices of its last firings, newest first. */
             history: components["schemas"]["AlarmNotice"][];
-            /** @description The number of notices that were dropped for newer ones before every receiver had them. */
+            /** @description The number of notices evicted before they were fully delivered. */
             lost: number;
         };
         /** @description The alarms of a realm. */
         AlarmList: {
             /** @description The alarms, sorted by name. */
             alarms: components["schemas"]["AlarmShown"][];
-            /** @description Present while no alarm on a series can be set or can fire. */
+            /** @description A setup problem that prevents series alarms from being set or firing. */
             hindrance?: components["schemas"]["Hindrance"] | null;
             /** @description The number of alarms that cannot fire because of `hindrance`. */
             stalled: number;
         };
-        /** @description Names an alarm or an automation. */
+        /** @description Identifies an alarm or an automation. */
         AlarmNameInput: {
-            /** @description Its name. */
+            /** @description The alarm's or automation's name. */
             name: string;
         };
-        /** @description The start or the end of a firing. */
+        /** @description A notice that an alarm fired or cleared. */
         AlarmNotice: {
             /** @description Its delivery to each receiver. */
             deliveries: components["schemas"]["AlarmDelivery"][];
@@ -1847,18 +1856,18 @@ export interface components {
         };
         /** @description The result of a removal. */
         AlarmRemoved: {
-            /** @description If true, the alarm stays in the list until its receivers have its last notices. */
+            /** @description Whether notices are still pending. The alarm remains listed until they are delivered. */
             owes: boolean;
         };
         /** @description An alarm's rule. It replaces any existing rule with this name. */
         AlarmSetInput: {
-            /** @description A greater value is trouble. The unit is the current unit of the series. */
+            /** @description Triggers above this value, in the series' current unit. */
             above?: components["schemas"]["LimitInput"] | null;
-            /** @description A smaller value is trouble. */
+            /** @description Triggers below this value. */
             below?: components["schemas"]["LimitInput"] | null;
             /** @description The series must be back to normal for this long before the alarm ends. Default: 60, and 20 with `needs`. */
             calm_seconds?: number | null;
-            /** @description Trouble must last this long before the alarm fires. Default: 0, and 20 with `needs`. */
+            /** @description How long the condition must hold before the alarm fires. Default: 0, or 20 with `needs`. */
             for_seconds?: number | null;
             /**
              * @description Whether to publish the alarm at the realm's MQTT broker.
@@ -1878,7 +1887,7 @@ export interface components {
              */
             series?: string;
             /**
-             * @description Whether a series without values is trouble.
+             * @description Whether to trigger when the series stops reporting values.
              * @default false
              */
             silent?: boolean;
@@ -1890,42 +1899,42 @@ export interface components {
         };
         /** @description An alarm. */
         AlarmShown: {
-            /** @description A greater value is trouble. */
+            /** @description Triggers above this value. */
             above: number | null;
-            /** @description A smaller value is trouble. */
+            /** @description Triggers below this value. */
             below: number | null;
             /** @description The series must be back to normal for this long before the alarm ends. */
             calm_seconds: number;
             /** @description Deliveries that have failed several times. The leader keeps trying. */
             failing: components["schemas"]["AlarmDelivery"][];
-            /** @description Trouble must last this long before the alarm fires. */
+            /** @description How long the condition must hold before the alarm fires. */
             for_seconds: number;
-            /** @description Whether the MQTT broker gets its notices. */
+            /** @description Whether notices are published to the MQTT broker. */
             mqtt: boolean;
-            /** @description Its name. */
+            /** @description The alarm's name. */
             name: string;
             /**
              * @description Whether it sends a notice for each problem that `althing status` shows.
              * @default false
              */
             needs: boolean;
-            /** @description The rule in words. */
+            /** @description A human-readable description of the rule. */
             rule: string;
             /** @description The series that it watches. Empty for an alarm on problems. */
             series: string;
             /** @description The caller that set the rule. */
             set_by: string;
-            /** @description Whether a series without values is trouble. */
+            /** @description Whether the alarm triggers when the series stops reporting values. */
             silent: boolean;
-            /** @description When that trouble started, in microseconds since the Unix epoch. */
+            /** @description When the condition began, in microseconds since the Unix epoch. */
             since_us: number | null;
             /** @description Its current state. */
             state: components["schemas"]["AlarmState"];
-            /** @description While it is waiting or on: the trouble in words, such as `above -15 °C`. */
+            /** @description What triggered the alarm, such as `above -15 °C`. Set while it is waiting or on. */
             trouble: string | null;
             /** @description The unit of both limits. */
             unit: string;
-            /** @description The credentials of the webhooks that get its notices. */
+            /** @description Credential names of the webhooks to notify. */
             webhooks: string[];
         };
         /** @description The state of an alarm. */
@@ -1935,32 +1944,32 @@ export interface components {
             /** @description The delivery to each receiver. Empty if the alarm has no receiver. */
             deliveries: components["schemas"]["AlarmDelivery"][];
         };
-        /** @description A contract's answer to a query. */
+        /** @description The result of a contract query. */
         Answer: {
             /** @description Fuel used. */
             fuel: number;
-            /** @description Index of the last entry that the query saw. */
+            /** @description The log index at which the query ran. */
             index: number;
-            /** @description The answer. Present if the answer is JSON. */
+            /** @description The output, if it is JSON. */
             output?: unknown;
-            /** @description The answer in base64. Present if the answer is not JSON. */
+            /** @description The output in base64, if it is not JSON. */
             output_base64?: string | null;
         };
-        /** @description The next piece of an upload. */
+        /** @description Data to append to an upload. */
         AppendInput: {
             /** @description The bytes, in base64. */
             data_base64: string;
             /**
-             * @description The number of bytes that were sent before. 0, the default, restarts the upload.
+             * @description The number of bytes already sent. The default, 0, restarts the upload.
              * @default 0
              */
             offset?: number;
-            /** @description The path for which the bytes are sent. */
+            /** @description The destination path. */
             path: string;
-            /** @description A name of the caller's choice. */
+            /** @description An upload name chosen by the caller. */
             upload: string;
         };
-        /** @description A file in a mail. */
+        /** @description An email attachment. */
         Attachment: {
             /** @description The name by which HTML refers to the file, after `cid:`. */
             content_id?: string | null;
@@ -1972,7 +1981,7 @@ export interface components {
             inline: boolean;
             /** @description The file name, without folders. */
             name: string;
-            /** @description Its position among the attachments, from 1. */
+            /** @description The attachment's position, starting at 1. */
             number: number;
             /** @description With `attachments_to`: the path of the stored file. */
             path?: string | null;
@@ -1990,7 +1999,7 @@ export interface components {
             exclusive: boolean;
             /** @description When the grant expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
-            /** @description The grant's number. `action:grant.revoke.v1` needs it. */
+            /** @description The grant's id, as required by `action:grant.revoke.v1`. */
             id: number;
             /** @description A method, several separated by `|`, or `*`. */
             method: string;
@@ -2000,14 +2009,14 @@ export interface components {
             prefix_base64?: string | null;
             /** @description A program, or `*`. */
             program: string;
-            /** @description Whether the realm no longer has the grant. */
+            /** @description Whether the grant has since been removed. */
             revoked: boolean;
             /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
             subject: string;
         };
         /** @description Which instructions to list. An instruction must pass all filters. */
         AuditInput: {
-            /** @description Begins with the newest entries. Without it, the search begins with the oldest. */
+            /** @description Search from newest to oldest. The default is oldest first. */
             backwards?: boolean | null;
             /** @description Only entries before this one. */
             before?: number | null;
@@ -2017,11 +2026,11 @@ export interface components {
             grant?: number | null;
             /** @description Only instructions that this public key signed, in hexadecimal. */
             key?: string | null;
-            /** @description The page ends with the entry that brings it to this many records. Default: 100, at most 1,000. */
+            /** @description Records per page, exceeded only to finish the last log entry. Default: 100. Maximum: 1,000. */
             limit?: number | null;
-            /** @description Only instructions that name this path, or a path below it. */
+            /** @description Only instructions that refer to this path or one below it. */
             path?: string | null;
-            /** @description Runs the log again to find the grants of entries that have none recorded. Requires `sys/log_explain`. */
+            /** @description Replay the log to determine grants that were not recorded. Requires `sys/log_explain`. */
             replay?: boolean | null;
             /** @description Only this entry and later ones. */
             since?: number | null;
@@ -2032,42 +2041,42 @@ export interface components {
         };
         /** @description A page of the audit. */
         AuditPage: {
-            /** @description First entry that this node keeps. The audit knows nothing of earlier entries. */
+            /** @description The oldest log index retained on this node. Earlier entries cannot be searched. */
             first_kept: number;
             /**
-             * @description The grants that the records name. A revoked grant is missing if the log no longer has the entry that
-             *     gave it.
+             * @description The grants that the records refer to. A revoked grant is omitted if the entry that created it was truncated from
+             *     the log.
              */
             grants: components["schemas"]["AuditGrant"][];
-            /** @description Last entry that is applied. */
+            /** @description The last applied log index. */
             last: number;
             /** @description Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`. */
             next?: number | null;
-            /** @description The instructions that were found, oldest first. A page may have none although `next` is present. */
+            /** @description The matching instructions, oldest first. May be empty even if `next` is present. */
             records: components["schemas"]["AuditRecord"][];
         };
-        /** @description One instruction. */
+        /** @description An audited instruction. */
         AuditRecord: {
-            /** @description Why it failed. An instruction that failed changed nothing. */
+            /** @description The error, if the instruction failed. Failed instructions change nothing. */
             failure?: string | null;
             /**
-             * @description Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
-             *     no record of the entry's grants.
+             * @description Ids of the grants that authorised the instruction. Empty if it needed none or was rejected. Absent if this node
+             *     did not record them.
              */
             grants?: number[] | null;
-            /** @description Index of its entry. */
+            /** @description The index of the log entry that contains the instruction. */
             index: number;
-            /** @description The public key that signed it. */
+            /** @description The signer's public key. */
             key: string;
             /** @description The method. */
             method: string;
-            /** @description The paths for which it needed grants. Bytes that are not valid UTF-8 appear as U+FFFD. */
+            /** @description The paths that the instruction needed grants for. Invalid UTF-8 appears as U+FFFD. */
             paths?: string[];
-            /** @description Its position in the entry, from 0. */
+            /** @description The instruction's 0-based position in the entry. */
             position: number;
             /** @description The program. */
             program: string;
-            /** @description Its effect, in a few words: `put /notes/first`. */
+            /** @description A short description, such as `put /notes/first`. */
             summary: string;
             /** @description When the entry was proposed, in microseconds since the Unix epoch. */
             timestamp_us: number;
@@ -2081,21 +2090,21 @@ export interface components {
             author: string;
             /** @description The name of its author. */
             by: string;
-            /** @description If it cannot rely on one of its series: which one, why, and the remedy. */
+            /** @description A warning about an unreliable series, with the cause and fix. */
             deaf?: string | null;
-            /** @description If its author may no longer run it, the reason. Whoever sets the rule again becomes its author. */
+            /** @description Why the author is no longer allowed to run it, if so. Whoever sets the rule again becomes the author. */
             denied?: string | null;
-            /** @description The recorded switches that it commands. */
+            /** @description The switches that the automation controls. */
             devices?: components["schemas"]["AutomationDevice"][];
             /** @description The reason, if its actions keep failing. */
             failure: string | null;
-            /** @description Oldest first. Empty in a list. */
+            /** @description Recent events, oldest first. Empty in list responses. */
             history: components["schemas"]["AutomationEvent"][];
             /** @description Whether the action of the last switch is still pending. */
             owes: boolean;
             /** @description Its rule. */
             rule: components["schemas"]["AutomationRule"];
-            /** @description The rule in words. */
+            /** @description A human-readable description of the rule. */
             sentence: string;
             /** @description `off`, `on`, `paused`, or `stopped` after a loop. */
             state: string;
@@ -2108,14 +2117,14 @@ export interface components {
             name: string;
             /** @description The other automations that switch it. */
             other_rules: string[];
-            /** @description Null until its owner has named it. */
+            /** @description The device's safe state, or null if not configured. */
             safe: components["schemas"]["SafeState"] | null;
         };
         /** @description An event in the history of an automation. */
         AutomationEvent: {
             /** @description `on`, `off`, `held`, `failed` or `note`. */
             kind: string;
-            /** @description One sentence. */
+            /** @description A one-sentence description. */
             text: string;
             /** @description In milliseconds since the Unix epoch. */
             time_ms: number;
@@ -2125,19 +2134,19 @@ export interface components {
             /** @description Sorted by name. */
             automations: components["schemas"]["Automation"][];
         };
-        /** @description Names an alarm or an automation. */
+        /** @description Identifies an alarm or an automation. */
         AutomationNameInput: {
-            /** @description Its name. */
+            /** @description The alarm's or automation's name. */
             name: string;
         };
-        /** @description A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house. */
+        /** @description A geographic location, rounded to 0.1°. That is accurate enough for solar times without revealing the address. */
         AutomationPlace: {
             /** @description Degrees north. */
             latitude: number;
             /** @description Degrees east. */
             longitude: number;
         };
-        /** @description A place on earth. It is stored to a tenth of a degree, which is enough for the sun, and does not reveal the house. */
+        /** @description A geographic location, rounded to 0.1°. That is accurate enough for solar times without revealing the address. */
         AutomationPlaceInput: {
             /** @description Degrees north. */
             latitude: number;
@@ -2146,19 +2155,22 @@ export interface components {
         };
         /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRule: {
-            /** @description Whether all of these series must be beyond the limit. By default, any one is enough. */
+            /** @description Whether all trigger series must be beyond the limit. By default, one is enough. */
             all?: boolean;
             /** @description More conditions. All must hold. */
             also_if?: components["schemas"]["Proviso"][];
             /** @description More actions for switching off. */
             also_off?: components["schemas"]["Action"][];
-            /** @description More actions for switching on. No action waits for another. */
+            /** @description Additional actions for switching on. All actions run concurrently. */
             also_on?: components["schemas"]["Action"][];
-            /** @description More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set. */
+            /**
+             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
+             *     set.
+             */
             also_series?: string[];
-            /** @description The limit counts only once the value has been on its other side, so setting the rule runs nothing. */
+            /** @description Trigger only when the value crosses the limit, so that setting the rule does not fire it. */
             crossing?: boolean;
-            /** @description The automation is off on other days. A time window belongs to the day on which it starts. Default: all days. */
+            /** @description The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days. */
             days?: components["schemas"]["Weekday"][];
             /**
              * @description The trigger must hold for this long before the automation switches on.
@@ -2178,13 +2190,13 @@ export interface components {
             on: components["schemas"]["Action"];
             /** @description Outside this daily window, the automation is off. */
             only_between: components["schemas"]["Window"] | null;
-            /** @description Unless this holds, the automation is off. */
+            /** @description A condition that must hold for the automation to be on. */
             only_if: components["schemas"]["Proviso"] | null;
-            /** @description Where the sun rises and sets. Default: the place of another rule. */
+            /** @description The location for sunrise and sunset times. Default: copied from another rule. */
             place?: components["schemas"]["AutomationPlace"] | null;
             /**
              * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-             *     notice, otherwise `keep`. A device that has a safe state goes there in any case.
+             *     notice, otherwise `keep`. A device with a safe state enters it regardless.
              */
             silent: components["schemas"]["Silent"] | null;
             /** @description The automation stays on for this long after its trigger or a condition has ended. */
@@ -2196,19 +2208,22 @@ export interface components {
         };
         /** @description The rule of an automation. It replaces any existing rule with this name. */
         AutomationRuleInput: {
-            /** @description Whether all of these series must be beyond the limit. By default, any one is enough. */
+            /** @description Whether all trigger series must be beyond the limit. By default, one is enough. */
             all?: boolean;
             /** @description More conditions. All must hold. */
             also_if?: components["schemas"]["ProvisoInput"][];
             /** @description More actions for switching off. */
             also_off?: components["schemas"]["ActionInput"][];
-            /** @description More actions for switching on. No action waits for another. */
+            /** @description Additional actions for switching on. All actions run concurrently. */
             also_on?: components["schemas"]["ActionInput"][];
-            /** @description More series for the limit of `when`. In any of its series, a `*` stands for all that match when the rule is set. */
+            /**
+             * @description Additional series to compare with the limit in `when`. A `*` in any trigger series is expanded when the rule is
+             *     set.
+             */
             also_series?: string[];
-            /** @description The limit counts only once the value has been on its other side, so setting the rule runs nothing. */
+            /** @description Trigger only when the value crosses the limit, so that setting the rule does not fire it. */
             crossing?: boolean;
-            /** @description The automation is off on other days. A time window belongs to the day on which it starts. Default: all days. */
+            /** @description The days on which the rule applies. A time window belongs to the day on which it starts. Default: all days. */
             days?: components["schemas"]["WeekdayInput"][];
             /**
              * @description The trigger must hold for this long before the automation switches on.
@@ -2228,13 +2243,13 @@ export interface components {
             on: components["schemas"]["ActionInput"];
             /** @description Outside this daily window, the automation is off. */
             only_between?: components["schemas"]["WindowInput"] | null;
-            /** @description Unless this holds, the automation is off. */
+            /** @description A condition that must hold for the automation to be on. */
             only_if?: components["schemas"]["ProvisoInput"] | null;
-            /** @description Where the sun rises and sets. Default: the place of another rule. */
+            /** @description The location for sunrise and sunset times. Default: copied from another rule. */
             place?: components["schemas"]["AutomationPlaceInput"] | null;
             /**
              * @description What to do while the watched series has no data. Default: `off` if the rule has an `off` action other than a
-             *     notice, otherwise `keep`. A device that has a safe state goes there in any case.
+             *     notice, otherwise `keep`. A device with a safe state enters it regardless.
              */
             silent?: components["schemas"]["SilentInput"] | null;
             /** @description The automation stays on for this long after its trigger or a condition has ended. */
@@ -2255,17 +2270,17 @@ export interface components {
         Backup: {
             /** @description The bytes that this backup added to the archive. */
             added_bytes: number;
-            /** @description The size of its streams. */
+            /** @description The total size of all streams. */
             bytes: number;
             /** @description The number of items missing from the backup, such as files whose disk was missing. Absent if there are none. */
             gaps?: number;
-            /** @description Its realm, its time and its kind. */
+            /** @description The backup's realm, time and type. */
             header: components["schemas"]["BackupHeader"];
-            /** @description Its number in the archive, its time in UTC, and four random digits. */
+            /** @description The backup's id: sequence number, UTC time and four random digits. */
             id: string;
-            /** @description The public half of the recovery key that opens it. Null if the backup is not encrypted. */
+            /** @description The public recovery key that the backup is encrypted to. Null if unencrypted. */
             recipient: string | null;
-            /** @description The number of its streams. */
+            /** @description The number of streams. */
             streams: number;
         };
         /** @description A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw. */
@@ -2274,16 +2289,16 @@ export interface components {
             capsules: boolean;
             /** @description The id of the backup. Empty if it ran out of space. */
             id: string;
-            /** @description One fault, a semicolon, and the remedy. */
+            /** @description The error and how to fix it, separated by a semicolon. */
             reason: string;
-            /** @description Its file, folder or bucket. */
+            /** @description The destination file, folder or bucket. */
             to: string;
         };
-        /** @description The details of a backup, as recorded by its writer. They are not encrypted. */
+        /** @description Unencrypted backup metadata. */
         BackupHeader: {
             /** @description Whether the backup includes file contents. */
             capsules: boolean;
-            /** @description The last entry in the backup's state. */
+            /** @description The index of the last log entry in the backed-up state. */
             index: number;
             /** @description The realm's id. */
             realm: string;
@@ -2294,30 +2309,32 @@ export interface components {
         };
         /** @description The state of the schedule. */
         BackupSchedule: {
+            /** @description The command that fixes the error, if one is known. */
+            command?: string | null;
             /** @description The time from one backup to the next. */
             interval_seconds: number;
             /** @description The start of its last backup, in microseconds since the Unix epoch. */
             last_us?: number | null;
             /** @description Whether the error may clear up by itself, as when a bucket is unreachable. */
             may_pass: boolean;
-            /** @description The number of the member that ran the schedule last. */
+            /** @description The id of the member that last ran the schedule. */
             member: number;
-            /** @description The public half of the recovery key that opens its last backup. */
+            /** @description The public recovery key that the last scheduled backup is encrypted to. */
             recipient?: string | null;
-            /** @description The beginning of the schedule, in microseconds since the Unix epoch. */
+            /** @description When the schedule was created, in microseconds since the Unix epoch. */
             since_us: number;
             /** @description The folder or the bucket. */
             to: string;
-            /** @description If the last attempt failed: the error, a semicolon, and the remedy. */
+            /** @description The last attempt's error and how to fix it, separated by a semicolon. Absent after a success. */
             trouble?: string | null;
         };
-        /** @description The backups of the realm. */
+        /** @description The realm's backup status. */
         BackupStatus: {
             /** @description Present if the newest backup cannot be restored in full. */
             flaw?: components["schemas"]["BackupFlaw"] | null;
             /** @description The last good backup, manual or scheduled. */
             last?: components["schemas"]["LastBackup"] | null;
-            /** @description The public half of the realm's recovery key, if the realm has one. */
+            /** @description The realm's public recovery key, if any. */
             recovery_key?: string | null;
             /** @description The schedule, if a member has one. */
             schedule?: components["schemas"]["BackupSchedule"] | null;
@@ -2337,20 +2354,20 @@ export interface components {
              */
             secrets?: boolean;
             /**
-             * @description The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
-             *     of the node's settings. Only the caller `local` may name a place.
+             * @description The destination: an absolute file or folder path on the node's machine, or `s3://BUCKET/FOLDER`. Default: the
+             *     node's `backup.to` setting. Only for the caller `local`.
              */
             to?: string | null;
         };
         /** @description A sound for the buzzer. */
         BeepInput: {
-            /** @description The length, 1 to 10,000. Default: 200. */
+            /** @description The duration, 1 to 10,000. Default: 200. */
             duration_ms?: number | null;
             /** @description The pitch, 20 to 20,000. Default: 880. */
             frequency_hz?: number | null;
             /** @description The machine: a member with a board, or a spoke. */
             node: string;
-            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000. */
             within_ms?: number | null;
         };
         /**
@@ -2374,7 +2391,7 @@ export interface components {
             /** @description BLAKE3 of the blob, in hexadecimal. */
             hash: string;
         };
-        /** @description The broker of a realm. */
+        /** @description A realm's broker settings. */
         Broker: {
             /** @description `mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS. */
             address: string;
@@ -2382,22 +2399,22 @@ export interface components {
             ca?: string | null;
             /** @description The credential with the user's password. */
             credential?: string | null;
-            /** @description The topic below which Home Assistant looks for sensors. */
+            /** @description Home Assistant's discovery prefix. */
             discovery: string;
             /** @description If the holder of the lease dies, another node takes over after at most this many seconds. */
             lease_s: number;
-            /** @description The base topic: the realm publishes below it. */
+            /** @description The base topic under which the realm publishes. */
             topic: string;
-            /** @description The name of the user at the broker. */
+            /** @description The user name for the broker. */
             user?: string | null;
         };
-        /** @description Bytes, or the start of them. */
+        /** @description A byte string, possibly truncated. */
         BytesShown: {
-            /** @description In base64, if it is not readable text. */
+            /** @description The bytes in base64, if they are not readable text. */
             base64?: string | null;
             /** @description Total number of bytes. */
             bytes: number;
-            /** @description As text. */
+            /** @description The bytes as text, if readable. */
             text?: string | null;
         };
         /** @description A call. Without args and args_base64 the args are empty. */
@@ -2431,35 +2448,35 @@ export interface components {
         };
         /** @description A call of a host function. */
         CallShown: {
-            /** @description Its arguments. Long ones are truncated. */
+            /** @description The arguments, truncated if long. */
             args: [
                 string,
                 string
             ][];
             /** @description The host calls that the called program made, in order. */
             calls?: components["schemas"]["CallShown"][];
-            /** @description Fuel used, including that of the program that it called. */
+            /** @description Fuel used, including nested program calls. */
             fuel: number;
             /** @description The function. */
             function: string;
-            /** @description The grant that let it call another program. */
+            /** @description The grant that authorised a call to another program. */
             granted_to?: string | null;
-            /** @description What it returned, if anything. */
+            /** @description The return value, if any. */
             result?: string;
         };
         /** @description A call of an operation. The journal keeps no payload. */
         Called: {
-            /** @description The number of such calls in a row. */
+            /** @description The number of consecutive identical calls. */
             count: number;
             /** @description If the call failed, the kind and the message, like `denied: ...`. */
             error: string | null;
             /** @description If the call wrote an entry of the log, its index. */
             index: number | null;
-            /** @description The operation, as the guest named it. */
+            /** @description The operation name passed by the guest. */
             operation: string;
-            /** @description The path, entry, actor or program that the input named. */
+            /** @description The path, entry, actor or program that the call targeted. */
             target: string | null;
-            /** @description The end of the call, in microseconds since the Unix epoch. */
+            /** @description When the call finished, in microseconds since the Unix epoch. */
             time_us: number;
         };
         /** @description Identifies a timer. */
@@ -2479,9 +2496,9 @@ export interface components {
             failure?: string | null;
             /** @description BLAKE3 of the original. Absent if the caller may not read the original. */
             hash?: string | null;
-            /** @description The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes again. */
+            /** @description The UUID. Copies and moves preserve it, unless the destination's policy requires rewriting the data. */
             id: string;
-            /** @description Names and values set by the writer. */
+            /** @description User-defined metadata. */
             metadata: {
                 [key: string]: string;
             };
@@ -2497,12 +2514,12 @@ export interface components {
             revision: number;
             /** @description The size of the original, in bytes. */
             size: number;
-            /** @description Names of the transforms that a read runs. */
+            /** @description Names of the transforms applied on read. */
             transforms: string[];
         };
-        /** @description A capsule. */
+        /** @description The capsule whose placement to explain. */
         CapsuleExplainInput: {
-            /** @description Its path, or its UUID. */
+            /** @description The capsule's path or UUID. */
             path: string;
         };
         /** @description A capsule, as a placement program sees it. */
@@ -2517,14 +2534,14 @@ export interface components {
             path: string;
             /** @description Reads on all nodes in the last day. */
             reads_a_day: number;
-            /** @description Bytes. At a put: the size that the sender gave, or else the size of the first bytes. */
+            /** @description Size in bytes. During a put, this is the declared size, or else the number of bytes buffered so far. */
             size: number;
         };
-        /** @description The health of all capsules of the realm. */
+        /** @description The overall health of the realm's capsules. */
         CapsuleHealth: {
             /** @description The capsules that are being repaired. */
             being_repaired: components["schemas"]["AffectedCapsules"];
-            /** @description The sum of their sizes. */
+            /** @description The total size of all capsules. */
             bytes: number;
             /** @description The rate limit of the responding node. Null for no limit. */
             bytes_per_second_max: number | null;
@@ -2536,15 +2553,15 @@ export interface components {
             done_bytes: number;
             /** @description Whether all capsules are intact, and nothing is left to check, decide, move or delete. */
             is_settled: boolean;
-            /** @description Bytes that they have yet to process. */
+            /** @description Bytes that running repairs and moves have yet to process. */
             left_bytes: number;
             /** @description The capsules that are lost. */
             lost: components["schemas"]["AffectedCapsules"];
-            /** @description The members, in the order of their numbers. */
+            /** @description The members, sorted by id. */
             members: components["schemas"]["MemberHealth"][];
             /** @description Capsules that are being moved to another layout. */
             moving: number;
-            /** @description The time that the slowest member needs for them. Null if that time is unknown, or if nothing is left. */
+            /** @description Estimated time until the slowest member finishes. Null if unknown, or if no work remains. */
             seconds_left: number | null;
             /** @description The worst state of any capsule. */
             state: components["schemas"]["CapsuleState"];
@@ -2566,7 +2583,7 @@ export interface components {
             /** @description The key, in base64. */
             key_base64?: string | null;
         };
-        /** @description A page of capsules. */
+        /** @description Options for listing capsules. */
         CapsuleListInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
@@ -2578,51 +2595,51 @@ export interface components {
              */
             prefix?: string;
             /**
-             * @description List the capsules of deeper folders too, and no folders.
+             * @description List the capsules in subfolders instead of the subfolders themselves.
              * @default false
              */
             recursive?: boolean;
         };
-        /** @description Capsules and folders, each in the order of their paths. */
+        /** @description Capsules and folders, each sorted by path. */
         CapsulePage: {
-            /** @description The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3. */
+            /** @description The capsules. An empty capsule whose path ends with a slash is an S3 folder marker. */
             capsules: components["schemas"]["Capsule"][];
-            /** @description The folders, each with a slash at its end. */
+            /** @description The folders, each with a trailing slash. */
             folders: string[];
             /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
         };
-        /** @description An upload that is complete, and the attributes of its capsule. */
+        /** @description A completed upload and the attributes for the new capsule. */
         CapsulePutInput: {
-            /** @description The media type. Default: by the first bytes, or else by the file extension. */
+            /** @description The media type. Default: detected from the content, or else from the file extension. */
             content_type?: string | null;
-            /** @description Write only while the path has this revision. 0 stands for a free path. */
+            /** @description Write only if the path is at this revision. Use 0 to require that it does not exist. */
             if_revision?: number | null;
             /**
-             * @description Names and values to keep with the capsule.
+             * @description User-defined metadata to store with the capsule.
              * @default {}
              */
             metadata?: {
                 [key: string]: string;
             };
-            /** @description The path for which the bytes were sent. */
+            /** @description The upload's destination path. */
             path: string;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The number of bytes that were sent. If the node has another number, nothing is written. */
+            /** @description The number of bytes sent. Nothing is written if it differs from the number received. */
             size: number;
             /** @description The name of the upload. */
             upload: string;
         };
-        /** @description A piece of a capsule. */
+        /** @description The byte range to read from a capsule. */
         CapsuleReadInput: {
             /** @description The maximum number of bytes to return, up to 1 MiB, which is the default. */
             length?: number | null;
             /**
-             * @description The first byte. Default: 0.
+             * @description The byte offset to start at. Default: 0.
              * @default 0
              */
             offset?: number;
@@ -2631,7 +2648,7 @@ export interface components {
         };
         /** @description The path to remove. */
         CapsuleRemoveInput: {
-            /** @description Remove only while the path has this revision. */
+            /** @description Remove only if the path is at this revision. */
             if_revision?: number | null;
             /** @description The path of a capsule. */
             path: string;
@@ -2641,14 +2658,14 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description A capsule. */
+        /** @description The capsule to describe. */
         CapsuleStatInput: {
-            /** @description Its path, or its UUID. */
+            /** @description The capsule's path or UUID. */
             path: string;
         };
-        /** @description The state of a capsule. A later state is worse. */
+        /** @description A capsule's health, ordered from best to worst. */
         CapsuleState: "whole" | "being-repaired" | "degraded" | "lost";
-        /** @description An upload of the caller at this node. */
+        /** @description Identifies one of the caller's uploads on this node. */
         CapsuleUploadInput: {
             /** @description The path of the new capsule. */
             path: string;
@@ -2660,9 +2677,9 @@ export interface components {
             /** @description The name that the caller gave the upload. */
             upload: string;
         };
-        /** @description The key to write, the state in which it must be now, and its new value. */
+        /** @description The key to write, its expected current state, and its new value. */
         CasInput: {
-            /** @description The state in which the key must be now. */
+            /** @description The key's expected current state. */
             expected: components["schemas"]["ExpectedInput"];
             /** @description The key, as text. Exactly one of key and key_base64. */
             key?: string | null;
@@ -2677,11 +2694,11 @@ export interface components {
         ChangeShown: {
             /** @description The key. */
             key: components["schemas"]["BytesShown"];
-            /** @description Its owner: a program, or one of the machine's own keyspaces. */
+            /** @description The keyspace, which belongs to a program or to the state machine itself. */
             keyspace: string;
-            /** @description Its value after; absent when it is deleted. */
+            /** @description The new value. Absent if the key was deleted. */
             new?: components["schemas"]["BytesShown"] | null;
-            /** @description Its value before; absent when there was none. */
+            /** @description The previous value. Absent if the key did not exist. */
             old?: components["schemas"]["BytesShown"] | null;
         };
         /** @description An entry after a change. */
@@ -2690,37 +2707,37 @@ export interface components {
             id: string;
             /** @description Index of the log entry that made the change. */
             index: number;
-            /** @description The path. With `on_conflict`, it may have a number. */
+            /** @description The final path, which may have a numeric suffix added by `on_conflict`. */
             path: string;
         };
-        /** @description The results from one node. A node that stores no chunks checks nothing. */
+        /** @description Verification results for one node. Empty if the node stores no chunks. */
         Checked: {
-            /** @description Their stored bytes. */
+            /** @description The stored size of the chunks read. */
             bytes: number;
-            /** @description Chunks that were read. */
+            /** @description The number of chunks read. */
             chunks: number;
             /** @description Capsules with a chunk that no node has. */
             damaged: number;
-            /** @description The first 100 of their paths. */
+            /** @description The paths of the first 100 damaged capsules. */
             damaged_paths: string[];
-            /** @description Missing or damaged chunks that another node replaced. */
+            /** @description The number of missing or damaged chunks repaired from other nodes. */
             mended: number;
         };
-        /** @description The answer of one member, or its error. */
+        /** @description One member's response or error. */
         CheckedAnswer: {
-            /** @description The answer. Null if there is an error. */
+            /** @description The response, or null on error. */
             answer: components["schemas"]["Checked"] | null;
-            /** @description The reason why there is no answer. */
+            /** @description The error, if the request failed. */
             error: string | null;
-            /** @description The number of the member. */
+            /** @description The member's id. */
             member: number;
         };
         /** @description The responses of all members that support capsules. */
         CheckedAnswers: {
-            /** @description The answers, in the order of the members' numbers. */
+            /** @description The responses, sorted by member id. */
             members: components["schemas"]["CheckedAnswer"][];
         };
-        /** @description The answer about a text. */
+        /** @description The result of classifying a text. */
         Classified: {
             /** @description The member that ran the model, or that asked the endpoint. */
             member: number;
@@ -2744,53 +2761,53 @@ export interface components {
             /** @description The text, up to 256 KiB. */
             text: string;
         };
-        /** @description A clock that a person has accepted. */
+        /** @description The result of confirming this machine's clock. */
         ClockAccepted: {
             /** @description How far the log's clock is ahead of this machine's clock, in microseconds. */
             lead_us: number;
         };
         /** @description Identifies a session. */
         CloseInput: {
-            /** @description The session's number, as query:session.list.v1 shows it. */
+            /** @description The session id, as listed by query:session.list.v1. */
             session: number;
         };
-        /** @description The result of a collection on one node. */
+        /** @description The result of garbage collection on one node. */
         Collected: {
-            /** @description Their stored bytes. */
+            /** @description The stored size of the deleted chunks. */
             freed_bytes: number;
-            /** @description Chunks that were deleted. */
+            /** @description The number of chunks deleted. */
             freed_chunks: number;
-            /** @description How many of these bytes are needed only by saved snapshots, or by writes and reads in progress. */
+            /** @description The portion of `kept_bytes` needed only by saved snapshots, or by reads and writes in progress. */
             held_bytes: number;
-            /** @description Their stored bytes. */
+            /** @description The stored size of the kept chunks. */
             kept_bytes: number;
-            /** @description Chunks that were kept. */
+            /** @description The number of chunks kept. */
             kept_chunks: number;
         };
-        /** @description The answer of one member, or its error. */
+        /** @description One member's response or error. */
         CollectedAnswer: {
-            /** @description The answer. Null if there is an error. */
+            /** @description The response, or null on error. */
             answer: components["schemas"]["Collected"] | null;
-            /** @description The reason why there is no answer. */
+            /** @description The error, if the request failed. */
             error: string | null;
-            /** @description The number of the member. */
+            /** @description The member's id. */
             member: number;
         };
         /** @description The responses of all members that support capsules. */
         CollectedAnswers: {
-            /** @description The answers, in the order of the members' numbers. */
+            /** @description The responses, sorted by member id. */
             members: components["schemas"]["CollectedAnswer"][];
         };
-        /** @description Which commands. */
+        /** @description A filter for the command list. */
         CommandListInput: {
             /** @description Only the commands for this machine. Default: all. */
             node?: string | null;
         };
-        /** @description One command. */
+        /** @description The command to look up. */
         CommandShowInput: {
             /** @description `buzzer`, `fan` or `led/INDEX`. */
             device: string;
-            /** @description The id that the sender got. */
+            /** @description The id returned when the command was sent. */
             id: number;
             /** @description The machine. */
             node: string;
@@ -2799,13 +2816,13 @@ export interface components {
         CommandShown: {
             /** @description `buzzer`, `fan` or `led/INDEX`. */
             device: string;
-            /** @description The index of its entry. */
+            /** @description The command's id, which is its log index. */
             id: number;
             /** @description The machine. */
             node: string;
-            /** @description Why it was not carried out. */
+            /** @description Why the command was not executed. */
             reason: string | null;
-            /** @description The command in words. Empty if it was replaced. */
+            /** @description A description of the command. Empty if it was replaced. */
             says: string;
             /** @description When it was sent, by the log's clock, in microseconds since the Unix epoch. */
             sent_us: number | null;
@@ -2824,18 +2841,18 @@ export interface components {
             /** @description The members that have or had a board, and the spokes, by name. */
             machines: components["schemas"]["Target"][];
         };
-        /** @description The Takeout JSON files, XMP files and Live Photo videos that belong to some pictures and videos. */
+        /** @description The Takeout JSON files, XMP files and Live Photo videos that belong to the requested files. */
         Companions: {
-            /** @description The paths of those that the caller may read. */
+            /** @description The companion file paths that the caller may read. */
             paths: string[];
         };
-        /** @description Some pictures and videos. */
+        /** @description The pictures and videos to find companion files for. */
         CompanionsInput: {
-            /** @description Their paths, up to 1,000. */
+            /** @description Up to 1,000 file paths. */
             paths: string[];
         };
         /**
-         * @description How a condition compares.
+         * @description A comparison operator.
          * @enum {string}
          */
         ComparisonInput: "equal" | "not-equal" | "less" | "greater";
@@ -2847,15 +2864,12 @@ export interface components {
         Concluded: {
             /** @description Index of the entry that made the change. */
             index?: number | null;
-            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
         };
         /** @description A condition on a key. Give exactly one of value, value_base64, create and modify. */
         ConditionInput: {
-            /**
-             * @description How the key's current state must compare with the one given here. Less: the current one is
-             *     less.
-             */
+            /** @description The comparison operator, with the key's current state on the left and the given one on the right. */
             comparison?: components["schemas"]["ComparisonInput"];
             /** @description Index of the entry that created the key; 0 for an absent key. */
             create?: number | null;
@@ -2870,7 +2884,7 @@ export interface components {
             /** @description The value, in base64. */
             value_base64?: string | null;
         };
-        /** @description Names a setting. */
+        /** @description The setting to read. */
         ConfigGetInput: {
             /** @description A key like `backup.to`. */
             key: string;
@@ -2879,12 +2893,12 @@ export interface components {
         ConfigSetInput: {
             /** @description A key like `backup.to`. */
             key: string;
-            /** @description A TOML value, or a text without quotes. Null gives the key its default. */
+            /** @description A TOML value or an unquoted string. Null resets the key to its default. */
             value?: string | null;
         };
         /**
-         * @description A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
-         *     and `gpu` or `gpu=yes` for the jobs that require this label.
+         * @description Changes to the queue's rules. A selector is `*` for all jobs, `type=NAME` for one job type, or a label like `gpu` or
+         *     `gpu=yes` for jobs that require it.
          */
         ConfigureInput: {
             /**
@@ -2905,7 +2919,7 @@ export interface components {
                 [key: string]: number;
             };
             /**
-             * @description Selectors whose jobs no worker may claim.
+             * @description Selectors to pause. Workers cannot claim matching jobs.
              * @default []
              */
             pause?: string[];
@@ -2925,16 +2939,16 @@ export interface components {
              */
             unlimit?: string[];
         };
-        /** @description A change whose transaction the client has submitted. */
+        /** @description Confirms that the client has submitted a prepared transaction. */
         ConfirmInput: {
-            /** @description The ticket that came with the transaction. */
+            /** @description The ticket returned with the prepared transaction. */
             ticket: string;
         };
-        /** @description A capsule, and its new path. */
+        /** @description The source and destination of a copy or move. */
         CopyInput: {
             /** @description The path of the capsule. */
             from: string;
-            /** @description Write only while the new path has this revision. 0 stands for a free path. */
+            /** @description Write only if the destination is at this revision. Use 0 to require that it does not exist. */
             if_revision?: number | null;
             /**
              * @description Return the transaction for the client to sign.
@@ -2946,7 +2960,7 @@ export interface components {
         };
         /** @description A new entry. */
         CreateInput: {
-            /** @description The media type. Default: by the file extension. */
+            /** @description The media type. Default: inferred from the file extension. */
             content_type?: string | null;
             /** @description The content, as text. */
             data?: string | null;
@@ -2955,7 +2969,7 @@ export interface components {
             /** @description A type of the caller's choice. Default: `file`. */
             entry_type?: string | null;
             /**
-             * @description Fields by namespace.
+             * @description Metadata fields, grouped by namespace.
              * @default {}
              */
             metadata?: {
@@ -2965,9 +2979,9 @@ export interface components {
             };
             /** @description The display name. Default: the last part of the path. */
             name?: string | null;
-            /** @description Default: `fail`. */
+            /** @description What to do if the path exists. Default: `fail`. */
             on_conflict?: components["schemas"]["OnConflictInput"];
-            /** @description The path. A missing slash in front is added. */
+            /** @description The path. A leading slash is added if missing. */
             path: string;
             /** @description The content, as an upload for `path`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
@@ -2976,13 +2990,13 @@ export interface components {
         Credential: {
             /** @description For `oauth`: the settings with which the account was connected. */
             client?: components["schemas"]["OauthClient"] | null;
-            /** @description In the state `reconnect`: the command that connects the account again. */
+            /** @description The CLI command to reconnect the account, if the state is `reconnect`. */
             command?: string | null;
             /** @description When the access token expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
             /** @description `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid. */
             kind: components["schemas"]["CredentialKind"];
-            /** @description Its name, which is also its handle. Credentials stored by an extension are named `EXTENSION/NAME`. */
+            /** @description The credential's unique name, in the form `EXTENSION/NAME` if an extension stored it. */
             name: string;
             /** @description Why the last refresh failed. */
             reason?: string | null;
@@ -2992,9 +3006,9 @@ export interface components {
             receivers?: string[];
             /** @description The last refresh if `connected`, otherwise when the state began. In microseconds since the Unix epoch. */
             since_us?: number | null;
-            /** @description For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again. */
+            /** @description For `oauth`: `connected`, `failing` while refreshes are retried, or `reconnect` if the user must log in again. */
             state?: components["schemas"]["CredentialState"] | null;
-            /** @description The user that goes with the password or the token. */
+            /** @description The user name for the password or token. */
             user?: string | null;
         };
         /**
@@ -3004,14 +3018,14 @@ export interface components {
         CredentialKind: "webhook" | "password" | "api-key" | "oauth" | "unreadable";
         /** @description The credentials of the realm. */
         CredentialList: {
-            /** @description In the order of their names. */
+            /** @description The credentials, sorted by name. */
             credentials: components["schemas"]["Credential"][];
         };
-        /** @description The secret of a credential. It has no `Debug`, so no log can show it. */
+        /** @description A credential's secret. Deliberately not `Debug`, to keep it out of logs. */
         CredentialSecret: {
             /** @description When the access token expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
-            /** @description The header that takes the API key, unless the key is a bearer token. */
+            /** @description The header to send the API key in. Absent for a bearer token. */
             header?: string | null;
             /** @description `password`, `api-key` or `oauth`. */
             kind: components["schemas"]["CredentialKind"];
@@ -3019,23 +3033,23 @@ export interface components {
             name: string;
             /** @description The password, the key or the access token. No operation returns a refresh token. */
             secret: string;
-            /** @description The user that goes with the password or the token. */
+            /** @description The user name for the password or token. */
             user?: string | null;
         };
         /**
-         * @description The state of an account with OAuth.
+         * @description An OAuth account's connection state.
          * @enum {string}
          */
         CredentialState: "connected" | "failing" | "reconnect";
-        /** @description The answer that a provider gave to a browser, and the settings of the account. */
+        /** @description The authorisation code from the provider's redirect, and the account settings. */
         CredentialsConnectInput: {
             /** @description The registered OAuth application. */
             client: components["schemas"]["OauthClientInput"];
-            /** @description Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint. */
+            /** @description The client secret, if any. Defaults to this credential's stored one if the client id and token endpoint match. */
             client_secret?: string | null;
             /** @description The authorization code. */
             code: string;
-            /** @description 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced. */
+            /** @description The credential name: 1 to 64 characters from `a-z 0-9 - _`. Replaces any credential with this name. */
             name: string;
             /** @description The only addresses that may receive the access token, such as `imaps://imap.example.com`. */
             receivers: string[];
@@ -3046,14 +3060,14 @@ export interface components {
              * @default false
              */
             sign?: boolean;
-            /** @description The user that goes with the token. IMAP requires it. */
+            /** @description The account's user name. Required for IMAP. */
             user?: string | null;
             /** @description The PKCE verifier. */
             verifier: string;
         };
-        /** @description A credential. */
+        /** @description The credential to delete. */
         CredentialsDeleteInput: {
-            /** @description Its name. */
+            /** @description The credential's name. */
             name: string;
             /**
              * @description Return the transaction for the client to sign.
@@ -3061,37 +3075,48 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description A password, an API key or an account with OAuth. */
+        /** @description The password, API key or OAuth credential to read. */
         CredentialsGetInput: {
             /** @description The name of the credential. */
             name: string;
         };
-        /** @description The credentials of people, or those of one extension. */
+        /** @description Selects either user credentials or one extension's credentials. */
         CredentialsListInput: {
             /** @description List only the credentials that this extension has stored. */
             extension?: string | null;
+        };
+        /** @description The version of a program's keys, or of its actors' states. */
+        DataVersion: {
+            /** @description The previous version. Absent for the first one, and for those from before semantics 3. */
+            from?: string | null;
+            /** @description Index of the entry in which the data advanced to this version. */
+            index: number;
+            /** @description Whether `migrate` converted the data from the version `from`. */
+            migrated: boolean;
+            /** @description The version that the next migration starts from. */
+            version: string;
         };
         /** @description Where the date of a picture or a video comes from. */
         DateSource: "person" | "camera" | "takeout" | "uploader" | "file-time" | "upload-time";
         /** @description Where and how the bytes of a capsule are stored. */
         Decision: {
-            /** @description No node with any of these labels. */
+            /** @description Labels that exclude a node. */
             avoid?: [
                 string,
                 string
             ][];
-            /** @description If absent, the policy decides. */
+            /** @description Overrides the policy's compression. */
             compression?: components["schemas"]["Compression"] | null;
-            /** @description If absent, the policy decides. If the policy encrypts, `none` has no effect. */
+            /** @description Overrides the policy's cipher. `none` is ignored if the policy requires encryption. */
             encryption?: components["schemas"]["Encryption"] | null;
-            /** @description Only nodes with all of these labels, each as name and value. */
+            /** @description Labels that every chosen node must have, as name-value pairs. */
             require?: [
                 string,
                 string
             ][];
-            /** @description Copies or shards. */
+            /** @description The redundancy scheme. */
             scheme: components["schemas"]["Scheme"];
-            /** @description No two of the nodes have the same value of this label. */
+            /** @description A label whose value must differ between all chosen nodes. */
             spread_by?: string | null;
         };
         /** @description The result of a delete. */
@@ -3105,30 +3130,30 @@ export interface components {
         DeliveryShown: {
             /** @description The actor. */
             actor: string;
-            /** @description Why it is a dead letter, if it is. */
+            /** @description Why delivery failed, if the message became a dead letter. */
             failure?: components["schemas"]["ShownFailure"] | null;
-            /** @description The step that it became; absent when it did not even reach the actor. */
+            /** @description The resulting history step. Absent if the message never reached the actor. */
             step?: components["schemas"]["ShownStep"] | null;
         };
         /** @description The state of a delivery. */
         DeliveryState: "owed" | "sent" | "failed";
         /** @description A permission that a plugin lacks. */
         Denial: {
-            /** @description The line that grants it. It replaces a line with the same key. */
+            /** @description The TOML line that grants access, replacing any line with the same key. */
             line: string;
             /** @description The header of the plugin's section in permission.toml. */
             section: string;
             /** @description What the plugin asked for, such as `the I²C address 0x48`. */
             what: string;
         };
-        /** @description Names a program. */
+        /** @description Identifies a program. */
         DescribeInput: {
             /** @description The program's id. */
             program: string;
         };
         /** @description The description of an operation. */
         Descriptor: {
-            /** @description An input that works. */
+            /** @description A valid example input. */
             example?: unknown;
             /** @description The grant that the caller needs. */
             grant: components["schemas"]["GrantNeeded"];
@@ -3136,13 +3161,13 @@ export interface components {
             input: components["schemas"]["Schema"];
             /** @description Whether it reads or makes changes. */
             kind: components["schemas"]["OperationKind"];
-            /** @description `query:` or `action:`, a dotted name, a version. */
+            /** @description The operation's name: `query:` or `action:`, followed by a dotted name and a version. */
             name: string;
             /** @description JSON schema of the output. */
             output: components["schemas"]["Schema"];
-            /** @description Whether it becomes instructions in the log. */
+            /** @description Whether the operation is written to the log as instructions. */
             replicated: boolean;
-            /** @description One sentence. */
+            /** @description A one-sentence summary. */
             summary: string;
         };
         /** @description The output of the operation that lists all others. */
@@ -3154,12 +3179,34 @@ export interface components {
         Device: {
             /** @description The bus and the address. */
             bus: string;
-            /** @description The fault that it was told to simulate. */
+            /** @description The injected fault, if any. */
             fault: string | null;
             /** @description Its name. */
             name: string;
         };
-        /** @description A recorded switch. */
+        /** @description An extension's demand on a device. It replaces that extension's previous demand. */
+        DeviceDemandInput: {
+            /** @description The series, among the manifest's `readings`, that must have fresh values. Default: all of them. */
+            based_on?: string[] | null;
+            /** @description How long the demand lasts unless it is renewed: 1 to 86,400. Default: 900. One for the safe state never expires. */
+            for_seconds?: number | null;
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /** @description The state. Null withdraws the demand. */
+            state?: components["schemas"]["DevicePositionInput"] | null;
+        };
+        /** @description An extension's demand on a device. */
+        DeviceExtension: {
+            /** @description The extension's name. */
+            extension: string;
+            /** @description When its demand expires, in milliseconds since the Unix epoch. */
+            until_ms: number | null;
+            /** @description The position that counts for it, or null if there is none. */
+            wants: components["schemas"]["DevicePosition"] | null;
+            /** @description The reason, worded to follow "because". */
+            why: string;
+        };
+        /** @description Identifies a switch. */
         DeviceInput: {
             /** @description `DEVICE/NAME`. */
             name: string;
@@ -3174,27 +3221,27 @@ export interface components {
          * @enum {string}
          */
         DevicePositionInput: "on" | "off";
-        /** @description What one automation wants of a device. */
+        /** @description An automation's demand on a device. */
         DeviceRule: {
             /** @description The automation's name. */
             automation: string;
-            /** @description Null if it asks for nothing now. */
+            /** @description The requested position, or null if there is none. */
             wants: components["schemas"]["DevicePosition"] | null;
-            /** @description Completes "because ...". */
+            /** @description The reason, worded to follow "because". */
             why: string;
         };
         /** @description The settings of a device. */
         DeviceSetInput: {
-            /** @description How long a change by hand stands, up to 31 days. Default: as before, and at first an hour. */
+            /** @description How long a manual override lasts, up to 31 days. Default: unchanged, initially one hour. */
             by_hand_seconds?: number | null;
             /** @description `DEVICE/NAME`. */
             name: string;
-            /** @description The state that it takes whenever one rule demands it, or a sensor of a rule cannot be relied on. */
+            /** @description The state to enter when any rule demands it, or a rule's sensor is unreliable. */
             safe: components["schemas"]["SafeStateInput"];
         };
-        /** @description A change by hand. */
+        /** @description A manual switch request. */
         DeviceSwitchInput: {
-            /** @description Up to 31 days. Afterwards its rules take over, or it is switched back if they want nothing. */
+            /** @description Override duration, up to 31 days. Afterwards the rules take over, or the device switches back if none applies. */
             for_seconds?: number | null;
             /** @description `DEVICE/NAME`. */
             name: string;
@@ -3209,7 +3256,7 @@ export interface components {
             devices: components["schemas"]["Device"][];
             /** @description Time from one poll to the next, in microseconds. */
             interval_us: number;
-            /** @description Colours of the row of LEDs, as #rrggbb. */
+            /** @description The LED strip's colours, as #rrggbb. */
             leds: string[];
             /** @description The machine's name, which is the first part of its series' names. */
             node: string;
@@ -3218,22 +3265,22 @@ export interface components {
              * @default []
              */
             notices: string[];
-            /** @description The error that keeps that file from taking effect. */
+            /** @description Why permission.toml could not be applied. */
             permission_error: string | null;
             /** @description The path of permission.toml on the machine. */
             permission_file: string | null;
             /** @description All plugins, in order. If two plugins set the same LED, the later one wins. */
             plugins: components["schemas"]["PluginShown"][];
-            /** @description Whether the board has a picture to show: GET /v1/board/screen.png. */
+            /** @description Whether a display image is available at GET /v1/board/screen.png. */
             screen: boolean;
         };
-        /** @description The result of all checks of one node. */
+        /** @description The results of a node's health checks. */
         Diagnosis: {
             /** @description Each check, with or without findings. */
             checks: components["schemas"]["DoctorCheck"][];
             /** @description The problems, in the order of the checks. Empty for a healthy node. */
             findings: components["schemas"]["DoctorFinding"][];
-            /** @description Whether the node answered. If not, the command has read the node's data directory. */
+            /** @description Whether the node responded. If not, the results come from its data directory. */
             is_running: boolean;
             /**
              * @description The background tasks of a running node.
@@ -3256,12 +3303,12 @@ export interface components {
         Disabled: {
             /** @description Index of the entry that disabled the program. */
             index: number;
-            /** @description Public key that signed that entry. */
+            /** @description Public key that disabled the program. */
             key: string;
             /** @description Whether the program's keys are being deleted. If so, the program cannot be enabled again. */
             removing: boolean;
         };
-        /** @description The account to forget. */
+        /** @description The account to remove. */
         DisconnectInput: {
             /** @description The name of the account. */
             account: string;
@@ -3279,28 +3326,28 @@ export interface components {
              */
             after?: number[];
             /**
-             * @description The arguments, as the schema of the type describes them.
+             * @description The arguments, matching the job type's schema.
              * @default {}
              */
             arguments?: {
                 [key: string]: unknown;
             };
-            /** @description After this number of failed attempts, the job is a dead letter. Default: 3. */
+            /** @description Number of failed attempts after which the job becomes a dead letter. Default: 3. */
             attempts?: number | null;
             /**
-             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
-             *     doubles the wait. Default: 10 seconds.
+             * @description Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+             *     10 seconds.
              */
             backoff_us?: number | null;
-            /** @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch. */
+            /** @description Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch. */
             deadline_at_us?: number | null;
-            /** @description The same, in microseconds from the time at which the job may start. */
+            /** @description Relative deadline, in microseconds after the job's earliest start time. */
             deadline_in_us?: number | null;
-            /** @description Files go into this folder of the first place, like `2026/june`. */
+            /** @description Subfolder for output files within the first of `places`, like `2026/june`. */
             folder?: string | null;
-            /** @description The realm counts the jobs of a group together. */
+            /** @description Name of a group whose jobs are counted together. */
             group?: string | null;
-            /** @description If the realm still has a job of the caller with this key, that job is returned. */
+            /** @description Deduplicates requests: if the caller's earlier job with this key is still retained, that job is returned. */
             idempotency_key?: string | null;
             /**
              * @description Paths of the files that the job reads.
@@ -3308,53 +3355,53 @@ export interface components {
              */
             inputs?: string[];
             /**
-             * @description The result may write at and below these paths only. Files go to the first place.
+             * @description Paths at or below which the job may write results. Output files go to the first one.
              * @default []
              */
             places?: string[];
             /** @description Higher numbers run first. Default: 0. */
             priority?: number | null;
             /**
-             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
             requires?: string[];
             /** @description The job waits until this time, in microseconds since the Unix epoch. */
             start_at_us?: number | null;
-            /** @description The same, in microseconds from the entry that creates the job. */
+            /** @description Start delay, in microseconds after the job is created. */
             start_in_us?: number | null;
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
+            /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
             type: string;
         };
         /** @description Requests for several jobs. */
         DispatchManyInput: {
             /**
-             * @description 1 to 256 requests. A refusal of one request does not undo the others. If each request has an
-             *     idempotency key, the call is safe to repeat.
+             * @description 1 to 256 requests. Rejecting one does not undo the others. The call is safe to retry if every request has an
+             *     idempotency key.
              */
             jobs: components["schemas"]["DispatchInput"][];
         };
-        /** @description One check. */
+        /** @description The summary of one health check. */
         DoctorCheck: {
             /**
              * @description `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
              *     `backup` or `house`.
              */
             check: string;
-            /** @description The facts that the check has seen, in a few sentences. */
+            /** @description What the check observed, in a few sentences. */
             seen: string;
         };
         /** @description A problem and its remedy. */
         DoctorFinding: {
             /** @description The check that found the problem. */
             check: string;
-            /** @description A command that applies the remedy or shows more. */
+            /** @description A command that fixes the problem or shows details. */
             command?: string | null;
-            /** @description The problem and its consequence, in whole sentences. */
+            /** @description The problem and its consequence, in full sentences. */
             finding: string;
-            /** @description Stays the same for as long as the problem lasts. A problem from the house's status keeps its id. */
+            /** @description An id that is stable while the problem lasts. Problems from the realm's status keep their original id. */
             id: string;
-            /** @description The remedy, in whole sentences. */
+            /** @description How to fix the problem, in full sentences. */
             remedy: string;
         };
         /** @description The output of an action that returns nothing else. */
@@ -3372,7 +3419,7 @@ export interface components {
         /** @description A file to download. */
         DownloadFileInput: {
             /**
-             * @description Let a browser show a video, a sound, a raster picture or a PDF. Other files are always saved.
+             * @description Let the browser display video, audio, raster images and PDFs inline. Other files are always downloaded.
              * @default false
              */
             inline?: boolean;
@@ -3391,26 +3438,26 @@ export interface components {
             /** @description Full paths below `folder`, up to 10,000: files, or folders with a final slash. Default: the whole folder. */
             paths?: string[] | null;
         };
-        /** @description The member whose membership is about to end. */
+        /** @description The member to drain before it is removed. */
         DrainInput: {
-            /** @description The number of the member. Default: this node. */
+            /** @description The member's id. Default: this node. */
             member?: number | null;
         };
-        /** @description How far a member has handed its data over. */
+        /** @description The progress of draining a member. */
         Drained: {
             /** @description Capsules that would be lost without the member. */
             dependent: number;
             /** @description The health of all capsules. */
             health: components["schemas"]["CapsuleHealth"];
-            /** @description Whether this node itself refuses a removal that would lose files. An older node does not. */
+            /** @description Whether this node rejects member removals that would lose files. Older releases do not. */
             is_guarded?: boolean;
         };
-        /** @description A text. */
+        /** @description The text to embed. */
         EmbedInput: {
             /** @description The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words. */
             text: string;
         };
-        /** @description The effect of new embeddings. */
+        /** @description The result of storing embeddings. */
         Embedded: {
             /** @description Entries that had no embedding or a different one. */
             changed: number;
@@ -3423,7 +3470,7 @@ export interface components {
             member: number;
             /** @description The name of the model. */
             model: string;
-            /** @description `local`. */
+            /** @description Always `local`. */
             provider: string;
             /** @description Whether the model read only the beginning of the text. */
             truncated: boolean;
@@ -3473,23 +3520,23 @@ export interface components {
         Entry: components["schemas"]["ShownEntry"];
         /** @description An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes. */
         EntryEmbeddingInput: {
-            /** @description The numbers that `query:ai.generate_embedding.v1` returned. */
+            /** @description A vector returned by `query:ai.generate_embedding.v1`. */
             embedding?: number[] | null;
             /** @description The UUID or the path of the entry. */
             entry: string;
             /** @description The text that searches are matched against. */
             text?: string | null;
         };
-        /** @description An entry. */
+        /** @description Identifies a tree entry. */
         EntryInput: {
-            /** @description Its UUID, or its path. */
+            /** @description The entry's UUID or path. */
             entry: string;
         };
-        /** @description Entries and folders, each in the order of their paths. */
+        /** @description Entries and folders, each sorted by path. */
         EntryPage: {
             /** @description The entries. */
             entries: components["schemas"]["VdfsEntry"][];
-            /** @description The folders, each with a slash at its end. */
+            /** @description The folders, each with a trailing slash. */
             folders: string[];
             /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
             next?: string | null;
@@ -3515,21 +3562,21 @@ export interface components {
             /** @description Index of the entry. */
             index: number;
         };
-        /** @description The next events of a subscriber. */
+        /** @description A page of events. */
         EventPage: {
             /** @description The events, in the order of the log. */
             events: components["schemas"]["Published"][];
             /**
-             * @description Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+             * @description Whether events between `after` and `next` may be missing, because they are no longer in the log or predate the
              *     caller's grant.
              */
             gap: boolean;
-            /** @description The `after` of the next call, at any member. */
+            /** @description Pass as `after` in the next call, to any member. */
             next: number;
         };
-        /** @description The state in which the key must be now: exactly one of absent, value, value_base64 and modify. */
+        /** @description A key's expected current state. Set exactly one of absent, value, value_base64 and modify. */
         ExpectedInput: {
-            /** @description The key does not exist. The only value is true. */
+            /** @description Expect the key not to exist. Must be true if set. */
             absent?: boolean | null;
             /** @description The entry with this index was the last to change the key. */
             modify?: number | null;
@@ -3540,31 +3587,31 @@ export interface components {
         };
         /** @description Where a capsule is stored, and why. */
         Explanation: {
-            /** @description The same image on the same facts, once more. Null if no program has decided. */
+            /** @description A replay of the recorded run with the same image and input. Null if no program placed this capsule. */
             again: components["schemas"]["Again"] | null;
-            /** @description The number of chunks that were checked: those of the capsule, up to 4,096. Null if their list is lost. */
+            /** @description The number of chunks checked, up to 4,096. Null if the chunk list is lost. */
             chunks: number | null;
-            /** @description The run that decided. Null if no program has decided. */
+            /** @description The recorded placement run. Null if no program placed this capsule. */
             decided: components["schemas"]["Run"] | null;
-            /** @description False while chunks are on their way to these members. */
+            /** @description False while chunks are still being moved to the layout's members. */
             is_settled: boolean;
             /** @description The members that should store the chunks. */
             layout: components["schemas"]["Layout"];
-            /** @description The members that have some of these chunks, or that are not responding. */
+            /** @description The members that store any of the checked chunks or did not respond. */
             members: components["schemas"]["Keeper"][];
-            /** @description The active program on the current facts. Null if the policy names no program. */
+            /** @description What the active program would decide now. Null if the policy has no placement program. */
             now: components["schemas"]["Run"] | null;
             /** @description The path. */
             path: string;
         };
-        /** @description The realm keys in the clear. */
+        /** @description The unencrypted realm keys. */
         Export: {
             /** @description The keys in hexadecimal, the oldest first. */
             keys: string[];
             /** @description The id of the realm. */
             realm: string;
         };
-        /** @description The realm keys in the clear. */
+        /** @description The unencrypted realm keys. */
         ExportInput: {
             /** @description The keys in hexadecimal, the oldest first. */
             keys: string[];
@@ -3577,9 +3624,9 @@ export interface components {
             active: components["schemas"]["VersionShown"] | null;
             /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
             cautions: string[];
-            /** @description The versions for a rollback. The version that was active last comes first. */
+            /** @description Versions available for rollback, most recently active first. */
             earlier: components["schemas"]["VersionShown"][];
-            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            /** @description Grants held directly by the extension's key. Grants for `any` and for roles also apply, but are not listed. */
             grants: components["schemas"]["Granted"][];
             /**
              * @description The members that run it, or should run it.
@@ -3588,6 +3635,8 @@ export interface components {
             instances: components["schemas"]["InstanceShown"][];
             /** @description The public key with which it signs. */
             key: string;
+            /** @description One message for each series, device or webhook that the running version names but the realm lacks. */
+            missing?: string[];
             /** @description The name. */
             name: string;
             /** @description Whether a key from before the last rotation still has its grants. */
@@ -3609,7 +3658,7 @@ export interface components {
         };
         /** @description The owner's approval of a staged version. */
         ExtensionActivateInput: {
-            /** @description The `id` of the staged version, to say that the owner has seen its `waits_for`. */
+            /** @description The staged version's `id`, confirming that the owner has reviewed its `waits_for`. */
             accept?: string | null;
             /**
              * @description The grants to add, from the `requests` of the version.
@@ -3631,12 +3680,12 @@ export interface components {
             /** @description The extensions, by name. */
             extensions: components["schemas"]["Extension"][];
         };
-        /** @description All extensions, or one. */
+        /** @description An optional filter for the extension list. */
         ExtensionListInput: {
-            /** @description Only this extension. If the realm does not have it, the answer is `not-found`. */
+            /** @description List only this extension. Fails with `not-found` if it is not installed. */
             name?: string | null;
         };
-        /** @description The name of an extension, and what it asks for. */
+        /** @description An extension's name, configuration and requested permissions. */
         ExtensionManifestInput: {
             /**
              * @description For display only.
@@ -3649,12 +3698,12 @@ export interface components {
              */
             events?: string[];
             /**
-             * @description The grants that it asks for.
+             * @description The requested grants.
              * @default []
              */
             grants?: components["schemas"]["RequestInput"][];
             /**
-             * @description Its limits.
+             * @description Resource limits.
              * @default {
              *       "calls_per_minute": 6000,
              *       "cpu_ms_max": 5000,
@@ -3669,6 +3718,10 @@ export interface components {
             name: string;
             /** @description The nodes on which it may run. Default: the leader. */
             placement?: components["schemas"]["ExtensionPlacementInput"];
+            /** @description The extension receives the new readings of these series. */
+            readings?: string[];
+            /** @description The extension receives an event at these times. */
+            schedules?: components["schemas"]["ExtensionScheduleInput"][];
             /**
              * @description The settings that the owner may change, with their defaults.
              * @default {}
@@ -3676,9 +3729,12 @@ export interface components {
             settings?: {
                 [key: string]: string;
             };
-            /** @description Exactly one instance runs, on one of the nodes that `placement` names. */
+            /** @description Whether to run exactly one instance among the nodes selected by `placement`. */
             single?: boolean;
-            /** @description The extension receives the events that are published to these topics and below them. */
+            /**
+             * @description The extension receives the events that are published to these topics and below them. A contract's events are at
+             *     `program:NAME/TOPIC`.
+             */
             topics?: string[];
             /**
              * @description For display only.
@@ -3703,12 +3759,21 @@ export interface components {
                 [key: string]: string;
             };
         };
-        /** @description An earlier version. */
+        /** @description The version to roll back to. */
         ExtensionRollbackInput: {
             /** @description The name of the extension. */
             name: string;
             /** @description Its `version`, or at least 8 digits of its `id`. Default: the version that was active last. */
             to?: string | null;
+        };
+        /** @description The times at which an extension receives a `schedule` event. */
+        ExtensionScheduleInput: {
+            /** @description A cron expression, like `0 17 * * *`. */
+            cron: string;
+            /** @description The name in its events: `a-z 0-9 - _`. */
+            name: string;
+            /** @description A time zone like `Europe/Berlin`, or a POSIX rule. Default: that of the node that installs the extension. */
+            zone?: string | null;
         };
         /** @description A publisher's signature of name, component and version. */
         ExtensionSignatureInput: {
@@ -3737,22 +3802,22 @@ export interface components {
         };
         /** @description The input of a placement program. */
         Facts: {
-            /** @description The `args` of `placement` in the policy. */
+            /** @description The policy's `placement.args`. */
             args: {
                 [key: string]: string;
             };
-            /** @description The capsule. */
+            /** @description The capsule to place. */
             capsule: components["schemas"]["CapsuleFacts"];
-            /** @description The members that offer to keep chunks. */
+            /** @description The members that offer chunk storage. */
             nodes: components["schemas"]["NodeFacts"][];
         };
         /** @description A speed for the fan. */
         FanInput: {
             /** @description The machine: a member with a board, or a spoke. */
             node: string;
-            /** @description From 0, off, to 1. Null gives the fan back to the plugins. */
+            /** @description The speed, from 0 (off) to 1. Null returns control to the plugins. */
             speed?: number | null;
-            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000. */
             within_ms?: number | null;
         };
         /** @description A device of the simulated board, and the fault to simulate. */
@@ -3771,7 +3836,7 @@ export interface components {
         };
         /** @description A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path. */
         FetchInput: {
-            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch continues where the last one of this name ended. */
+            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. Each fetch resumes after the previous one with this name. */
             account: string;
             /** @description The maximum number of new messages to process: 1 to 1000. Default: 1000. */
             limit?: number | null;
@@ -3783,7 +3848,7 @@ export interface components {
              */
             wait_s?: number;
         };
-        /** @description A place in the tree. */
+        /** @description The path whose snapshots to list. */
         FolderListInput: {
             /**
              * @description A file or a folder. Default: `/`.
@@ -3803,13 +3868,13 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description The schedule of a folder. */
+        /** @description A folder's snapshot schedule. */
         FolderScheduleInput: {
             /** @description The time between two snapshots. If omitted, the schedule is removed, and its snapshots are kept. */
             every_seconds?: number | null;
             /** @description The folder. */
             folder: string;
-            /** @description The number of its own snapshots that the schedule keeps. Default: as before, or 30. */
+            /** @description How many scheduled snapshots to retain. Default: the previous setting, or 30. */
             keep?: number | null;
             /**
              * @description Return the transaction for the client to sign.
@@ -3817,31 +3882,31 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description The files that a folder had at one moment. */
+        /** @description A point-in-time snapshot of a folder. */
         FolderSnapshot: {
             /** @description The folder. */
             folder: string;
-            /** @description The moment, as an entry of the log. */
+            /** @description The log index at which the snapshot was taken. */
             index: number;
             /** @description The name. */
             name: string;
             /** @description Whether a schedule took the snapshot, and will remove it. */
             scheduled: boolean;
-            /** @description The moment, in microseconds since the Unix epoch. */
+            /** @description When the snapshot was taken, in microseconds since the Unix epoch. */
             time_us: number;
         };
-        /** @description Snapshots and schedules, in the order of their folders. */
+        /** @description Snapshots and schedules, sorted by folder. */
         FolderSnapshots: {
             /** @description The schedules. */
             schedules: components["schemas"]["SnapshotSchedule"][];
-            /** @description The snapshots, the oldest of a folder first. */
+            /** @description The snapshots, oldest first within each folder. */
             snapshots: components["schemas"]["FolderSnapshot"][];
         };
         /** @description A snapshot to take. */
         FolderTakeInput: {
             /** @description The folder. */
             folder: string;
-            /** @description The name. Default: the time. */
+            /** @description The snapshot name. Default: the current time. */
             name?: string | null;
             /**
              * @description Return the transaction for the client to sign.
@@ -3851,59 +3916,59 @@ export interface components {
         };
         /** @description The decision that a program would make for one capsule. */
         Forecast: {
-            /** @description The layout that a put would get, with each member that can stay. */
+            /** @description The layout that a put would get, retaining current members where possible. */
             after: components["schemas"]["Layout"];
             /** @description The current layout. */
             before: components["schemas"]["Layout"];
-            /** @description The answer of the program. Null if it gave none. */
+            /** @description The program's output, or null if it produced none. */
             decision: components["schemas"]["Decision"] | null;
             /** @description The path. */
             path: string;
             /** @description The size of the original, in bytes. */
             size: number;
-            /** @description Why the default would apply. */
+            /** @description Why placement would fall back to the default. */
             warning: string | null;
         };
         /** @description The decisions for a page of capsules. */
         Forecasts: {
-            /** @description The capsules, in the order of their paths. */
+            /** @description The capsules, sorted by path. */
             capsules: components["schemas"]["Forecast"][];
             /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
         };
-        /** @description Two members have different entries at the same place in the log. */
+        /** @description A divergence in which two members have different entries at the same log index. */
         Fork: {
-            /** @description The side of the reporting member. */
+            /** @description The reporting member's side of the fork. */
             ours: components["schemas"]["ForkSide"];
-            /** @description The last entry that both are known to share. */
+            /** @description Index of the last entry known to be in both logs. */
             shared: number;
-            /** @description The side of the other member. */
+            /** @description The other member's side of the fork. */
             theirs: components["schemas"]["ForkSide"];
         };
         /** @description One member's side of a fork, as of the last comparison. */
         ForkSide: {
-            /** @description Its last entry. */
+            /** @description Index of the member's last entry. */
             last: number;
-            /** @description The time of the last write that it has applied, in microseconds since the Unix epoch. */
+            /** @description Time of the member's last applied write, in microseconds since the Unix epoch. */
             last_us: number;
-            /** @description The member. */
+            /** @description Member id. */
             member: number;
         };
-        /** @description The lease on one name. */
+        /** @description The result of a lease lookup. */
         Found: {
-            /** @description Null if the name is free. */
+            /** @description The lease, or null if nobody holds it. */
             lease: components["schemas"]["ShownLease"] | null;
         };
         /** @description A period in which values may have been lost. Times are in microseconds since the Unix epoch. */
         Gap: {
-            /** @description Its start. */
+            /** @description The start time. */
             from_us: number;
-            /** @description Its end. */
+            /** @description The end time. */
             to_us: number;
         };
-        /** @description The document that founded the realm. */
+        /** @description The realm's genesis document. */
         GenesisShown: {
-            /** @description The genesis, a message in base64. */
+            /** @description The encoded genesis message, in base64. */
             genesis_base64: string;
             /** @description The realm's id: the hash of the genesis. */
             realm: string;
@@ -3921,7 +3986,7 @@ export interface components {
             exclusive: boolean;
             /** @description When the grant expires, in microseconds since the Unix epoch. */
             expires_us?: number | null;
-            /** @description The grant's number. `action:grant.revoke.v1` needs it. */
+            /** @description The grant's id, as required by `action:grant.revoke.v1`. */
             id: number;
             /** @description A method, several separated by `|`, or `*`. */
             method: string;
@@ -3949,11 +4014,11 @@ export interface components {
             /** @description A method, or `*`. Queries are methods too. */
             method: string;
             /**
-             * @description Path prefix of whole segments, as text. Without prefix and prefix_base64 the grant holds
-             *     everywhere. A final `/*` means the folder; any other star needs a backslash before it.
+             * @description Path prefix as text, matching whole segments. If neither prefix nor prefix_base64 is set, the grant applies to
+             *     all paths. A trailing `/*` means the folder; any other `*` must be escaped with a backslash.
              */
             prefix?: string | null;
-            /** @description Path prefix of whole segments, in base64. */
+            /** @description Path prefix in base64, matching whole segments. */
             prefix_base64?: string | null;
             /** @description A program's id, or `*`. */
             program: string;
@@ -3975,18 +4040,18 @@ export interface components {
             method: string;
             /** @description The required permission. */
             need: string;
-            /** @description The path prefix that it covers. Empty means everywhere. */
+            /** @description The grant's path prefix. Empty means all paths. */
             prefix?: string;
-            /** @description The program it is for, or `*`. */
+            /** @description The program that the grant applies to, or `*`. */
             program: string;
-            /** @description Whom the grant is given to. */
+            /** @description The grant's subject. */
             subject: string;
         };
         /** @description A grant that an extension has. */
         Granted: {
             /** @description The grant. */
             grant: components["schemas"]["Permit"];
-            /** @description The grant in words. */
+            /** @description A human-readable description of the grant. */
             words: string;
         };
         /** @description The grants of the realm. */
@@ -3994,7 +4059,7 @@ export interface components {
             /** @description One item for each grant. */
             grants: components["schemas"]["Grant"][];
         };
-        /** @description An extension, and some grants. */
+        /** @description The grants to add to or revoke from an extension. */
         GrantsInput: {
             /** @description The grants. */
             grants: components["schemas"]["PermitInput"][];
@@ -4003,15 +4068,15 @@ export interface components {
         };
         /** @description How this node runs programs. */
         Guests: {
-            /** @description How their code runs: `native` or `portable`. */
+            /** @description Execution backend: `native` or `portable`. */
             backend: string;
-            /** @description Images that the node is compiling, or will soon. */
+            /** @description Number of images being compiled or queued for compilation. */
             images_preparing: number;
             /** @description Images that are ready to be called. */
             images_ready: number;
-            /** @description How their memory is reserved: `full`, `small` or `on-demand`. */
+            /** @description Memory reservation mode: `full`, `small` or `on-demand`. */
             memory: string;
-            /** @description Waiting queries. */
+            /** @description Number of queued queries. */
             queries_waiting: number;
             /** @description Number of queries that can run at the same time. */
             query_threads: number;
@@ -4023,9 +4088,9 @@ export interface components {
             /** @description The value. */
             value: string;
         };
-        /** @description A lease of the caller. */
+        /** @description Identifies a lease held by the caller. */
         HeldInput: {
-            /** @description The fence that came with the lease. */
+            /** @description The fence returned when the lease was acquired. */
             fence: number;
             /** @description The name. */
             name: string;
@@ -4044,7 +4109,7 @@ export interface components {
         HistoryComparison: "not-compared" | "same" | "went-back" | "other-results" | "forked";
         /** @description Values of a series over time. The four lists have the same length. A row of nulls marks the start of a gap. */
         HistoryOutput: {
-            /** @description The periods in which no node was listening, so that messages of the device may have been lost. */
+            /** @description Periods in which no node was listening, so device messages may have been lost. */
             gaps?: components["schemas"]["Gap"][];
             /** @description The maximum of each row. */
             max: (number | null)[];
@@ -4069,7 +4134,7 @@ export interface components {
         HistoryPage: {
             /** @description Hash chain over all steps. */
             chain: string;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description Number of the actor's newest step. */
             last: number;
@@ -4078,78 +4143,81 @@ export interface components {
             /** @description The steps of this page. */
             steps: components["schemas"]["ShownStep"][];
         };
-        /** @description The house at one moment. Times are absolute: a house in which nothing happens stays the same. */
+        /** @description The realm's status at one moment. Times are absolute, so the status of an idle realm does not change. */
         House: {
-            /** @description Those of them that are responding. */
+            /** @description Number of voters that are responding. */
             answering: number;
             /** @description Index of the last entry applied here. */
             index: number;
-            /** @description The last good backup, if the realm has had one. */
+            /** @description The last successful backup, if any. */
             last_backup?: components["schemas"]["LastBackup"] | null;
-            /** @description All members, by number. */
+            /** @description All members, ordered by id. */
             machines: components["schemas"]["Machine"][];
             /**
-             * @description Machines that may still fail, whichever they are, while writes, files and puts continue: 0, 1 or 2.
+             * @description How many more machines (any of them) can fail without affecting writes, files or puts: 0, 1 or 2.
              * @default 0
              */
             may_fail: number;
-            /** @description This node's number among the members. */
+            /** @description This node's member id. */
             member: number;
             /** @description Name of the realm. */
             name: string;
             /** @description Problems that need attention, the most urgent first. */
             needs: components["schemas"]["Need"][];
-            /** @description If this node is an observer: how far it has read. */
+            /** @description Replication progress, if this node is an observer. */
             reads?: components["schemas"]["Reads"] | null;
             /** @description The realm's id. */
             realm: string;
             /** @description The rest of the summary. */
             rest: string;
-            /** @description The room for more files. Absent if a machine that keeps files has not reported it. */
+            /** @description Free space for files. Absent if a machine that stores files has not reported its free space. */
             room?: components["schemas"]["HouseRoom"] | null;
             /** @description Whether anything needs attention, in one sentence. */
             sentence: string;
-            /** @description Voters that may still fail before nothing can be written. */
+            /** @description How many more voters can fail without stopping writes. */
             spare: number;
-            /** @description Machines that vote. */
+            /** @description Number of voters. */
             voters: number;
-            /** @description The other findings of `althing doctor`. Nothing is broken yet, so they cause no notice. */
+            /** @description Other findings from `althing doctor`. Nothing is broken yet, so they do not trigger notices. */
             warnings?: components["schemas"]["DoctorFinding"][];
         };
-        /** @description One consequence of the loss of machines. */
+        /** @description One consequence of losing machines. */
         HouseEffect: {
-            /** @description The number of files that it concerns, with those in the trash. For `at-risk`, the highest possible number. */
+            /** @description Number of affected files, including those in the trash. An upper bound for `at-risk`. */
             files?: number | null;
             /** @description `lost`, `at-risk` (it may be lost), `stops` or `unknown`. */
             kind: components["schemas"]["HouseEffectKind"];
-            /** @description The part of the house: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or `jobs/TYPE`. */
+            /**
+             * @description What is affected: `writes`, `files`, `puts`, `owner`, `phones`, `members`, or a duty like `backup` or
+             *     `jobs/TYPE`.
+             */
             part: string;
-            /** @description A clause for people, like "12 files are lost". */
+            /** @description A human-readable clause, like "12 files are lost". */
             text: string;
         };
         /**
-         * @description The kind of an effect. The worst comes first.
+         * @description The severity of an effect, ordered worst first.
          * @enum {string}
          */
         HouseEffectKind: "lost" | "at-risk" | "stops" | "unknown";
-        /** @description The house without some machines. Machines that are offline now are assumed to stay offline. */
+        /** @description The predicted effect of losing some machines. Offline machines are assumed to stay offline. */
         HouseOutlook: {
             /** @description What would stop or be lost, the worst first. Empty if everything keeps working. */
             effects: components["schemas"]["HouseEffect"][];
-            /** @description The numbers of the machines that are left out. */
+            /** @description Member ids of the machines assumed to fail. */
             members: number[];
-            /** @description Their names. */
+            /** @description Names of the machines assumed to fail. */
             names: string[];
         };
-        /** @description The room for files with the default placement, on the machines that are responding. */
+        /** @description File storage capacity of the responding machines, assuming the default placement. */
         HouseRoom: {
-            /** @description The copies that a file should get. */
+            /** @description Target number of copies per file. */
             copies: number;
-            /** @description The size of the further files that would get all their copies. Absent if buckets set no bound. */
+            /** @description How many more bytes can be stored with full replication. Absent if buckets make the capacity unlimited. */
             free_bytes?: number | null;
-            /** @description The size of the files, with the trash, before compression and dedupe. */
+            /** @description Total size of all files, including the trash, before compression and deduplication. */
             stored_bytes: number;
-            /** @description The same in words. */
+            /** @description A human-readable summary of the capacity. */
             text: string;
         };
         /**
@@ -4161,7 +4229,7 @@ export interface components {
         HttpAnswer: {
             /** @description The body, if it is UTF-8. */
             body?: string | null;
-            /** @description Any other body, in base64. */
+            /** @description The body in base64, if it is not UTF-8. */
             body_base64?: string | null;
             /** @description The path of the file, if the body was stored in one. */
             capsule?: string | null;
@@ -4174,7 +4242,7 @@ export interface components {
             };
             /** @description The status, like 200. */
             status: number;
-            /** @description The address that answered, after all redirects. */
+            /** @description The final URL after redirects. */
             url: string;
         };
         /** @description A request to a web server. */
@@ -4198,19 +4266,19 @@ export interface components {
             };
             /** @description Default: `GET`. The query accepts only `GET` and `HEAD`. */
             method?: string | null;
-            /** @description The time for all hops and the whole body. Default: 30,000. At most 300,000. */
+            /** @description Total timeout, including redirects and the body. Default: 30,000. Maximum: 300,000. */
             timeout_ms?: number | null;
             /** @description The address, like `https://api.example.com/v1/rates?of=EUR`. */
             url: string;
         };
         /** @description Identifies a job. */
         IdInput: {
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
         };
         /** @description Identifies several jobs. */
         IdsInput: {
-            /** @description The numbers of 1 to 256 jobs. */
+            /** @description 1 to 256 job ids. */
             ids: number[];
         };
         /** @description A version of a program: a component and its manifest. */
@@ -4255,15 +4323,18 @@ export interface components {
         ImageState: "absent" | "present" | "compiling" | "ready" | "refused";
         /** @description The state of an image on this node. */
         ImageStatus: {
-            /** @description Number of functions that are compiled. */
+            /** @description Number of functions compiled so far. */
             functions_done: number;
             /** @description Number of functions in the image. 0 until the node begins to compile. */
             functions_total: number;
-            /** @description From `image.prepare`: each member's progress, until this node, the leader and most voters are ready. */
+            /**
+             * @description Each member's progress. Returned by `image.prepare` until this node, the leader and a majority of voters are
+             *     ready.
+             */
             members?: string[];
             /** @description Why the image was refused, or why this node could not compile it. */
             reason?: string | null;
-            /** @description This node's progress with the image. */
+            /** @description The image's preparation stage on this node. */
             state: components["schemas"]["ImageState"];
         };
         /** @description The result of an import. */
@@ -4276,7 +4347,7 @@ export interface components {
              */
             known: number;
         };
-        /** @description A page of a folder. */
+        /** @description Selects the page of entries to index. */
         IndexInput: {
             /** @description The `next` of the previous page. */
             after?: string | null;
@@ -4291,26 +4362,26 @@ export interface components {
              */
             values?: boolean;
         };
-        /** @description One page of indexing. */
+        /** @description The result of indexing one page of entries. */
         Indexed: {
             /** @description Entries that got a new embedding. */
             indexed: number;
-            /** @description If there is another page, its `after`. */
+            /** @description Pass as `after` to index the next page, if there is one. */
             next?: string | null;
             /** @description Entries whose embedding was up to date. */
             unchanged: number;
             /** @description Entries whose content was not read. */
             unread: components["schemas"]["ActionVdfsIndexEntriesV1Unread"][];
         };
-        /** @description The actor after the entry. */
+        /** @description The actor after the operation was applied. */
         InfoOutput: {
             /** @description The actor's id. */
             actor: string;
-            /** @description Public key that signed that entry. */
+            /** @description Public key that signed the actor's creation. */
             author: string;
             /** @description Hash chain over all steps. */
             chain: string;
-            /** @description Number of the program's upgrade that the actor is at. 0: before any upgrade. */
+            /** @description Sequence number of the last program upgrade applied to this actor, or 0 if there was none. */
             generation: number;
             /** @description Length of the history, in bytes. */
             history_bytes: number;
@@ -4337,33 +4408,33 @@ export interface components {
         Input: {
             /** @description Other messages that carry the same value. */
             also?: components["schemas"]["MqttSource"][];
-            /** @description The device is offline while one of these topics says so. */
+            /** @description Availability topics. The device is offline while any of them reports offline. */
             availability?: components["schemas"]["MqttAvailability"][];
-            /** @description If the input is the state of a switch: how to switch it. */
+            /** @description The commands to control the device, if the input is a switch's state. */
             command?: components["schemas"]["MqttCommand"] | null;
             /** @description If the messages are JSON: the field with the value, such as `AM2301.Temperature`. */
             field?: string | null;
-            /** @description The time between two messages, in seconds. After three such times without a value, the reading is stale. */
+            /** @description The expected time between messages, in seconds. The reading is stale after three intervals without a value. */
             interval_s: number;
             /** @description `measurement`; `state`, which is on or off; or `button`, where each message is a press. */
             kind?: components["schemas"]["MqttInputKind"];
-            /** @description The numbers that words stand for, in any letter case. */
+            /** @description Maps text payloads to numbers, ignoring case. */
             map?: {
                 [key: string]: number;
             };
-            /** @description For a sensor that only ever says "on": the seconds after which it counts as off again. */
+            /** @description Seconds after which the state resets to off, for sensors that only report "on". */
             off_delay_s?: number | null;
             /** @description The topic. */
             topic: string;
             /** @description The unit of the values. */
             unit: string;
         };
-        /** @description A model and its files. */
+        /** @description The model to install, with its uploaded files. */
         InstallModelInput: {
             /** @description The name of the model: `ocr` or `embeddings`. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
@@ -4390,7 +4461,9 @@ export interface components {
         };
         /** @description An extension on one member. */
         InstanceShown: {
-            /** @description Only `query:extension.list.v1` asks the member for this. None if the member is not responding. */
+            /** @description The limit that it has exceeded since the last reload, like "30 notices an hour". */
+            flood?: string | null;
+            /** @description How far behind the instance is. Only set by `query:extension.list.v1`, and only if the member responds. */
             lag: components["schemas"]["Lag"] | null;
             /** @description The id of the member. */
             member: number;
@@ -4415,27 +4488,27 @@ export interface components {
         };
         /** @description What an instruction did. */
         InstructionShown: {
-            /** @description The args, if they are JSON; those of native programs are shown as JSON. */
+            /** @description The arguments, if they are JSON. Native programs' arguments are converted to JSON. */
             args?: unknown;
-            /** @description The args in base64, if they are not. */
+            /** @description The arguments in base64, if they are not JSON. */
             args_base64?: string | null;
-            /** @description Who signed it. */
+            /** @description The signer's public key. */
             author: string;
-            /** @description The host calls that its program made, in order. */
+            /** @description The program's host calls, in order. */
             calls: components["schemas"]["CallShown"][];
             /** @description Number of further calls that are not listed. */
             calls_dropped?: number;
-            /** @description The permissions that it required, and the grants that provided them. */
+            /** @description The required permissions and the grants that provided them. */
             grants: components["schemas"]["GrantShown"][];
-            /** @description Its method. */
+            /** @description The method. */
             method: string;
-            /** @description Its outcome. */
+            /** @description The instruction's outcome. */
             outcome?: components["schemas"]["ShownOutcome"] | null;
             /** @description The program. */
             program: string;
-            /** @description Whether it ran; if not, it was refused, or is a retry of one that was decided before. */
+            /** @description Whether the instruction ran. False if it was rejected or was a retry of an earlier one. */
             ran: boolean;
-            /** @description Its number in the session. */
+            /** @description The sequence number within the session. */
             sequence: number;
             /** @description The author's session. */
             session: number;
@@ -4448,28 +4521,25 @@ export interface components {
         InviteInput: {
             /** @description When the invitation expires, in microseconds since the Unix epoch. */
             expires_us: number;
-            /**
-             * @description Public half of a key made for this invitation, in hexadecimal. The secret half goes into
-             *     the join token only.
-             */
+            /** @description Public key generated for this invitation, in hexadecimal. The secret key appears only in the join token. */
             invite: string;
             /** @description The machine's role in the realm. */
             role: components["schemas"]["MemberRoleInput"];
         };
         /** @description An open invitation. */
         InviteShown: {
-            /** @description Public key of its creator. */
+            /** @description Public key of the invitation's creator. */
             author: string;
-            /** @description Not valid from this time on, in microseconds since the Unix epoch. */
+            /** @description Expiry time, in microseconds since the Unix epoch. */
             expires_us: number;
-            /** @description Index of the entry that made it. */
+            /** @description Index of the entry that created the invitation. */
             index: number;
-            /** @description Its public key, in hexadecimal. Use it to revoke the invitation. */
+            /** @description The invitation's public key, in hexadecimal. Use it to revoke the invitation. */
             invite: string;
-            /** @description What the machine becomes: `voter` or `learner`. */
+            /** @description Role of the invited machine: `voter` or `learner`. */
             role: string;
         };
-        /** @description A token for every node. */
+        /** @description A request for a token that is valid on every node. */
         IssueInput: {
             /** @description The caller's name. */
             name: string;
@@ -4477,16 +4547,19 @@ export interface components {
             paths?: string[] | null;
             /** @description Whether a guest sees where photos and videos were taken. Default: false. */
             positions?: boolean | null;
-            /** @description Only at this path and below it. A star is a part of the name. */
+            /** @description Restricts access to this path and below. `*` is literal, not a wildcard. */
             prefix?: string | null;
-            /** @description Its role. A `guest` reads the current data under `prefix`, which the token's creator must be able to read. */
+            /**
+             * @description The token's role. A `guest` can read the current data under `prefix`, which the token's creator must be able to
+             *     read.
+             */
             role: string;
             /** @description The token expires after this time. */
             ttl_seconds?: number | null;
         };
         /** @description A key with its value. */
         Item: {
-            /** @description Present if the value is the record of a capsule: the size of the capsule, in bytes. */
+            /** @description The capsule's size in bytes, if the value is a capsule record. */
             capsule_bytes?: number | null;
             /** @description Index of the entry that created the key. */
             create: number;
@@ -4501,12 +4574,12 @@ export interface components {
             /** @description The value in base64. Present if the value is not text. */
             value_base64?: string | null;
         };
-        /** @description The bytes that the next attempt of a job begins with. */
+        /** @description The saved state that a job's next attempt resumes from. */
         JobCheckpoint: {
-            /** @description The bytes, if an attempt has saved any. */
+            /** @description The checkpoint data, if an attempt saved any. */
             checkpoint_base64: string | null;
         };
-        /** @description Numbers of jobs by state. */
+        /** @description Job counts by state. */
         JobCounts: {
             /** @description Jobs that wait for other jobs. */
             blocked: number;
@@ -4514,22 +4587,22 @@ export interface components {
             cancelled: number;
             /** @description Dead letters. */
             dead: number;
-            /** @description Jobs that wait for a time. */
+            /** @description Jobs waiting for their start time or next attempt. */
             delayed: number;
-            /** @description Jobs with a result. */
+            /** @description Completed jobs. */
             done: number;
             /** @description Jobs that a worker may claim. */
             queued: number;
-            /** @description Jobs that a worker holds. */
+            /** @description Jobs claimed by a worker. */
             running: number;
         };
-        /** @description Jobs that the realm counts together. */
+        /** @description A named group of jobs that are counted together. */
         JobGroup: {
             /** @description Time of the first request. */
             begun_us: number;
             /** @description Time of the last change. */
             changed_us: number;
-            /** @description Jobs that the realm no longer keeps still count. */
+            /** @description Job counts by state, including jobs that are no longer retained. */
             counts: components["schemas"]["JobCounts"];
             /** @description The name of the group. */
             name: string;
@@ -4538,14 +4611,14 @@ export interface components {
         JobHeldInput: {
             /** @description The fence of the attempt's lease. */
             fence: number;
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
         };
-        /** @description The end of the text that the attempts of a job printed. */
+        /** @description The tail of a job's log output, across all attempts. */
         JobLogs: {
-            /** @description Bytes between `from` and `text` that the realm no longer keeps. */
+            /** @description Number of bytes between `from` and the start of `text` that are no longer retained. */
             dropped: number;
-            /** @description To get only later text, give this number as `from`. */
+            /** @description Offset to pass as `from` to get only newer output. */
             next: number;
             /** @description The state of the job. */
             state: components["schemas"]["JobState"];
@@ -4558,9 +4631,9 @@ export interface components {
             index: number;
             /** @description The jobs, newest first. */
             jobs: components["schemas"]["ShownJob"][];
-            /** @description For the next page, give this text as `next`. A page can be empty without being the last page. */
+            /** @description Cursor to pass as `next` for the following page. An empty page is not necessarily the last. */
             next: string | null;
-            /** @description The log's clock. */
+            /** @description The current time according to the log. */
             now_us: number;
         };
         /** @description The progress of an attempt. */
@@ -4569,7 +4642,7 @@ export interface components {
             done: number;
             /** @description The worker's description of the current step. */
             note: string;
-            /** @description All steps; 0 if unknown. */
+            /** @description Total steps, or 0 if unknown. */
             total: number;
         };
         /** @description Why the realm refused one of several items. */
@@ -4591,7 +4664,7 @@ export interface components {
             limits: {
                 [key: string]: number;
             };
-            /** @description Selectors whose jobs no worker may claim. */
+            /** @description Paused selectors. Workers cannot claim matching jobs. */
             paused: string[];
             /** @description Maximum number of open jobs per author. */
             queue_jobs: number;
@@ -4605,11 +4678,11 @@ export interface components {
         JobState: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
         /** @description The state of a job. */
         JobStateInput: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
-        /** @description A job after an action. */
+        /** @description A job's status after an action. */
         JobStatus: {
-            /** @description Whether the idempotency key named an earlier job. */
+            /** @description Whether the idempotency key matched an existing job. */
             existed: boolean;
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
             /** @description Index of the log entry. */
             index: number;
@@ -4618,19 +4691,19 @@ export interface components {
         };
         /** @description A type of job. */
         JobType: {
-            /** @description The purpose of the type. */
+            /** @description What jobs of this type do. */
             description: string;
             /** @description `command` or `task`. */
             kind: string;
-            /** @description The labels of these workers, like `gpu=yes`. */
+            /** @description Labels of the workers in `workers`, like `gpu=yes`. */
             labels: string[];
-            /** @description The name that a request gives as `type`. */
+            /** @description The name to pass as `type` in a request. */
             name: string;
-            /** @description The place that the package of a task suggests for results. */
+            /** @description The output path suggested by the task's package. */
             place: string | null;
             /** @description JSON Schema of the arguments. */
             schema: unknown;
-            /** @description The workers that run the type and are online. */
+            /** @description Online workers that can run this type. */
             workers: string[];
         };
         /** @description The catalogue of job types. */
@@ -4647,39 +4720,39 @@ export interface components {
              *     `next`, `silent`, `start`, `backoff` or `after`.
              */
             reason: string;
-            /** @description A shell command that helps. */
+            /** @description A suggested shell command to unblock the job. */
             remedy: string | null;
-            /** @description The reason in words, like `no worker has the label gpu=yes`. */
+            /** @description A human-readable reason, like `no worker has the label gpu=yes`. */
             text: string;
         };
         /** @description The outcome of an action on several jobs. */
         JobsChanged: {
             /** @description The jobs that the realm accepted, in the order of the input. */
             jobs: components["schemas"]["JobStatus"][];
-            /** @description The other items of the input. */
+            /** @description The rejected items. */
             refused: components["schemas"]["JobRefusal"][];
         };
-        /** @description A page of jobs. A job must match all given fields. */
+        /** @description Filters and pagination for listing jobs. A job must match all given filters. */
         JobsListInput: {
             /** @description Only jobs of this group. */
             group?: string | null;
             /** @description Maximum number of jobs to return, up to 1,000. Default: 100. */
             limit?: number | null;
-            /** @description The field `next` of the previous page. */
+            /** @description The `next` cursor from the previous page. */
             next?: string | null;
             /** @description Only jobs in this state. */
             state?: components["schemas"]["JobStateInput"] | null;
             /** @description Only jobs of this type. */
             type?: string | null;
         };
-        /** @description The text that a job printed. */
+        /** @description A request for a job's log output. */
         JobsLogsInput: {
             /**
-             * @description Only text from this byte on: the field `next` of the previous answer.
+             * @description Byte offset to start from. Pass `next` from the previous response.
              * @default 0
              */
             from?: number;
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
         };
         /** @description Identifies a group or a schedule. */
@@ -4689,21 +4762,21 @@ export interface components {
         };
         /** @description The queue at a glance. */
         JobsOverview: {
-            /** @description The jobs that the realm keeps. */
+            /** @description Number of retained jobs in each state. */
             counts: components["schemas"]["JobCounts"];
-            /** @description How often a job has entered each state. */
+            /** @description Cumulative number of transitions into each state. */
             entered: components["schemas"]["JobCounts"];
             /** @description Up to 50 groups: groups with open jobs first, then the newest. */
             groups: components["schemas"]["JobGroup"][];
             /** @description Index of the last entry that this read saw. */
             index: number;
-            /** @description Attempts whose lease ran out. */
+            /** @description Number of attempts whose lease expired. */
             lost: number;
             /** @description The log's clock, in microseconds since the Unix epoch. */
             now_us: number;
             /** @description The rules of the queue. */
             rules: components["schemas"]["JobRules"];
-            /** @description The queued jobs, by type and by the reason why they wait. Stuck jobs come first. */
+            /** @description Queued jobs, grouped by type and wait reason. Stuck jobs come first. */
             waiting: components["schemas"]["JobsWaiting"][];
             /** @description The workers, by name. */
             workers: components["schemas"]["ShownWorker"][];
@@ -4711,26 +4784,26 @@ export interface components {
         /** @description A schedule. */
         JobsScheduleInput: {
             /**
-             * @description The arguments, as the schema of the type describes them.
+             * @description The arguments, matching the job type's schema.
              * @default {}
              */
             arguments?: {
                 [key: string]: unknown;
             };
-            /** @description After this number of failed attempts, the job is a dead letter. Default: 3. */
+            /** @description Number of failed attempts after which the job becomes a dead letter. Default: 3. */
             attempts?: number | null;
             /**
-             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
-             *     doubles the wait. Default: 10 seconds.
+             * @description Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+             *     10 seconds.
              */
             backoff_us?: number | null;
             /** @description Minute, hour, day, month and weekday, like `30 2 * * *`. */
             cron: string;
-            /** @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch. */
+            /** @description Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch. */
             deadline_at_us?: number | null;
-            /** @description The same, in microseconds from the time at which the job may start. */
+            /** @description Relative deadline, in microseconds after the job's earliest start time. */
             deadline_in_us?: number | null;
-            /** @description Files go into this folder of the first place, like `2026/june`. */
+            /** @description Subfolder for output files within the first of `places`, like `2026/june`. */
             folder?: string | null;
             /**
              * @description Paths of the files that the job reads.
@@ -4742,7 +4815,7 @@ export interface components {
              * @default one
              */
             missed?: components["schemas"]["MissedInput"];
-            /** @description The schedule replaces the schedule of the same name. */
+            /** @description The schedule's name. Replaces any schedule with the same name. */
             name: string;
             /**
              * @description Default: `skip`.
@@ -4750,27 +4823,27 @@ export interface components {
              */
             overlap?: components["schemas"]["OverlapInput"];
             /**
-             * @description The result may write at and below these paths only. Files go to the first place.
+             * @description Paths at or below which the job may write results. Output files go to the first one.
              * @default []
              */
             places?: string[];
             /** @description Higher numbers run first. Default: 0. */
             priority?: number | null;
             /**
-             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
             requires?: string[];
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
+            /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
             type: string;
-            /** @description The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
+            /** @description The time zone as a POSIX TZ string, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
             zone?: string | null;
-            /** @description The name of that zone, like `Europe/Berlin`. For display only. */
+            /** @description The time zone's name, like `Europe/Berlin`. For display only. */
             zone_name?: string | null;
         };
         /** @description Queued jobs of one type that wait for the same reason. */
         JobsWaiting: {
-            /** @description The number of the jobs. */
+            /** @description Number of jobs. */
             jobs: number;
             /** @description The type of the jobs. */
             type: string;
@@ -4781,23 +4854,23 @@ export interface components {
         JoinDraft: {
             /** @description The public key for action:member.invite.v1. */
             invite: string;
-            /** @description The secret for `althing join`. No node keeps it. */
+            /** @description The secret for `althing join`. It is not stored on any node. */
             token: string;
         };
         /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
         Keep: {
             /**
-             * @description The mean, minimum and maximum of each hour.
+             * @description Days to keep the hourly mean, minimum and maximum.
              * @default null
              */
             hour_days: number | null;
             /**
-             * @description The mean, minimum and maximum of each minute.
+             * @description Days to keep the per-minute mean, minimum and maximum.
              * @default 90
              */
             minute_days: number | null;
             /**
-             * @description Measured values.
+             * @description Days to keep raw values.
              * @default 7
              */
             raw_days: number | null;
@@ -4805,22 +4878,22 @@ export interface components {
         /** @description How long the history is kept, in days. Null keeps it forever. Omitted fields get their defaults: 7, 90 and null. */
         KeepInput: {
             /**
-             * @description The mean, minimum and maximum of each hour.
+             * @description Days to keep the hourly mean, minimum and maximum.
              * @default null
              */
             hour_days?: number | null;
             /**
-             * @description The mean, minimum and maximum of each minute.
+             * @description Days to keep the per-minute mean, minimum and maximum.
              * @default 90
              */
             minute_days?: number | null;
             /**
-             * @description Measured values.
+             * @description Days to keep raw values.
              * @default 7
              */
             raw_days?: number | null;
         };
-        /** @description The result of a change. */
+        /** @description The result of changing the retention setting. */
         KeepOutput: {
             /** @description Index of the log entry. */
             index: number;
@@ -4834,17 +4907,17 @@ export interface components {
             /** @description The id of the member. */
             member: number;
         };
-        /** @description The rights of a key. */
+        /** @description A key's effective permissions. */
         KeyAccess: {
             /** @description When the token or its last grant expires, in microseconds since the Unix epoch. */
             ends_us?: number | null;
-            /** @description The permissions within these grants that are reserved for others. Empty unless the input names the key. */
+            /** @description Exceptions to the grants: permissions reserved for others. Empty unless the input specifies `key`. */
             except: string[];
             /** @description The live grants of the key, of its roles and of `any`. An expired or revoked token has none. */
             grants: components["schemas"]["Grant"][];
-            /** @description Whether the key is that of the caller, and the caller manages this node without a grant. */
+            /** @description Whether this is the caller's own key and it can administer this node without a grant. */
             manages_node: boolean;
-            /** @description The folders that are closed to other readers, and that the key may list. */
+            /** @description The private folders that the key may list. */
             private: string[];
         };
         /** @description A change of a key. */
@@ -4886,18 +4959,18 @@ export interface components {
             /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
             lease?: string | null;
         };
-        /** @description A key. */
+        /** @description The key to read. */
         KvGetInput: {
             /** @description The key, as text. Exactly one of key and key_base64. */
             key?: string | null;
             /** @description The key, in base64. */
             key_base64?: string | null;
         };
-        /** @description A page of keys. */
+        /** @description Options for listing keys. */
         KvListInput: {
             /** @description Only keys after this one, as text. For the next page, give the last key of this page. */
             after?: string | null;
-            /** @description The key of `after`, in base64. */
+            /** @description Like `after`, but in base64. */
             after_base64?: string | null;
             /**
              * @description Return the keys without their values.
@@ -4922,7 +4995,7 @@ export interface components {
         };
         /** @description The key to write, and its value. */
         KvPutInput: {
-            /** @description Whether the key disappears with the lease. Default, if there is a lease: true. */
+            /** @description Whether the key is deleted when the lease ends. Defaults to true if a lease is given. */
             bind?: boolean | null;
             /** @description The fence that the lease must have. Default: any fence. */
             fence?: number | null;
@@ -4939,7 +5012,7 @@ export interface components {
         };
         /** @description How far an instance is behind. */
         Lag: {
-            /** @description The entries of the log that the node has not yet searched for its events. */
+            /** @description The number of log entries not yet scanned for events. */
             entries: number;
             /** @description The events in its queue, including the one being handled. */
             events: number;
@@ -4952,36 +5025,36 @@ export interface components {
             bytes: number;
             /** @description Whether it includes file contents. */
             capsules: boolean;
-            /** @description Its id at its place. */
+            /** @description The backup's id within its archive. */
             id: string;
-            /** @description The last entry in its state. */
+            /** @description The index of the last log entry in the backed-up state. */
             index: number;
-            /** @description Whether only the recovery key opens it. */
+            /** @description Whether the backup is encrypted to the recovery key. */
             is_encrypted: boolean;
-            /** @description Whether the schedule took it. */
+            /** @description Whether this was a scheduled backup. */
             is_scheduled: boolean;
-            /** @description The number of the member that took it. */
+            /** @description The id of the member that took the backup. */
             member: number;
-            /** @description The public half of the recovery key that opens it. An older node leaves this out. */
+            /** @description The public recovery key that the backup is encrypted to. Omitted by older nodes. */
             recipient?: string | null;
-            /** @description Its start, in microseconds since the Unix epoch. */
+            /** @description Start time, in microseconds since the Unix epoch. */
             time_us: number;
-            /** @description Its file, folder or bucket. */
+            /** @description The destination file, folder or bucket. */
             to: string;
         };
-        /** @description The members that keep the chunks of a capsule. */
+        /** @description The members that store a capsule's chunks. */
         Layout: {
-            /** @description No member is listed twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+            /** @description Distinct member ids. With erasure coding, the nth member stores the nth shard of each chunk. */
             members: number[];
-            /** @description Absent if each of the members has full copies. */
+            /** @description Erasure coding parameters. Absent if every member stores full copies. */
             stripe?: components["schemas"]["Stripe"] | null;
         };
-        /** @description A name. */
+        /** @description The lease to look up. */
         LeasesGetInput: {
             /** @description The name. */
             name: string;
         };
-        /** @description A page of leases. */
+        /** @description Options for listing leases. */
         LeasesListInput: {
             /** @description Only names after this one. For the next page, give the last name of this page. */
             after?: string | null;
@@ -4995,7 +5068,7 @@ export interface components {
         };
         /** @description A page of leases. */
         LeasesPage: {
-            /** @description The leases, in the order of their names. */
+            /** @description The leases, sorted by name. */
             leases: components["schemas"]["ShownLease"][];
             /** @description Whether there are more leases after this page. */
             more: boolean;
@@ -5004,33 +5077,33 @@ export interface components {
         };
         /** @description A colour for one LED. */
         LedInput: {
-            /** @description Like `#ff8000`. Null gives the LED back to the plugins. */
+            /** @description A colour such as `#ff8000`. Null returns control to the plugins. */
             colour?: string | null;
             /** @description The position of the LED in its row, from 0. */
             index: number;
             /** @description The machine: a member with a board, or a spoke. */
             node: string;
-            /** @description If the command takes longer to arrive, the machine drops it. An hour at most. Default: 30,000. */
+            /** @description The delivery timeout, after which the command is dropped. At most an hour. Default: 30,000. */
             within_ms?: number | null;
         };
-        /** @description The end of a membership. */
+        /** @description The result of leaving the realm. */
         Left: {
             /** @description Index of the entry that ended the membership; absent when the node lost contact before it learned the index. */
             index?: number | null;
         };
         /** @description A page of dead letters. */
         Letters: {
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description The letters, oldest first. */
             letters: components["schemas"]["ShownLetter"][];
             /**
-             * @description For the next page, give this number as `after`. Absent on the last page. A page can be empty
-             *     without being the last one, because letters for other actors count too.
+             * @description The `after` value for the next page. Absent on the last page. Earlier pages can be empty, since the actor filter
+             *     is applied after pagination.
              */
             next?: number | null;
         };
-        /** @description A page of dead letters. */
+        /** @description Options for listing dead letters. */
         LettersInput: {
             /** @description Only letters for this actor. Default: letters for all actors. */
             actor?: string | null;
@@ -5044,7 +5117,7 @@ export interface components {
         /** @description The limits of an extension. */
         Limits: {
             /**
-             * @description Calls of operations in a minute. They may all come at once.
+             * @description Maximum operation calls per minute. They may be made in one burst.
              * @default 6000
              */
             calls_per_minute: number;
@@ -5056,17 +5129,17 @@ export interface components {
             /** @description The number of its jobs that may be waiting or running at once. */
             jobs_max?: number;
             /**
-             * @description Linear memory.
+             * @description Maximum linear memory size.
              * @default 67108864
              */
             memory_bytes_max: number;
             /**
-             * @description The input of an operation.
+             * @description Maximum size of an operation's input.
              * @default 1048576
              */
             payload_bytes_max: number;
             /**
-             * @description The output of an operation.
+             * @description Maximum size of an operation's output.
              * @default 4194304
              */
             reply_bytes_max: number;
@@ -5079,7 +5152,7 @@ export interface components {
         /** @description The limits of an extension. */
         LimitsInput: {
             /**
-             * @description Calls of operations in a minute. They may all come at once.
+             * @description Maximum operation calls per minute. They may be made in one burst.
              * @default 6000
              */
             calls_per_minute?: number;
@@ -5091,17 +5164,17 @@ export interface components {
             /** @description The number of its jobs that may be waiting or running at once. */
             jobs_max?: number;
             /**
-             * @description Linear memory.
+             * @description Maximum linear memory size.
              * @default 67108864
              */
             memory_bytes_max?: number;
             /**
-             * @description The input of an operation.
+             * @description Maximum size of an operation's input.
              * @default 1048576
              */
             payload_bytes_max?: number;
             /**
-             * @description The output of an operation.
+             * @description Maximum size of an operation's output.
              * @default 4194304
              */
             reply_bytes_max?: number;
@@ -5127,7 +5200,7 @@ export interface components {
         };
         /** @description The connection from a spoke to its hub. */
         Link: {
-            /** @description If only a grant is missing, the command that gives it on the hub. */
+            /** @description The command to run on the hub to add the missing grant, if that is the only problem. */
             command: string | null;
             /** @description The name of this machine at the hub. */
             name: string;
@@ -5166,17 +5239,17 @@ export interface components {
         /** @description A token, without its secret. */
         Listed: {
             /**
-             * @description When it was made, in microseconds since 1970, UTC. 0 if every node accepts the token, because the time
-             *     is not recorded.
+             * @description Creation time in microseconds since the Unix epoch. 0 for realm-wide tokens, whose creation time is not
+             *     recorded.
              */
             created_us: number;
             /**
-             * @description When the token expires, or else its last grant, in microseconds since 1970, UTC. 0: never. Null: it may
-             *     do nothing.
+             * @description Expiry time of the token, or else of its last grant, in microseconds since the Unix epoch. 0 means never. Null
+             *     means that the token has no permissions.
              */
             ends_us: number | null;
             /**
-             * @description Whether every node used to accept the token, and none does now.
+             * @description Whether this is a realm-wide token that is no longer valid.
              * @default false
              */
             has_ended: boolean;
@@ -5192,17 +5265,17 @@ export interface components {
         };
         /** @description A model that this node can run. */
         ListedModel: {
-            /** @description Whether the realm has the files. */
+            /** @description Whether the model's files are stored in the realm. */
             installed: boolean;
             /** @description The licence, as an SPDX identifier. */
             licence: string;
-            /** @description The name that the makers gave the model. */
+            /** @description The model's upstream name. */
             model: string;
             /** @description The name for `althing models install`. */
             name: string;
             /** @description The paths of the files in the realm. */
             paths: string[];
-            /** @description The total size of its files, in bytes. */
+            /** @description The total size of the model's files, in bytes. */
             size: number;
         };
         /** @description An entry to explain. */
@@ -5224,9 +5297,9 @@ export interface components {
             /** @description The time, in microseconds since the Unix epoch. */
             time_us: number;
         };
-        /** @description A page of the log. */
+        /** @description Options for listing log entries. */
         LogListInput: {
-            /** @description Lists the last entries before this index, instead of the first from `from` on. */
+            /** @description List the entries just before this index instead of starting at `from`. */
             before?: number | null;
             /**
              * @description Leaves out housekeeping entries: ticks, sessions, member reports, readings. For use
@@ -5242,19 +5315,19 @@ export interface components {
         LogPage: {
             /** @description The entries, oldest first. */
             entries: components["schemas"]["ShownEntry"][];
-            /** @description First entry that is kept. */
+            /** @description The oldest retained log index. */
             first_kept: number;
             /**
              * @description The first entry that was examined. To continue backwards, pass it as `before`.
              * @default 0
              */
             from: number;
-            /** @description Last entry that is applied. */
+            /** @description The last applied log index. */
             last: number;
         };
         /** @description A line of a program's log. */
         LogShown: {
-            /** @description The actor that wrote it, if the program has actors. */
+            /** @description The actor that logged the line, for actor programs. */
             actor?: string | null;
             /** @description `debug`, `info`, `warn` or `error`. */
             level: string;
@@ -5271,37 +5344,34 @@ export interface components {
             index: number;
             /** @description `debug`, `info`, `warn` or `error`. */
             level: string;
-            /**
-             * @description Number of the line, counted for each program since the node started. Give it as `after` to read
-             *     the lines that follow.
-             */
+            /** @description Line number, counted per program since the node started. Pass it as `after` to read later lines. */
             number: number;
             /** @description The text. */
             text: string;
         };
-        /** @description The last lines of an extension on one node, since that node started. */
+        /** @description An extension's recent log lines on one node, since that node started. */
         Logs: {
             /** @description The lines, oldest first. */
             lines: components["schemas"]["LogLine"][];
         };
         /** @description A machine of the realm. */
         Machine: {
-            /** @description Where other members reach it. */
+            /** @description The address that other members connect to. */
             address?: string | null;
-            /** @description Entries that the leader has and it has not. */
+            /** @description Number of entries by which this machine lags behind the leader. */
             behind?: number | null;
             /**
-             * @description When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
-             *     it began to lead, that time.
+             * @description When the leader last heard from this machine, in microseconds since the Unix epoch. If it has not since becoming
+             *     leader, the time it became leader.
              */
             heard_us?: number | null;
-            /** @description Whether it is the machine that gives this report. */
+            /** @description Whether this machine produced the report. */
             here: boolean;
-            /** @description Its number among the members. */
+            /** @description The member id. */
             id: number;
             /** @description Its public key, in hexadecimal. */
             key: string;
-            /** @description Whether it leads. */
+            /** @description Whether this machine is the leader. */
             leads: boolean;
             /** @description Its display name. */
             name: string;
@@ -5313,7 +5383,7 @@ export interface components {
             state: components["schemas"]["HouseState"];
             /** @description Version of its binary. */
             version?: string | null;
-            /** @description What would stop or be lost without it, the worst first. Absent if the node cannot tell. */
+            /** @description What would stop or be lost if this machine failed, worst first. Absent if unknown. */
             without?: components["schemas"]["HouseEffect"][] | null;
         };
         /** @description A mailbox from which the realm gets mail. */
@@ -5324,29 +5394,34 @@ export interface components {
             command?: string | null;
             /** @description The name of the credential. */
             credential: string;
-            /** @description Messages that the server has not sent, each as `UID 7 of INBOX`. Each poll tries them again. */
+            /** @description Messages that failed to download, in the form `UID 7 of INBOX`. They are retried on each poll. */
             failed?: string[];
             /** @description The folders on the server. */
             folders: string[];
-            /** @description Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`. */
+            /** @description Whether a node fetches the account continuously. Otherwise, only `action:mail.fetch.v1` fetches it. */
             is_followed: boolean;
             /** @description Whether the server announces new mail (IDLE). Otherwise, the node polls. */
             is_pushed: boolean;
             /** @description When a node last stored a new message, in microseconds since the Unix epoch. */
             last_mail_us?: number | null;
-            /** @description Messages that were stored. */
+            /** @description The number of messages stored. */
             mails: number;
-            /** @description Whether the fault may end without a person, as when the server restarts. */
+            /** @description Whether the fault may be transient, such as a server restart. */
             may_pass: boolean;
-            /** @description The number of the member that made the last connection. */
+            /** @description The id of the member that connected most recently. */
             member?: number | null;
             /** @description The name of the account. */
             name: string;
             /** @description The folder in which the messages are stored. */
             path: string;
+            /** @description The text of `trouble` without that command. */
+            reason?: string | null;
             /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
-            /** @description `connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well). */
+            /**
+             * @description `connecting`, `connected`, `failing`, `reconnect` (the user must log in again), or `fetched` (a one-off fetch
+             *     succeeded).
+             */
             state: components["schemas"]["MailState"];
             /** @description Messages that were skipped because of their size. */
             too_large: number;
@@ -5355,10 +5430,10 @@ export interface components {
         };
         /** @description The mail accounts of the realm. */
         MailAccountList: {
-            /** @description By name. */
+            /** @description The accounts, sorted by name. */
             accounts: components["schemas"]["MailAccount"][];
         };
-        /** @description A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path. */
+        /** @description A mailbox to fetch continuously. `role:node` needs `sys/get` and `sys/put` at the path. */
         MailConnectInput: {
             /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. */
             account: string;
@@ -5385,7 +5460,7 @@ export interface components {
             /** @description Messages that were skipped because of their size. */
             too_large: number;
         };
-        /** @description A mailbox, and the folder that gets its messages. */
+        /** @description A mailbox and the destination folder for its messages. */
         MailSourceInput: {
             /** @description `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS. */
             address: string;
@@ -5394,7 +5469,7 @@ export interface components {
             /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
             credential: string;
             /**
-             * @description The folders on the server. The server announces new mail of the first one only.
+             * @description The server folders to fetch. Only the first gets new-mail notifications.
              * @default [
              *       "INBOX"
              *     ]
@@ -5440,22 +5515,22 @@ export interface components {
             /** @description Names of tools. A name that ends with `*` stands for all names with that prefix. */
             tools: string[];
         };
-        /** @description An operation as a tool. */
+        /** @description An operation exposed as a tool. */
         McpTool: {
             /** @description Whether the realm offers the tool. */
             is_picked: boolean;
             /** @description The name, like `kv_get`. */
             name: string;
-            /** @description Whether the tool changes nothing. */
+            /** @description Whether the tool is read-only. */
             only_reads: boolean;
             /** @description The operation that the tool calls. */
             operation: components["schemas"]["Descriptor"];
         };
-        /** @description The tools of one caller. */
+        /** @description The tools available to the caller. */
         McpTools: {
-            /** @description The current picks. */
+            /** @description The current tool selection. */
             picks: components["schemas"]["McpPicks"];
-            /** @description The tools, by name. */
+            /** @description The tools, sorted by name. */
             tools: components["schemas"]["McpTool"][];
         };
         /** @description Size and ETag of the bytes that a read returns. */
@@ -5469,22 +5544,22 @@ export interface components {
         MediaItem: {
             /** @description The file. */
             capsule: components["schemas"]["Capsule"];
-            /** @description Its kind. */
+            /** @description The media kind. */
             kind: components["schemas"]["MediaKind"];
-            /** @description Whether the nodes have yet to read the file, so that the time may still change. */
+            /** @description Whether date extraction is still pending, so that `taken` may change. */
             pending: boolean;
-            /** @description When it was taken: `2019-07-01T12:30:00` on the local clock, or with a final `Z` in UTC. */
+            /** @description The capture time: `2019-07-01T12:30:00` in local time, or with a trailing `Z` in UTC. */
             taken: string;
-            /** @description Where that time comes from. */
+            /** @description The source of `taken`. */
             taken_from: components["schemas"]["DateSource"];
         };
         /** @description The kind of a file in a timeline. */
         MediaKind: "picture" | "video" | "raw";
-        /** @description A page of the pictures and videos in a folder. */
+        /** @description A request for one page of a folder's pictures and videos. */
         MediaListInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description The maximum number of files and folders to look at, up to 1,000, which is the default. */
+            /** @description The maximum number of files and folders to scan. Default and upper limit: 1,000. */
             limit?: number | null;
             /**
              * @description The folder. Default: `/`.
@@ -5492,55 +5567,55 @@ export interface components {
              */
             path?: string;
             /**
-             * @description List the files of deeper folders too, and no folders.
+             * @description Include files in subfolders, and omit the folders themselves.
              * @default false
              */
             recursive?: boolean;
-            /** @description Only those taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`. */
+            /** @description Only list files taken in this year, month or day: `2022`, `2022-08` or `2022-08-14`. */
             taken?: string | null;
             /**
-             * @description How far the caller's time zone is ahead of UTC. It decides the day of a time that is known only in UTC.
+             * @description The caller's UTC offset. Determines the local date for capture times known only in UTC.
              * @default 0
              */
             utc_offset_minutes?: number;
         };
-        /** @description Pictures and videos in the order of their paths. */
+        /** @description A page of pictures and videos, sorted by path. */
         MediaPage: {
-            /** @description The folders, each with a slash at its end. */
+            /** @description The folders, each with a trailing slash. */
             folders: string[];
             /** @description The pictures and videos. */
             items: components["schemas"]["MediaItem"][];
             /** @description The `after` value for the next page, if there is one. A short or empty page may have one, too. */
             next?: string | null;
-            /** @description The number of files of other kinds that this page skipped. */
+            /** @description The number of non-media files skipped on this page. */
             others: number;
-            /** @description The number of pictures and videos that the nodes have yet to read. `taken` may have missed them. */
+            /** @description The number of pictures and videos awaiting date extraction. The `taken` filter may have missed them. */
             pending: number;
         };
-        /** @description A picture or a video. */
+        /** @description The picture or video to show. */
         MediaShowInput: {
-            /** @description Its path. */
+            /** @description The file's path. */
             path: string;
         };
-        /** @description A key, and a role that the key has. */
+        /** @description A role assignment. */
         Member: {
             /** @description Public key that holds the role. */
             key: string;
             /** @description The role. */
             role: string;
         };
-        /** @description One member's share of the health report. */
+        /** @description One member's section of the health report. */
         MemberHealth: {
-            /** @description Bytes of capsules that the member has yet to obtain or to read back. */
+            /** @description Capsule bytes that the member still has to fetch or verify. */
             left_bytes: number;
-            /** @description The number of the member. */
+            /** @description The member's id. */
             member: number;
             /** @description Why the member is not responding or not making progress. */
             obstacle: string | null;
-            /** @description Whether the member takes part. */
+            /** @description The member's availability. */
             state: components["schemas"]["MemberPresence"];
         };
-        /** @description The members of a realm, as one of them knows them. */
+        /** @description A realm's members, as seen by one member. */
         MemberList: {
             /** @description Invitations that have been neither used nor revoked. Some may have expired. */
             invites: components["schemas"]["InviteShown"][];
@@ -5554,7 +5629,7 @@ export interface components {
             realm: string;
             /** @description The member that reported the status of the others: the leader, if it is reachable. */
             seen_by?: number | null;
-            /** @description Why the list is only the last one known to this node, and may be out of date. */
+            /** @description Why the list may be stale, if it could only be read from this node's local state. */
             unsettled?: string | null;
         };
         /** @description Which members to list. */
@@ -5567,47 +5642,47 @@ export interface components {
         };
         /** @description The status of a member, as seen by another member. */
         MemberNow: {
-            /** @description Number of entries by which it is behind the leader. */
+            /** @description Number of entries by which the member lags the leader. */
             behind?: number | null;
-            /** @description Its clock minus that of the reporting member, in microseconds. */
+            /** @description Clock offset from the reporting member, in microseconds. Positive if ahead. */
             clock_us?: number | null;
-            /** @description If its history has forked: which member has which entries. */
+            /** @description Details of the fork, if the member's history has diverged. */
             fork?: components["schemas"]["Fork"] | null;
-            /** @description Time since it last responded, in milliseconds. Absent if it never has. */
+            /** @description Milliseconds since the member last responded. Absent if it never has. */
             heard_ms_ago?: number | null;
             /**
-             * @description How its history compared with the reporting member's in the last poll. `went-back`: it was started from an old
-             *     copy of its data, and has not caught up. `other-results`: the same entries gave different results.
-             *     Absent if it was not compared.
+             * @description Result of the last history comparison with the reporting member, if any. `went-back`: the member started from an
+             *     old copy of its data and has not caught up. `other-results`: the same entries produced different results.
              */
             history?: components["schemas"]["HistoryComparison"];
-            /** @description Its role in the log: `leader`, `voter`, `learner`, or `none` before it is added. */
+            /** @description Raft role: `leader`, `voter`, `learner`, or `none` if not yet added. */
             is: string;
-            /** @description The members that have not answered its last five polls. */
+            /** @description Members that missed this member's last five polls. */
             misses?: number[];
-            /** @description The members that answer it. Each member polls the voters. Absent if a binary is too old to say. */
+            /** @description Members that respond to this member's polls. Each member polls the voters. Absent on older releases. */
             reaches?: number[] | null;
-            /** @description The highest semantics version that its binary supports. */
+            /** @description Highest semantics version that the member supports. */
             semantics?: number | null;
-            /** @description How long it has been unresponsive, in milliseconds. Absent while it is responding. */
+            /** @description How long the member has been unresponsive, in milliseconds. Absent while it is responding. */
             silent_ms?: number | null;
-            /** @description How long it has been behind without applying an entry, in milliseconds. Absent below ten seconds. */
+            /** @description How long the member has lagged without progress, in milliseconds. Absent below ten seconds. */
             stalled_ms?: number | null;
-            /** @description The reason that it reports for being unable to lead. */
+            /** @description The member's reported reason for being unable to lead. */
             unfit?: string | null;
             /** @description The machine-readable reason: `stopped`, `disk-low`, `wrong-clock`, `awaits-image`, `compiling` or `other`. */
             unfit_cause?: string | null;
-            /** @description Version of its binary. */
+            /** @description The member's binary version. */
             version?: string | null;
         };
-        /** @description Whether a member takes part. */
+        /** @description A member's availability. */
         MemberPresence: "answers" | "silent" | "gone" | "leaving";
         /** @description The member to remove. */
         MemberRemoveInput: {
-            /** @description The member's number, as query:member.list.v1 shows it. */
+            /** @description The member id, as listed by query:member.list.v1. */
             id: number;
             /**
-             * @description Remove it at once, even if it may have the only good copy of some files. Also requires sys/member_set.
+             * @description Remove the member immediately, even if it may have the only good copy of some files. Also requires
+             *     sys/member_set.
              * @default false
              */
             lose_files?: boolean;
@@ -5617,13 +5692,13 @@ export interface components {
          * @enum {string}
          */
         MemberRoleInput: "voter" | "learner";
-        /** @description A member, and the semantics that its binary runs. */
+        /** @description The semantics version that a member supports. */
         MemberSemantics: {
             /** @description Whether the member answered within 3 seconds. */
             answers: boolean;
-            /** @description The member's number. */
+            /** @description Member id. */
             id: number;
-            /** @description The highest number that the member's binary runs. Absent if the member is not responding. */
+            /** @description Highest semantics version that the member supports. Absent if the member is not responding. */
             runs?: number | null;
             /** @description Version of the member's binary. Absent if the member is not responding. */
             version?: string | null;
@@ -5637,39 +5712,36 @@ export interface components {
              *     Empty: other members cannot reach it.
              */
             address?: string | null;
-            /**
-             * @description All labels that people give the member, by name. They override the labels that the member
-             *     reports.
-             */
+            /** @description The complete set of user-assigned labels. They override the labels that the member reports. */
             given?: {
                 [key: string]: string;
             } | null;
-            /** @description The member's number, as query:member.list.v1 shows it. */
+            /** @description The member id, as listed by query:member.list.v1. */
             id: number;
-            /** @description Leader priority. Of the voters that can lead, the voter with the highest number leads. */
+            /** @description Leader priority. The eligible voter with the highest priority becomes leader. */
             priority?: number | null;
             /** @description Whether the member votes. */
             role?: components["schemas"]["MemberRoleInput"] | null;
         };
         /** @description A member's configuration and current status. */
         MemberShown: {
-            /** @description `HOST:PORT` at which other members reach it. */
+            /** @description The member's advertised `HOST:PORT`. */
             address?: string | null;
-            /** @description Its number, which no other member ever has. */
+            /** @description Member id. Never reused. */
             id: number;
-            /** @description Index of the entry that made it a member; 0 for the first one. */
+            /** @description Index of the entry that added the member; 0 for the first member. */
             joined: number;
             /** @description The node's public key, in hexadecimal. */
             key: string;
-            /** @description Its own labels and those that others have set for it, which take precedence. */
+            /** @description The member's labels. Those set by others override self-reported ones. */
             labels: {
                 [key: string]: string;
             };
-            /** @description Its current status. */
+            /** @description The member's current status. */
             live?: components["schemas"]["MemberNow"] | null;
             /** @description The voter with the highest priority becomes the leader, if it is able to. */
             priority: number;
-            /** @description Index of the entry that ended its membership. */
+            /** @description Index of the entry that removed the member. */
             removed?: number | null;
             /** @description `voter` or `learner`. */
             role: string;
@@ -5694,7 +5766,7 @@ export interface components {
         };
         /** @description The models that this node can run. */
         Models: {
-            /** @description If no member can run the models: the reason, and the remedy. */
+            /** @description The reason and remedy, if no member can run the models. */
             lack: string | null;
             /** @description The models, installed or not. */
             models: components["schemas"]["ListedModel"][];
@@ -5703,32 +5775,32 @@ export interface components {
         MoveInput: {
             /** @description The UUID or the path of the entry. */
             entry: string;
-            /** @description Default: `fail`. */
+            /** @description What to do if the destination exists. Default: `fail`. */
             on_conflict?: components["schemas"]["OnConflictInput"];
             /** @description The new path. */
             to: string;
         };
-        /** @description A topic, and the series that it becomes. */
+        /** @description A topic to record as a series. */
         MqttAddInput: {
             /** @description Up to four other messages that carry the same value. */
             also?: components["schemas"]["MqttSourceInput"][];
-            /** @description The device is offline while one of these topics says so. Up to four. */
+            /** @description Up to four availability topics. The device is offline while any of them reports offline. */
             availability?: components["schemas"]["MqttAvailabilityInput"][];
-            /** @description If the input is the state of a switch: how to switch it. */
+            /** @description The commands to control the device, if the input is a switch's state. */
             command?: components["schemas"]["MqttCommandInput"] | null;
-            /** @description If the messages are JSON: the field with the value. Dots lead into objects and arrays. */
+            /** @description For JSON messages, the field that holds the value. Use dots for nested objects and arrays. */
             field?: string | null;
-            /** @description The time between two messages, in seconds. Default: 3600 for a measurement, else 31 days. */
+            /** @description The expected time between messages, in seconds. Default: 3600 for a measurement, otherwise 31 days. */
             interval_s?: number | null;
             /** @description `measurement`; `state`, which is on or off; or `button`, where each message is a press. */
             kind?: components["schemas"]["MqttInputKindInput"];
-            /** @description The numbers that words stand for, in any letter case, such as `{"single": 1}`. */
+            /** @description Maps text payloads to numbers, ignoring case. For example, `{"single": 1}`. */
             map?: {
                 [key: string]: number;
             };
             /** @description `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`. */
             name: string;
-            /** @description For a sensor that only ever says "on": the seconds after which it counts as off again. */
+            /** @description Seconds after which the state resets to off, for sensors that only report "on". */
             off_delay_s?: number | null;
             /**
              * @description Return the transaction for the client to sign.
@@ -5743,79 +5815,79 @@ export interface components {
              */
             unit?: string;
         };
-        /** @description A topic at which a device, or its last will, says whether it is online. */
+        /** @description A topic on which a device or its last will reports whether it is online. */
         MqttAvailability: {
-            /** @description If the messages are JSON: the field with the word. Default: `state`. */
+            /** @description For JSON messages, the field that holds the status. Default: `state`. */
             field?: string | null;
-            /** @description The word for offline. */
+            /** @description The payload that means offline. */
             offline: string;
-            /** @description The word for online, in any letter case. */
+            /** @description The payload that means online, ignoring case. */
             online: string;
             /** @description The topic. */
             topic: string;
         };
-        /** @description A topic at which a device, or its last will, says whether it is online. */
+        /** @description A topic on which a device or its last will reports whether it is online. */
         MqttAvailabilityInput: {
-            /** @description If the messages are JSON: the field with the word. Default: `state`. */
+            /** @description For JSON messages, the field that holds the status. Default: `state`. */
             field?: string | null;
-            /** @description The word for offline. */
+            /** @description The payload that means offline. */
             offline: string;
-            /** @description The word for online, in any letter case. */
+            /** @description The payload that means online, ignoring case. */
             online: string;
             /** @description The topic. */
             topic: string;
         };
         /** @description The messages that switch a device. */
         MqttCommand: {
-            /** @description The payload that switches it off. */
+            /** @description The payload that switches the device off. */
             off: string;
-            /** @description The payload that switches it on. */
+            /** @description The payload that switches the device on. */
             on: string;
-            /** @description The topic that takes them. */
+            /** @description The command topic. */
             topic: string;
         };
         /** @description The messages that switch a device. */
         MqttCommandInput: {
-            /** @description The payload that switches it off. */
+            /** @description The payload that switches the device off. */
             off: string;
-            /** @description The payload that switches it on. */
+            /** @description The payload that switches the device on. */
             on: string;
-            /** @description The topic that takes them. */
+            /** @description The command topic. */
             topic: string;
         };
-        /** @description The devices that announce themselves. */
+        /** @description The discovered devices. */
         MqttDevices: {
-            /** @description Their sensors, switches and buttons, by `DEVICE/NAME`. */
+            /** @description The sensors, switches and buttons, keyed by `DEVICE/NAME`. */
             entities: {
                 [key: string]: components["schemas"]["MqttEntity"];
             };
         };
         /** @description One sensor, switch or button of a device. */
         MqttEntity: {
-            /** @description The topic that takes its commands. */
+            /** @description The entity's command topic. */
             command_topic: string | null;
-            /** @description The same for its device. */
+            /** @description The device's announced display name, which may be non-ASCII. */
             device_title?: string | null;
-            /** @description The input that records it, if the node understands the announcement. */
+            /** @description An input that would record this entity, if its announcement is supported. */
             input: components["schemas"]["Input"] | null;
             /** @description Why there is no input. */
             reason: string | null;
-            /** @description Its name as the device announces it, in any script. */
+            /** @description The entity's announced display name, which may be non-ASCII. */
             title?: string | null;
         };
         /**
-         * @description What the messages of an input stand for.
+         * @description How an input's messages are interpreted.
          * @enum {string}
          */
         MqttInputKind: "measurement" | "state" | "button";
         /**
-         * @description What the messages of an input stand for.
+         * @description How an input's messages are interpreted.
          * @enum {string}
          */
         MqttInputKindInput: "measurement" | "state" | "button";
-        /** @description A message. */
+        /** @description The message to publish. */
         MqttPublishInput: {
-            /** @description The text of the message, up to 256 KiB. It goes out unchanged. */
+            /** @description The message text, up to 256 KiB. It is sent unchanged. */
             payload: string;
             /**
              * @description Whether the broker keeps the message for later subscribers.
@@ -5825,7 +5897,7 @@ export interface components {
             /** @description One topic, without wildcards. */
             topic: string;
         };
-        /** @description An input. */
+        /** @description The input to remove. */
         MqttRemoveInput: {
             /** @description `DEVICE/NAME`. */
             name: string;
@@ -5835,7 +5907,7 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description A broker. */
+        /** @description The broker settings. */
         MqttSetInput: {
             /** @description `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS. */
             address: string;
@@ -5843,7 +5915,7 @@ export interface components {
             ca?: string | null;
             /** @description The credential with the user's password. It must be stored for `address`. */
             credential?: string | null;
-            /** @description The topic below which Home Assistant looks for sensors. Default: `homeassistant`. */
+            /** @description Home Assistant's discovery prefix. Default: `homeassistant`. */
             discovery?: string | null;
             /** @description If the connected node dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90. */
             lease_s?: number | null;
@@ -5854,17 +5926,17 @@ export interface components {
             sign?: boolean;
             /** @description The base topic. Default: `althing/` and the first eight digits of the realm's id. */
             topic?: string | null;
-            /** @description The name of the user at the broker. */
+            /** @description The user name for the broker. */
             user?: string | null;
         };
-        /** @description A place where a device reports a value. */
+        /** @description A topic and optional field in which a device reports a value. */
         MqttSource: {
             /** @description If the messages are JSON: the field with the value. */
             field?: string | null;
             /** @description The topic. */
             topic: string;
         };
-        /** @description A place where a device reports a value. */
+        /** @description A topic and optional field in which a device reports a value. */
         MqttSourceInput: {
             /** @description If the messages are JSON: the field with the value. */
             field?: string | null;
@@ -5876,17 +5948,17 @@ export interface components {
          * @enum {string}
          */
         MqttState: "off" | "connecting" | "connected" | "failing";
-        /** @description The broker of the realm, and the state of the connection. */
+        /** @description The realm's broker settings and connection status. */
         MqttStatus: {
             /** @description The settings, unless the state is `off` or they are damaged. */
             broker?: components["schemas"]["Broker"] | null;
-            /** @description The topics that become series, by `DEVICE/NAME`. */
+            /** @description The topics recorded as series, keyed by `DEVICE/NAME`. */
             inputs: {
                 [key: string]: components["schemas"]["Input"];
             };
-            /** @description The number of the member that has the lease. */
+            /** @description The id of the member that holds the lease. */
             member?: number | null;
-            /** @description The inputs whose last value came with QoS 1. The broker keeps their messages while no node is connected. */
+            /** @description The inputs whose last value used QoS 1. The broker queues their messages while no node is connected. */
             reliable?: string[];
             /** @description When this state began, in microseconds since the Unix epoch. */
             since_us?: number | null;
@@ -5895,11 +5967,11 @@ export interface components {
             /** @description Why the connection fails, or is only partly working. */
             trouble?: components["schemas"]["MqttTrouble"] | null;
         };
-        /** @description A fault between the realm and its broker. */
+        /** @description A problem with the broker connection. */
         MqttTrouble: {
             /** @description The command that fixes the fault, if there is one. */
             command?: string | null;
-            /** @description Whether the fault may end without a person, as when the broker restarts. */
+            /** @description Whether the fault may be transient, such as a broker restart. */
             may_pass: boolean;
             /** @description The fault, as a sentence. */
             reason: string;
@@ -5908,40 +5980,40 @@ export interface components {
         };
         /** @description A key with one of its names. */
         Named: {
-            /** @description Whose key it is: that of a `token`, a `member`, an `extension`, an `automation` or the `founder`. */
+            /** @description The kind of key owner: `token`, `member`, `extension`, `automation` or `founder`. */
             is: string;
             /** @description The public key, in hexadecimal. */
             key: string;
             /** @description Its name. */
             name: string;
         };
-        /** @description The names that the node knows for keys. */
+        /** @description Display names for public keys. */
         Names: {
             /** @description Names that this node knows for public keys. A key may have several. */
             names: components["schemas"]["Named"][];
         };
-        /** @description Something that a person has to do. */
+        /** @description A fault that needs manual attention. */
         Need: {
             /** @description The command that fixes the problem or shows more, if there is one. */
             command?: string | null;
-            /** @description Stays the same for as long as the problem lasts. */
+            /** @description An identifier that is stable while the problem lasts. */
             id: string;
             /** @description When the fault began, and its consequence. */
             reason: string;
-            /** @description The remedy. */
+            /** @description How to fix the problem. */
             remedy: string;
-            /** @description Since when, in microseconds since the Unix epoch, where that is known. */
+            /** @description When the problem began, if known, in microseconds since the Unix epoch. */
             since_us?: number | null;
             /** @description The fault, in a few words. */
             title: string;
         };
-        /** @description A member that offers to keep chunks. */
+        /** @description A member that offers chunk storage. */
         NodeFacts: {
             /** @description Free space, in coarse steps. A member with 0 is full. */
             free_bytes: number;
             /** @description The id of the member. */
             id: number;
-            /** @description Whether the member has been offline for so long that it counts as gone. */
+            /** @description Whether the member has been offline long enough to be considered lost. */
             is_absent: boolean;
             /** @description The labels of the member. */
             labels: {
@@ -5952,7 +6024,7 @@ export interface components {
         NothingInput: Record<string, never>;
         /** @description A notice. It needs at least one receiver. */
         NotifyInput: {
-            /** @description The id by which a receiver recognises a repeated notice. */
+            /** @description An id that lets receivers detect duplicate notices. */
             idempotency_key?: string | null;
             /**
              * @description Whether to publish the notice at the realm's MQTT broker.
@@ -5998,7 +6070,7 @@ export interface components {
         };
         /** @description An XML file inside a PDF. */
         OcrAttachment: {
-            /** @description The name that the PDF gives the file. */
+            /** @description The attachment's file name. */
             name: string;
             /** @description The content. */
             text: string;
@@ -6022,29 +6094,29 @@ export interface components {
             pages?: components["schemas"]["OcrPagesInput"] | null;
             /** @description The path of a file. Requires `sys/get` there. The policy's transforms run first. */
             path?: string | null;
-            /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
+            /** @description Data that the caller has uploaded to `/.althing/scratch`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
-        /** @description Words that belong together, like a label or an amount. */
+        /** @description A contiguous run of text, such as a label or an amount. */
         OcrLine: {
-            /** @description The place on the upright page. */
+            /** @description The bounding box, after rotating the page upright. */
             box: components["schemas"]["OcrBox"];
             /** @description From 0 to 1: the mean probability of the characters. */
             confidence: number;
-            /** @description The number of the page, from 1. */
+            /** @description The 1-based page number. */
             page: number;
-            /** @description The index of the row in the whole text, from 0. */
+            /** @description The 0-based row index in the full text. */
             row: number;
             /** @description The words, without control characters. */
             text: string;
         };
         /** @description The text of a picture or PDF. */
         OcrOutput: {
-            /** @description The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X. */
+            /** @description XML files embedded in a PDF, such as ZUGFeRD or Factur-X invoices. */
             attachments: components["schemas"]["OcrAttachment"][];
-            /** @description The pieces of the rows, in the order of `text`. */
+            /** @description The individual text segments, in the same order as in `text`. */
             lines: components["schemas"]["OcrLine"][];
-            /** @description The model that read the pixels, or `none` if all text comes from a text layer. */
+            /** @description The OCR model used, or `none` if all text comes from a text layer. */
             model: string;
             /** @description The number of pages in the file. */
             page_count: number;
@@ -6052,32 +6124,35 @@ export interface components {
             pages: components["schemas"]["OcrPage"][];
             /** @description `local`: the node read the file itself. */
             provider: string;
-            /** @description The rows as printed. One space joins the lines of a row. An empty row separates two pages. */
+            /**
+             * @description The text, row by row as printed. Segments in a row are joined by a space, and pages are separated by a blank
+             *     line.
+             */
             text: string;
         };
-        /** @description A page that was read. A picture is one page. */
+        /** @description A page processed by OCR. An image counts as one page. */
         OcrPage: {
-            /** @description The height of that rectangle. */
+            /** @description The height of the upright page's bounding box. */
             height: number;
-            /** @description The number in the file, from 1. */
+            /** @description The 1-based page number. */
             number: number;
-            /** @description Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it. */
+            /** @description The clockwise rotation that OCR applied, in degrees, relative to how a viewer displays the page. */
             rotation: number;
             /** @description The origin of the text. */
             source: components["schemas"]["OcrSource"];
-            /** @description The width of the rectangle around the upright page, in the unit of the boxes. */
+            /** @description The width of the upright page's bounding box, in the same unit as the text boxes. */
             width: number;
         };
-        /** @description A range of pages. Pages count from 1. */
+        /** @description A range of pages, numbered from 1. */
         OcrPagesInput: {
             /** @description The first page to read. Default: 1. */
             first?: number | null;
             /** @description The last page to read. If this is absent or beyond the end, OCR reads to the end. */
             last?: number | null;
         };
-        /** @description The origin of the text of a page. */
+        /** @description How a page's text was extracted. */
         OcrSource: "text" | "pixels";
-        /** @description The signer of the change. */
+        /** @description Options for removing the broker configuration. */
         OffInput: {
             /**
              * @description Return the transaction for the client to sign.
@@ -6122,7 +6197,7 @@ export interface components {
         };
         /** @description The address of a plugin's page. */
         PageOutput: {
-            /** @description Path at this node that shows the page once, within a minute, without a token. */
+            /** @description Single-use URL path for the page on this node. It is valid for a minute and needs no token. */
             path: string;
         };
         /** @description A key with its value. Bytes that are not UTF-8 come in base64. */
@@ -6140,7 +6215,7 @@ export interface components {
             /** @description The value in base64. Present if the value is not text. */
             value_base64?: string | null;
         };
-        /** @description A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`. */
+        /** @description An email in `.eml` format. Set one of `path`, `data_base64` and `upload`. */
         ParseInput: {
             /**
              * @description The folder in which the attachments are stored as files. The caller needs `sys/get` and `sys/put` there.
@@ -6153,20 +6228,20 @@ export interface components {
             only?: number[] | null;
             /** @description The path of a file. The caller needs `sys/get` there. The policy's transforms run first. */
             path?: string | null;
-            /** @description Asks for bytes of one attachment. The answer then has only that attachment, and no text. */
+            /** @description Requests a byte range of one attachment. The response then omits the text and other attachments. */
             piece?: components["schemas"]["PieceInput"] | null;
-            /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
+            /** @description Data that the caller has uploaded to `/.althing/scratch`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
         /** @description A parsed email. */
         Parsed: {
-            /** @description The files, also inline ones, and those inside attached mails and `winmail.dat`. */
+            /** @description All attachments, including inline files and those inside attached emails and `winmail.dat`. */
             attachments: components["schemas"]["Attachment"][];
             /** @description The Cc recipients. */
             cc: components["schemas"]["Mailbox"][];
             /** @description The sender's time and zone, as in RFC 3339. None if the mail has no valid date. */
             date: string | null;
-            /** @description Damage, and limits that the mail has reached. All else was read. */
+            /** @description Corruption found and limits exceeded while parsing. Everything else was parsed. */
             faults: string[];
             /** @description The senders, unverified. */
             from: components["schemas"]["Mailbox"][];
@@ -6176,26 +6251,26 @@ export interface components {
             message_id: string | null;
             /** @description The subject. */
             subject: string | null;
-            /** @description The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table. */
+            /** @description The body text, including attached emails. HTML tables become one line per row, with two spaces between cells. */
             text: string;
             /** @description The recipients. */
             to: components["schemas"]["Mailbox"][];
         };
-        /** @description The rights at a path and below it. */
+        /** @description Effective permissions at and below a path. */
         PathAccess: {
             /** @description The reserved paths above, at and below the path. */
             private: string[];
-            /** @description The rights, by subject. */
+            /** @description The permissions, ordered by subject. */
             rights: components["schemas"]["PathRight"][];
         };
-        /** @description A path in the tree. */
+        /** @description The path whose permissions to report. */
         PathInput: {
             /** @description A key, a file or a folder. */
             path: string;
         };
         /** @description The methods that one grant gives to one key or program. */
         PathRight: {
-            /** @description Present if the method shows contents without a grant for the path: its effect, in words. */
+            /** @description If the method gives indirect access to the contents without a grant for the path, a description of how. */
             detour?: string | null;
             /** @description The grant. Its prefix may be below the path. */
             grant: components["schemas"]["Grant"];
@@ -6213,7 +6288,7 @@ export interface components {
         };
         /** @description A grant without its subject. */
         Permit: {
-            /** @description The method, like `put`. Several have `|` between them. */
+            /** @description The method, like `put`. Separate several with `|`. */
             method: string;
             /**
              * @description The grant applies at this path and below it. Default: everywhere.
@@ -6225,7 +6300,7 @@ export interface components {
         };
         /** @description A grant without its subject. */
         PermitInput: {
-            /** @description The method, like `put`. Several have `|` between them. */
+            /** @description The method, like `put`. Separate several with `|`. */
             method: string;
             /**
              * @description The grant applies at this path and below it. Default: everywhere.
@@ -6235,7 +6310,7 @@ export interface components {
             /** @description The program, like `sys`. */
             program: string;
         };
-        /** @description The owner's picks. */
+        /** @description The tools to enable. */
         PickInput: {
             /**
              * @description Of these tools, offer only the read-only ones.
@@ -6243,35 +6318,35 @@ export interface components {
              */
             read_only?: boolean;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description Names of tools. `vdfs_*` stands for all names with that prefix. Default: the tools of a new realm. */
+            /** @description Tool names. `vdfs_*` matches all names with that prefix. Default: the selection that a new realm starts with. */
             tools?: string[] | null;
         };
-        /** @description Some bytes of a capsule or a sidecar. */
+        /** @description Data read from a capsule or sidecar. */
         Piece: {
             /** @description The bytes, in base64. */
             data_base64: string;
-            /** @description Identifies the whole content. If two pieces differ here, the content changed between the reads. */
+            /** @description Identifies the full content. If it differs between two reads, the content changed in between. */
             hash: string;
-            /** @description If more bytes follow, their `offset`. */
+            /** @description The `offset` for the next read, if more data follows. */
             next?: number | null;
         };
-        /** @description Some bytes of an attachment. */
+        /** @description A byte range of an attachment. */
         PieceInput: {
             /** @description The maximum number of bytes to return, up to 8 MiB, which is the default. */
             length?: number | null;
             /** @description The number of the attachment. */
             number: number;
             /**
-             * @description The first byte. Default: 0.
+             * @description The start offset in bytes. Default: 0.
              * @default 0
              */
             offset?: number;
         };
-        /** @description A text to get back. */
+        /** @description Text to echo back. */
         PingInput: {
             /**
              * @description Any text.
@@ -6279,15 +6354,15 @@ export interface components {
              */
             text?: string;
         };
-        /** @description A warning of a placement program. */
+        /** @description A warning about a placement program. */
         PlacementWarning: {
-            /** @description The capsules with this warning. */
+            /** @description The number of capsules with this warning. */
             count: number;
-            /** @description The path of one of them. */
+            /** @description The path of one affected capsule. */
             path: string;
             /** @description The id of the program. */
             program: string;
-            /** @description Why its decision was not applied. */
+            /** @description Why the program's decision was not applied. */
             warning: string;
         };
         /** @description A plugin. */
@@ -6308,7 +6383,7 @@ export interface components {
             interval_us: number;
             /** @description What it does: driver, display, page. */
             kinds: string[];
-            /** @description Calls that it did not answer in time. */
+            /** @description The number of calls that missed their deadline. */
             late: number;
             /** @description The last lines of its log. */
             log: components["schemas"]["LineShown"][];
@@ -6318,7 +6393,7 @@ export interface components {
             name: string;
             /** @description Duration of the last call, in microseconds. */
             poll_us: number;
-            /** @description Calls that it answered. */
+            /** @description The number of completed calls. */
             polls: number;
             /** @description Why its changed file or settings have not taken effect. The old version keeps running. */
             reload_error: string | null;
@@ -6333,12 +6408,12 @@ export interface components {
             start_us: number;
             /** @description `starting`, `running`, `failed` or `off`. */
             state: string;
-            /** @description The world that it declares. A component declares none, and simply imports what it needs. */
+            /** @description The declared WIT world. Null for components, which simply import what they need. */
             world: string | null;
         };
         /** @description All policies. */
         Policies: {
-            /** @description The policies, in the order of their prefixes. */
+            /** @description The policies, sorted by prefix. */
             policies: components["schemas"]["Rule"][];
         };
         /** @description How files are stored, and which programs change them. */
@@ -6366,14 +6441,14 @@ export interface components {
              */
             require_signature: boolean;
             /**
-             * @description The programs in their order: each gets the output of the one before it.
+             * @description The transforms to apply, in order. Each receives the previous one's output.
              * @default []
              */
             transform: components["schemas"]["Transform"][];
             /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
             trash?: string | null;
         };
-        /** @description A place in the tree. */
+        /** @description The path whose policy to look up. */
         PolicyGetInput: {
             /** @description The path of a capsule or a folder. It need not exist. */
             path: string;
@@ -6403,35 +6478,35 @@ export interface components {
              */
             require_signature?: boolean;
             /**
-             * @description The programs in their order: each gets the output of the one before it.
+             * @description The transforms to apply, in order. Each receives the previous one's output.
              * @default []
              */
             transform?: components["schemas"]["TransformInput"][];
             /** @description How long a deleted or replaced file stays in the trash, like `7d`, or `off`. Default: `30d`. */
             trash?: string | null;
         };
-        /** @description A placement program with its arguments. The name alone stands for the program without arguments. */
+        /** @description A placement program and its arguments. May be written as just the name if there are none. */
         PolicyPlacement: {
             /**
-             * @description Its arguments. Each value is a string, exactly as it is written.
+             * @description The program's arguments. Values are kept verbatim as strings.
              * @default {}
              */
             args: {
                 [key: string]: string;
             };
-            /** @description The id of a program of the realm. Its active image decides. */
+            /** @description The program's id. Its active image makes the placement decisions. */
             program: string;
         };
-        /** @description A placement program with its arguments. The name alone stands for the program without arguments. */
+        /** @description A placement program and its arguments. May be written as just the name if there are none. */
         PolicyPlacementInput: {
             /**
-             * @description Its arguments. Each value is a string, exactly as it is written.
+             * @description The program's arguments. Values are kept verbatim as strings.
              * @default {}
              */
             args?: {
                 [key: string]: string;
             };
-            /** @description The id of a program of the realm. Its active image decides. */
+            /** @description The program's id. Its active image makes the placement decisions. */
             program: string;
         };
         /** @description The policy to remove. */
@@ -6462,7 +6537,7 @@ export interface components {
              */
             sign?: boolean;
             /**
-             * @description For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
+             * @description Maps each `file://` image in the policy to the name of an upload to `/.althing/images`.
              * @default {}
              */
             uploads?: {
@@ -6472,7 +6547,7 @@ export interface components {
         /** @description A worker's request for work. */
         PollInput: {
             /**
-             * @description Whether the worker is running a job that may have killed workers.
+             * @description Whether the worker is running a job suspected of crashing workers.
              * @default false
              */
             has_suspect?: boolean;
@@ -6481,30 +6556,30 @@ export interface components {
              * @default []
              */
             held?: components["schemas"]["JobHeldInput"][];
-            /** @description A job for which the worker asks whether another worker could take it. */
+            /** @description Id of a job to check for another worker that could run it. */
             job?: number | null;
-            /** @description The free slots of the worker. With 0, the poll only watches `held`. */
+            /** @description Number of free slots on the worker. If 0, the poll only watches `held`. */
             jobs_max: number;
             /** @description The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`. */
             key?: string | null;
             /**
-             * @description The worker's own limits minus the jobs that it is running, by selector.
+             * @description Remaining capacity per selector: the worker's own limit minus its running jobs.
              * @default {}
              */
             room?: {
                 [key: string]: number;
             };
             /**
-             * @description Index of the worker's last entry. The node does not answer from an older state.
+             * @description Index of the worker's last entry. The response is at least this fresh.
              * @default 0
              */
             seen?: number;
             /**
-             * @description The longest wait in milliseconds, up to 20,000. Default: no wait.
+             * @description Long-poll timeout in milliseconds, up to 20,000. Default: return immediately.
              * @default 0
              */
             wait_ms?: number;
-            /** @description The name in the worker's offer. */
+            /** @description The worker's name, as registered in its offer. */
             worker: string;
         };
         /** @description The result of a worker's poll. */
@@ -6514,31 +6589,31 @@ export interface components {
              * @default false
              */
             has_other_worker: boolean;
-            /** @description Whether a claim would get a job. */
+            /** @description Whether a job is available to claim. */
             has_work: boolean;
             /** @description Index of the last entry that this read saw. */
             index: number;
-            /** @description Whether the realm has no offer from the worker. */
+            /** @description Whether the worker must send an offer because none is registered. */
             needs_offer: boolean;
             /** @description The jobs in `held` whose attempt is over. The worker should stop these jobs. */
             over: number[];
         };
-        /** @description The answer to a ping. */
+        /** @description The response to a ping. */
         Pong: {
-            /** @description The public key whose grants count for the caller. */
+            /** @description The public key whose grants apply to the caller. */
             key: string;
-            /** @description The text of the input. */
+            /** @description The input text, echoed back. */
             text: string;
             /** @description The node's version, commit and profile, like `0.1.1+1a2b3c4d.unoptimised`. The version 0.1.0 leaves it out. */
             version?: string | null;
         };
         /** @description A program of the realm. */
         Program: {
-            /** @description The image that calls run. */
+            /** @description The active image, which handles calls. */
             active?: components["schemas"]["Image"] | null;
             /** @description Present while the program is disabled: it refuses calls and queries. */
             disabled?: components["schemas"]["Disabled"] | null;
-            /** @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none. */
+            /** @description Total size of the held capsules, counting each once. Absent if there are none. */
             held_bytes?: number;
             /** @description Number of capsules that the program holds. Absent if there are none. */
             held_capsules?: number;
@@ -6565,7 +6640,7 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** @description The description that a program gives of itself. */
+        /** @description A program's self-description. */
         ProgramDescription: {
             /**
              * @description The active version's description of itself, or `null` if it has none. For a contract, an object
@@ -6573,7 +6648,7 @@ export interface components {
              *     optionally a text `about`. For actors, an object with the JSON schemas `message` and `state`.
              */
             description: unknown;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description `contract`, `actor` or `placement`. */
             kind: string;
@@ -6587,7 +6662,38 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** @description Lines of a program's log. */
+        /** @description A contract's key with its value. */
+        ProgramKey: {
+            /** @description The key, if it is text. */
+            key?: string | null;
+            /** @description The key in base64, if it is not text. */
+            key_base64?: string | null;
+            /** @description The value, if it is text. */
+            value?: string | null;
+            /** @description The value in base64, if it is not text. */
+            value_base64?: string | null;
+        };
+        /** @description A page of a contract's keys. */
+        ProgramKeys: {
+            /** @description Index of the state that was read. */
+            index: number;
+            /** @description The keys, in order. */
+            items: components["schemas"]["ProgramKey"][];
+            /** @description The `after_base64` of the next page, if there is one. */
+            next?: string | null;
+        };
+        /** @description Selects keys of a contract. */
+        ProgramKeysInput: {
+            /** @description Only keys after this one, in base64. For the next page, give the `next` of this page. */
+            after_base64?: string | null;
+            /** @description Maximum number of keys to return, up to 1,000. Default: 100. */
+            limit?: number | null;
+            /** @description Only keys that start with this text. Default: all keys. */
+            prefix?: string | null;
+            /** @description The program's id. */
+            program: string;
+        };
+        /** @description Selects lines from a program's log. */
         ProgramLogsInput: {
             /**
              * @description Only lines with a number above this one.
@@ -6630,23 +6736,20 @@ export interface components {
             index: number;
             /** @description Keys deleted. */
             keys: number;
-            /** @description Whether the program has more keys. If so, it still exists: remove it again. */
+            /** @description Whether keys remain. If so, the program still exists and the removal must be repeated. */
             more: boolean;
         };
-        /** @description A program, and the version to go back to. */
+        /** @description A program, and the version to roll back to. */
         ProgramRollbackInput: {
-            /**
-             * @description BLAKE3 of the image of a kept version, in hexadecimal. Default: the version that was active
-             *     before the current one.
-             */
+            /** @description BLAKE3 of a retained version's image, in hexadecimal. Default: the previously active version. */
             image?: string | null;
             /** @description The program's id. */
             program: string;
         };
-        /** @description Names a program. */
+        /** @description Identifies a program. */
         ProgramShowInput: {
             /**
-             * @description Whether to count the program's keys. The node reads all of them for it.
+             * @description Whether to count the program's keys, which requires scanning them.
              * @default false
              */
             count_keys?: boolean;
@@ -6655,20 +6758,19 @@ export interface components {
         };
         /** @description A program, with the number of its keys. */
         ProgramShown: {
-            /** @description The image that calls run. */
+            /** @description The active image, which handles calls. */
             active?: components["schemas"]["Image"] | null;
+            /** @description The version of the program's data. Absent until the program is activated under semantics 3. */
+            data?: components["schemas"]["DataVersion"] | null;
             /** @description Present while the program is disabled: it refuses calls and queries. */
             disabled?: components["schemas"]["Disabled"] | null;
-            /** @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none. */
+            /** @description Total size of the held capsules, counting each once. Absent if there are none. */
             held_bytes?: number;
             /** @description Number of capsules that the program holds. Absent if there are none. */
             held_capsules?: number;
-            /** @description Number of the program's keys. Present if the input asked for it. */
+            /** @description Number of the program's keys. Present if `count_keys` was set. */
             keys?: number | null;
-            /**
-             * @description Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
-             *     values.
-             */
+            /** @description Whether the count was cut short. Counting stops at 100,000 keys or 64 MiB of keys and values. */
             keys_more?: boolean | null;
             /** @description Public key of the program's owner, who may manage it. */
             owner: string;
@@ -6696,7 +6798,7 @@ export interface components {
             /** @description 64 bytes, in hexadecimal. */
             signature: string;
         };
-        /** @description An image, and the program that gets it. */
+        /** @description An image to stage for a program. */
         ProgramStageInput: {
             /** @description BLAKE3 of the component, in hexadecimal. Upload the component first. */
             image: string;
@@ -6723,7 +6825,7 @@ export interface components {
         PromptProvider: {
             /** @description Whether the endpoint is on a different machine from that member. */
             leaves: boolean;
-            /** @description The member whose owner has set the endpoint. */
+            /** @description The member on which the endpoint is configured. */
             member: number;
             /** @description The name of the language model. */
             model: string;
@@ -6732,7 +6834,7 @@ export interface components {
         };
         /** @description Where a text with a prompt would be sent. */
         Providers: {
-            /** @description The node that was asked. */
+            /** @description The member that handled this query. */
             member: number;
             /** @description The endpoint that would get the text now. */
             prompts: components["schemas"]["PromptProvider"];
@@ -6771,7 +6873,7 @@ export interface components {
             index: number;
             /** @description The publisher's JSON. */
             payload: unknown;
-            /** @description `node`, `extension:NAME` or `key:HEX`. */
+            /** @description `node`, `extension:NAME`, `program:NAME` or `key:HEX`. */
             publisher: string;
             /** @description The time of that entry, in microseconds since the Unix epoch. */
             time_us: number;
@@ -6785,7 +6887,7 @@ export interface components {
             /** @description The display name. It may be empty. */
             name: string;
         };
-        /** @description The entries that created the key and last changed it, by index. */
+        /** @description The log indices at which the key was created and last modified. */
         PutOutput: {
             /** @description Index of the entry that created the key. */
             create: number;
@@ -6909,7 +7011,7 @@ export interface components {
         QueryHttpRequestV1Output: components["schemas"]["HttpAnswer"];
         QueryImageStatusV1Input: components["schemas"]["ImageInput"];
         QueryImageStatusV1Output: components["schemas"]["ImageStatus"];
-        /** @description A query. */
+        /** @description A contract query to run. */
         QueryInput: {
             /** @description The args, as any JSON. The program gets the JSON text. */
             args?: unknown;
@@ -6990,6 +7092,8 @@ export interface components {
         QueryPolicyListV1Output: components["schemas"]["Policies"];
         QueryProgramDescribeV1Input: components["schemas"]["DescribeInput"];
         QueryProgramDescribeV1Output: components["schemas"]["ProgramDescription"];
+        QueryProgramKeysV1Input: components["schemas"]["ProgramKeysInput"];
+        QueryProgramKeysV1Output: components["schemas"]["ProgramKeys"];
         QueryProgramListV1Input: components["schemas"]["NothingInput"];
         QueryProgramListV1Output: components["schemas"]["Programs"];
         QueryProgramLogsV1Input: components["schemas"]["ProgramLogsInput"];
@@ -7032,9 +7136,9 @@ export interface components {
         QueryTrustListV1Output: components["schemas"]["Trusted"];
         QueryVdfsCountUnreadV1Input: components["schemas"]["UnreadInput"];
         QueryVdfsCountUnreadV1Output: components["schemas"]["QueryVdfsCountUnreadV1Unread"];
-        /** @description A number of entries. */
+        /** @description The count of unread entries. */
         QueryVdfsCountUnreadV1Unread: {
-            /** @description The unread entries that the caller may list. */
+            /** @description The number of unread entries that the caller may list. */
             count: number;
         };
         QueryVdfsGetEntryV1Input: components["schemas"]["EntryInput"];
@@ -7049,7 +7153,7 @@ export interface components {
         QueryVdfsSearchSimilarV1Output: components["schemas"]["Similar"];
         /** @description A search. Give one of `text`, `embedding` and `like`. */
         QueryVdfsSearchSimilarV1SearchInput: {
-            /** @description The numbers that `query:ai.generate_embedding.v1` returned. */
+            /** @description A vector returned by `query:ai.generate_embedding.v1`. */
             embedding?: number[] | null;
             /** @description The UUID or the path of an indexed entry. That entry is not among the results. */
             like?: string | null;
@@ -7065,16 +7169,16 @@ export interface components {
         };
         QueryVdfsSearchV1Input: components["schemas"]["QueryVdfsSearchV1SearchInput"];
         QueryVdfsSearchV1Output: components["schemas"]["EntryPage"];
-        /** @description A page of the entries that meet all conditions. */
+        /** @description Search criteria. An entry must match all of them. */
         QueryVdfsSearchV1SearchInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description The type. */
+            /** @description The required entry type. */
             entry_type?: string | null;
             /** @description The maximum number of entries to return, up to 1,000. Default: 100. */
             limit?: number | null;
             /**
-             * @description Namespaces that the entry has, each with the fields that must be equal.
+             * @description Required metadata namespaces, each with field values that must match.
              * @default {}
              */
             metadata?: {
@@ -7083,12 +7187,12 @@ export interface components {
                 };
             };
             /**
-             * @description The folder, with all folders in it. Default: `/`.
+             * @description The folder to search, including subfolders. Default: `/`.
              * @default
              */
             path?: string;
             /**
-             * @description Text in the name, in the path or in a text of the metadata, in any letter case and either Unicode form.
+             * @description Text to find in the name, path or metadata strings, ignoring case and Unicode normalisation.
              * @default
              */
             text?: string;
@@ -7101,9 +7205,9 @@ export interface components {
             name: string;
             /** @description The machine that took the measurement. */
             node: string;
-            /** @description Whether the device is known to be gone. The quality is then `bad`. */
+            /** @description Whether the device is known to be offline. The quality is then `bad`. */
             offline?: boolean;
-            /** @description Its plugin. */
+            /** @description The plugin that took the measurement. */
             plugin: string;
             /** @description Whether the value can be trusted. */
             quality: components["schemas"]["QualityShown"];
@@ -7168,28 +7272,28 @@ export interface components {
             /** @description Only readings of this node, plugin (`NODE/PLUGIN`) or series. Default: all. */
             prefix?: string | null;
         };
-        /** @description How far an observer has read. */
+        /** @description An observer's replication progress. */
         Reads: {
-            /** @description The node that it reads from. Null if none is responding. */
+            /** @description The node that the observer reads from. Null if none is responding. */
             from: string | null;
-            /** @description The last entry that it has read. */
+            /** @description Index of the last entry read. */
             read_to: number;
-            /** @description More than half of the voters have signed its chains up to this entry. */
+            /** @description Index up to which a majority of voters has signed the observer's hash chains. */
             vouched_to: number;
         };
         /** @description The answer to a request that failed. */
         Refusal: {
             error: components["schemas"]["Error"];
         };
-        /** @description A machine that wants to be a spoke. Any machine on the network can put itself on this list. */
+        /** @description A machine whose push was rejected. Any machine on the network can add itself to this list. */
         Refused: {
-            /** @description If only a grant is missing, the command that gives it. */
+            /** @description The command that adds the missing grant, if that is the only problem. */
             command: string | null;
-            /** @description The public key that it has proved, in hexadecimal. */
+            /** @description The machine's verified public key, in hexadecimal. */
             key: string;
-            /** @description The name that it asks for. */
+            /** @description The requested name. */
             name: string;
-            /** @description The hub's answer. */
+            /** @description The reason for the rejection. */
             reason: string;
             /** @description Time of the first refusal, in microseconds since the Unix epoch. */
             since_us: number;
@@ -7206,54 +7310,50 @@ export interface components {
                 [key: string]: string | null;
             };
         };
-        /** @description A model of the realm. */
+        /** @description The model to remove. */
         RemoveModelInput: {
             /** @description The name of the model: `ocr` or `embeddings`. */
             name: string;
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
         };
-        /** @description Steps to run again. */
+        /** @description The actor and range of steps to replay. */
         ReplayInput: {
             /** @description The actor's id. */
             actor: string;
             /** @description The first step to run. Default: 1. */
             from?: number | null;
             /**
-             * @description The state before the first step. Give it only if the realm no longer keeps it. It must match the
-             *     hash in the history.
+             * @description The state before the first step. Needed only if the realm has pruned it. Must match the hash in the history.
              * @default null
              */
             state?: unknown;
             /** @description The last step to run. Default: the newest step. */
             to?: number | null;
         };
-        /** @description The result of running an actor's steps again. */
+        /** @description The result of replaying an actor's history. */
         Replayed: {
-            /** @description Hash chain over the history. Present if the replay agreed up to the newest step. */
+            /** @description Hash chain over the history. Present if the replay matched up to the newest step. */
             chain?: string | null;
             /** @description The first difference from the history. */
             first_difference?: components["schemas"]["Difference"] | null;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
-            /** @description The last step that ran and agreed. */
+            /** @description The last replayed step that matched. */
             last: number;
-            /**
-             * @description The next page starts with this step: give it as `from`, together with `state`. Absent on the last
-             *     page.
-             */
+            /** @description The next step to replay. Pass it as `from`, together with `state`. Absent on the last page. */
             next?: number | null;
             /** @description The state after the last step. */
             state: unknown;
-            /** @description Number of steps that ran and agreed with the history. */
+            /** @description Number of replayed steps that matched the history. */
             steps: number;
             /** @description The last step of the whole replay. */
             to: number;
         };
-        /** @description The step that an actor took for a request. */
+        /** @description The result of an actor handling a request. */
         ReplyOutput: {
             /** @description Hash chain over the actor's history, up to this step. */
             chain: string;
@@ -7274,7 +7374,7 @@ export interface components {
         Report: {
             /** @description Bytes of the capsules at all paths, before compression and dedupe. */
             bytes: number;
-            /** @description Bytes in the cache of results. */
+            /** @description The size of the transform result cache. */
             cache_bytes: number;
             /** @description Capsules in which this node found a chunk that no node has. */
             damaged: number;
@@ -7287,24 +7387,24 @@ export interface components {
             free_bytes: number | null;
             /** @description Whether the disk is too full for new chunks. */
             full: boolean;
-            /** @description Whether enough other keepers have room, so that a full disk here costs nothing. */
+            /** @description Whether enough other keepers have free space to compensate if this disk is full. */
             has_stand_ins?: boolean;
             /**
-             * @description Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
+             * @description Whether the capsule directory differs from the one previously used, for example because its disk is not mounted.
              * @default false
              */
             is_other_disk: boolean;
             /**
-             * @description Whether the counts of capsules may be out of date, as after a start or without the realm keys.
+             * @description Whether the capsule counts may be stale, for example after startup or while the realm keys are missing.
              * @default false
              */
             is_stale: boolean;
-            /** @description Whether this node is a keeper: the default placement gives it copies. */
+            /** @description Whether this node is a keeper, meaning that it stores copies under the default placement. */
             keeps: boolean;
             /** @description The number of realm keys that this node has. */
             keys: number;
             /**
-             * @description Bytes of capsules that this node has yet to obtain or to read back.
+             * @description Capsule bytes that this node still has to fetch or verify.
              * @default 0
              */
             left_bytes: number;
@@ -7325,7 +7425,7 @@ export interface components {
             /** @description Paths in the realm that hold a capsule. In a mount, each capsule counts once. */
             paths: number;
             /**
-             * @description Capsules of which a placement program has given this node copies or shards.
+             * @description Capsules for which a placement program assigned copies or shards to this node.
              * @default 0
              */
             placed: number;
@@ -7336,54 +7436,56 @@ export interface components {
             surplus: number;
             /** @description Capsules whose chunks this node has yet to check and fetch. At 0, its copy is complete. */
             to_fill: number;
-            /** @description Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes. */
+            /** @description Capsules whose transformed size and ETag the leader has yet to compute. 0 on other nodes. */
             to_measure: number;
             /**
-             * @description Bytes of the versions that the trash and the snapshots keep, before compression and dedupe.
+             * @description The size of the versions in the trash and snapshots, before compression and deduplication.
              * @default 0
              */
             trash_bytes: number;
             /** @description When versions were removed from the trash early, if within the last day, in microseconds since the Unix epoch. */
             trash_cut_us?: number | null;
             /**
-             * @description Versions that the trash and the snapshots of folders keep.
+             * @description The number of versions in the trash and folder snapshots.
              * @default 0
              */
             trash_versions: number;
             /** @description Uploads that are in progress or waiting to be resumed. */
             uploads: number;
         };
-        /** @description The answer of one member, or its error. */
+        /** @description One member's response or error. */
         ReportAnswer: {
-            /** @description The answer. Null if there is an error. */
+            /** @description The response, or null on error. */
             answer: components["schemas"]["Report"] | null;
-            /** @description The reason why there is no answer. */
+            /** @description The error, if the request failed. */
             error: string | null;
-            /** @description The number of the member. */
+            /** @description The member's id. */
             member: number;
         };
         /** @description The responses of all members that support capsules. */
         ReportAnswers: {
-            /** @description The answers, in the order of the members' numbers. */
+            /** @description The responses, sorted by member id. */
             members: components["schemas"]["ReportAnswer"][];
         };
-        /** @description One request for the owner to approve. */
+        /** @description A permission request for the owner to approve. */
         RequestInput: {
             /** @description The names of the mail accounts, for operations that fetch mail. */
             accounts?: string[];
-            /** @description The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`. */
+            /** @description Allowed HTTP destinations, like `api.example.com` or `GET https://*.example.com:8443/v1`. */
             allowed_domains?: string[];
             /** @description The names of the credentials that the operations may use. */
             credentials?: string[];
-            /** @description The job types, for operations that dispatch jobs. `path` is then the place for their results. */
+            /** @description The switches, as `DEVICE/NAME`, whose state the extension may demand. */
+            devices?: string[];
+            /** @description The job types, for operations that dispatch jobs. Their results go under `path`. */
             job_types?: string[];
-            /** @description The method of that program. Default: all. */
+            /** @description The method of `program` to allow. Default: all. */
             method?: string | null;
             /** @description Names of operations. A name that ends with `*` stands for all names with that prefix: `query:vdfs.*`. */
             operations: string[];
             /** @description The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched emails go there. */
             path?: string | null;
-            /** @description These places may have loopback, private or link-local addresses. */
+            /** @description Whether HTTP destinations may resolve to loopback, private or link-local addresses. */
             private_addresses?: boolean;
             /** @description The program, for operations that call one. */
             program?: string | null;
@@ -7391,18 +7493,18 @@ export interface components {
             prompts?: boolean;
             /** @description The purpose, in the author's words. */
             reason: string;
-            /** @description The topics, for operations that publish events or subscribe to them. */
+            /** @description The topics, for operations that publish or subscribe to events, or publish MQTT messages. */
             topics?: string[];
         };
-        /** @description One request for the owner to approve. */
+        /** @description A permission request for the owner to approve. */
         RequestShown: {
-            /** @description Whether the extension has them all. */
+            /** @description Whether all of these grants have been given. */
             granted: boolean;
             /** @description The grants. */
             grants: components["schemas"]["Permit"][];
             /** @description The purpose, in the author's words. */
             reason: string;
-            /** @description The grants in the node's words, like "read and write everything under /notes". */
+            /** @description Descriptions generated by the node, like "read and write everything under /notes". */
             words: string[];
         };
         /** @description Limits of a transform. */
@@ -7434,7 +7536,7 @@ export interface components {
         };
         /** @description Identifies a grant. */
         RevokeInput: {
-            /** @description The grant's number, as query:grant.list.v1 shows it. */
+            /** @description The grant id, as listed by query:grant.list.v1. */
             id: number;
         };
         /** @description A token that was revoked. */
@@ -7442,7 +7544,7 @@ export interface components {
             /** @description The caller's name. */
             name: string;
         };
-        /** @description A key, and a role that it has. */
+        /** @description A key's membership in a role. */
         RoleInput: {
             /** @description The public key, in hexadecimal. */
             key: string;
@@ -7454,7 +7556,7 @@ export interface components {
             /** @description One item for each key in each role. */
             members: components["schemas"]["Member"][];
         };
-        /** @description The signer of the rotation. */
+        /** @description Options for key rotation. */
         RotateInput: {
             /**
              * @description Return the transaction for the client to sign.
@@ -7462,18 +7564,18 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description A policy at its prefix. */
+        /** @description A policy and the path prefix that it applies to. */
         Rule: {
-            /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
+            /** @description The policy, with each transform pinned to its module's SHA-256 at the time it was set. */
             policy: components["schemas"]["Policy"];
             /**
              * @description The policy applies to this path and everything below it. Empty for the defaults, which apply where no policy is
              *     set.
              */
             prefix: string;
-            /** @description Public keys of the publishers that signed its modules. */
+            /** @description Public keys of the publishers that signed the policy's modules. */
             publishers: string[];
-            /** @description Whether a range can be cut out of the original before the `on-read` transforms run. */
+            /** @description Whether the `on-read` transforms can run on just the requested range of the original. */
             seekable: boolean;
         };
         /** @description The owner, role and publishers of a program. */
@@ -7492,36 +7594,36 @@ export interface components {
         };
         /** @description One run of a placement program. */
         Run: {
-            /** @description Its answer. Null if it gave none. */
+            /** @description The program's output, or null if it produced none. */
             decision: components["schemas"]["Decision"] | null;
-            /** @description Its input. Null if the facts were too large for a record, or if the caller may not see them. */
+            /** @description The program's input. Null if it was too large to record or the caller may not see it. */
             facts: components["schemas"]["Facts"] | null;
-            /** @description Its active image. Null if it had none. */
+            /** @description The program's active image, or null if it had none. */
             image: string | null;
-            /** @description The members for that answer. Null if the default applies. */
+            /** @description The selected members, or null if default placement applies. */
             layout: components["schemas"]["Layout"] | null;
             /** @description The id of the program. */
             program: string;
-            /** @description Why the default applies. */
+            /** @description Why placement fell back to the default. */
             warning: string | null;
         };
-        /** @description A job that a worker holds. */
+        /** @description A job that a worker is running. */
         RunningJob: {
-            /** @description Time of the claim. */
+            /** @description When the worker claimed the job. */
             claimed_us: number;
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
             /** @description The first input of the job. */
             input: string | null;
-            /** @description The last report of the worker. */
+            /** @description The progress last reported by the worker. */
             progress: components["schemas"]["JobProgress"] | null;
             /** @description The type of the job. */
             type: string;
         };
-        /** @description How to reach the buckets of one server. */
+        /** @description S3 connection settings. */
         S3Input: {
             /**
-             * @description The public half of the credentials.
+             * @description The access key id.
              * @default
              */
             access_key?: string;
@@ -7536,7 +7638,7 @@ export interface components {
              */
             region?: string;
             /**
-             * @description The secret half.
+             * @description The secret access key.
              * @default
              */
             secret_key?: string;
@@ -7584,33 +7686,33 @@ export interface components {
             state_hash: string;
         };
         Schema: Record<string, never> | boolean;
-        /** @description Copies or shards. */
+        /** @description Redundancy scheme: replication or erasure coding. */
         Scheme: {
             replicate: number;
         } | {
             erasure: components["schemas"]["Stripe"];
         };
-        /** @description A token that is to work over S3 too. */
+        /** @description A token to enable for S3. */
         SealInput: {
             /**
-             * @description Return the transaction for the client's own signature.
+             * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description A token that every node takes. */
+            /** @description A token that is valid on every node. */
             token: string;
         };
-        /** @description The semantics of a realm and of its members. */
+        /** @description The semantics versions of a realm and its members. */
         SemanticsShown: {
             /** @description The current leader. */
             leader?: number | null;
             /** @description The members, by id. An observer lists none. */
             members: components["schemas"]["MemberSemantics"][];
-            /** @description The highest number that the binary of this node runs. */
+            /** @description The highest semantics version that this node supports. */
             newest: number;
-            /** @description The number in force. */
+            /** @description The active semantics version. */
             semantics: number;
-            /** @description Why the number in force may be out of date on this node. */
+            /** @description Why the reported version may be stale. */
             unsettled?: string | null;
         };
         /** @description A message, and when to send it. */
@@ -7624,7 +7726,7 @@ export interface components {
             at_us: number;
             /** @description Any JSON; 64 KiB at most. */
             message: unknown;
-            /** @description The timer's name. The timer replaces the actor's timer of the same name. */
+            /** @description The timer's name. Replaces any of the actor's timers with the same name. */
             timer: string;
         };
         /** @description A message, and how often to send it. */
@@ -7640,12 +7742,12 @@ export interface components {
             message: unknown;
             /** @description Microseconds between two messages, at least 100,000. */
             period_us: number;
-            /** @description The timer's name. The timer replaces the actor's timer of the same name. */
+            /** @description The timer's name. Replaces any of the actor's timers with the same name. */
             timer: string;
         };
-        /** @description A command that is waiting for its machine. */
+        /** @description A command queued for delivery. */
         Sent: {
-            /** @description The index of its entry. `query:command.show.v1` returns the result. */
+            /** @description The command's id, which is its log index. Pass it to `query:command.show.v1` for the result. */
             id: number;
         };
         /** @description An open session. */
@@ -7666,42 +7768,42 @@ export interface components {
             /** @description Public key of the author, in hexadecimal. Default: the caller's key. */
             author?: string | null;
         };
-        /** @description A picture or a video, and its true date. */
+        /** @description A date correction for a picture or video. */
         SetDateInput: {
-            /** @description Its path. */
+            /** @description The file's path. */
             path: string;
-            /** @description Like `1965-06-01`, which means noon, or `1965-06-01T14:30`. Leave it out to undo the correction. */
+            /** @description The capture date, such as `1965-06-01T14:30` or `1965-06-01` (noon). Omit it to undo the correction. */
             taken?: string | null;
         };
         /** @description A setting of one node, as it will be at the next start. */
         Setting: {
-            /** @description Its section, a dot, and its name. */
+            /** @description The key, as `section.name`. */
             key: string;
             /** @description Whether the node uses a different value until it is restarted. */
             needs_restart: boolean;
             /** @description The flag or the variable that overrides the value in the file. */
             overridden_by: string | null;
-            /** @description A text without quotes, or a TOML value. A secret is `(hidden)`. */
+            /** @description An unquoted string or a TOML value. Secrets are shown as `(hidden)`. */
             value: string;
         };
         /** @description The files that a link would share. */
         ShareCheckInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description The folder. Its subfolders count too. */
+            /** @description The folder to check, including subfolders. */
             path: string;
-            /** @description Only these files and folders in it, up to 200. */
+            /** @description Restricts the check to these files and subfolders, up to 200. */
             paths?: string[] | null;
         };
         /** @description An actor. */
         ShownActor: {
             /** @description The actor's id. */
             actor: string;
-            /** @description Public key that signed that entry. */
+            /** @description Public key that signed the actor's creation. */
             author: string;
             /** @description Hash chain over all steps. */
             chain: string;
-            /** @description Number of the program's upgrade that the actor is at. 0: before any upgrade. */
+            /** @description Sequence number of the last program upgrade applied to this actor, or 0 if there was none. */
             generation: number;
             /** @description Length of the history, in bytes. */
             history_bytes: number;
@@ -7724,22 +7826,22 @@ export interface components {
         };
         /** @description The values of a checkpoint. */
         ShownCheckpoint: {
-            /** @description Chain over entries. */
+            /** @description Hash chain over all entries. */
             entry_chain: string;
-            /** @description The entry after which these values apply. */
+            /** @description The log index that the checkpoint covers. */
             index: number;
-            /** @description Chain over results. */
+            /** @description Hash chain over all results. */
             result_chain: string;
             /** @description Hash of the state. */
             state_hash: string;
         };
-        /** @description An entry, for people and programs that read JSON. */
+        /** @description A decoded log entry. */
         ShownEntry: {
-            /** @description Who signed it. */
+            /** @description The signer's public key. */
             author?: string | null;
             /** @description The values of a checkpoint. */
             checkpoint?: components["schemas"]["ShownCheckpoint"] | null;
-            /** @description Its index. */
+            /** @description The log index. */
             index: number;
             /** @description The instructions and their outcomes. */
             instructions?: components["schemas"]["ShownInstruction"][];
@@ -7754,39 +7856,39 @@ export interface components {
             /** @description The author's signature, in hexadecimal. */
             signature?: string | null;
             /**
-             * @description What it did, in a few words that leave out who signed it: `put /notes/first`.
+             * @description A short description without the author, such as `put /notes/first`.
              * @default
              */
             summary: string;
-            /** @description Term of the leader that proposed it. */
+            /** @description The term in which the entry was proposed. */
             term: number;
-            /** @description When it was proposed, in microseconds since the Unix epoch. */
+            /** @description When the entry was proposed, in microseconds since the Unix epoch. */
             timestamp_us?: number | null;
         };
         /** @description An event. */
         ShownEvent: {
             /** @description The data, if it is JSON. */
             data?: unknown;
-            /** @description The data in base64, if it is neither. */
+            /** @description The data in base64, if it is neither JSON nor text. */
             data_base64?: string | null;
             /** @description The data, if it is text and not JSON. */
             data_text?: string | null;
-            /** @description Who emitted it. */
+            /** @description The program that emitted the event. */
             program: string;
-            /** @description What it is about. */
+            /** @description The event's topic. */
             topic: string;
         };
-        /** @description What an entry did when it was run again. */
+        /** @description A trace of replaying one log entry. */
         ShownExplanation: {
-            /** @description Whether the result is the one that this node recorded; absent if it has no record. */
+            /** @description Whether the replay matches the result recorded on this node. Absent if none was recorded. */
             agrees?: boolean | null;
             /** @description Messages that were delivered to actors, after the instructions or by a tick, in order. */
             deliveries?: components["schemas"]["DeliveryShown"][];
             /** @description The events of a tick, in order. The events of an instruction are in its outcome. */
             events?: components["schemas"]["ShownEvent"][];
-            /** @description The entry. */
+            /** @description The entry's log index. */
             index: number;
-            /** @description Its instructions in order. */
+            /** @description The entry's instructions, in order. */
             instructions: components["schemas"]["InstructionShown"][];
             /** @description Lines that programs logged. */
             logs?: components["schemas"]["LogShown"][];
@@ -7796,9 +7898,9 @@ export interface components {
             recorded_writes_digest?: string | null;
             /** @description Why the envelope was refused as a whole, if it was. In that case there are no instructions. */
             refused?: string | null;
-            /** @description The entry whose state the log was run from; 0 is genesis. */
+            /** @description The log index that the replay started from, or 0 for genesis. */
             replayed_from: number;
-            /** @description Digest of all its writes. */
+            /** @description Digest of the entry's writes. */
             writes_digest?: string | null;
         };
         /** @description Why a message, a step or an upgrade failed. */
@@ -7810,13 +7912,13 @@ export interface components {
         };
         /** @description An instruction and its outcome. */
         ShownInstruction: {
-            /** @description The args, if they are JSON; those of native programs are shown as JSON. */
+            /** @description The arguments, if they are JSON. Native programs' arguments are converted to JSON. */
             args?: unknown;
-            /** @description The args in base64, if they are not. */
+            /** @description The arguments in base64, if they are not JSON. */
             args_base64?: string | null;
-            /** @description Its method. */
+            /** @description The method. */
             method: string;
-            /** @description Its outcome. */
+            /** @description The instruction's outcome. */
             outcome?: components["schemas"]["ShownOutcome"] | null;
             /** @description The program. */
             program: string;
@@ -7826,42 +7928,42 @@ export interface components {
             /** @description The jobs that this job still waits for. */
             after: number[];
             /**
-             * @description The arguments, as the schema of the type describes them.
+             * @description The arguments, matching the job type's schema.
              * @default {}
              */
             arguments: {
                 [key: string]: unknown;
             };
-            /** @description Claims so far. */
+            /** @description Number of attempts started so far. */
             attempt: number;
-            /** @description After this number of failed attempts, the job is a dead letter. Default: 3. */
+            /** @description Number of failed attempts after which the job becomes a dead letter. Default: 3. */
             attempts: number | null;
             /** @description The key that requested the job. */
             author: string;
             /**
-             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
-             *     doubles the wait. Default: 10 seconds.
+             * @description Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+             *     10 seconds.
              */
             backoff_us: number | null;
-            /** @description Index of the entry that gave the job its state. */
+            /** @description Index of the entry that last changed the job's state. */
             changed: number;
-            /** @description Time of that entry. */
+            /** @description When the job's state last changed. */
             changed_us: number;
             /** @description Time of the last claim. */
             claimed_us: number | null;
-            /** @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch. */
+            /** @description Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch. */
             deadline_at_us: number | null;
-            /** @description The same, in microseconds from the time at which the job may start. */
+            /** @description Relative deadline, in microseconds after the job's earliest start time. */
             deadline_in_us: number | null;
             /** @description Why the last attempt failed, or why the job is dead. */
             error: string | null;
-            /** @description Files go into this folder of the first place, like `2026/june`. */
+            /** @description Subfolder for output files within the first of `places`, like `2026/june`. */
             folder: string | null;
             /** @description The group of the job. */
             group: string | null;
-            /** @description Whether the next attempt begins at a checkpoint. */
+            /** @description Whether the next attempt resumes from a checkpoint. */
             has_checkpoint: boolean;
-            /** @description The number of the job. */
+            /** @description The job id. */
             id: number;
             /** @description The idempotency key of the request. */
             idempotency_key: string | null;
@@ -7870,58 +7972,58 @@ export interface components {
              * @default []
              */
             inputs: string[];
-            /** @description Attempts whose lease ran out. */
+            /** @description Number of attempts whose lease expired. */
             lost: number;
             /**
-             * @description The result may write at and below these paths only. Files go to the first place.
+             * @description Paths at or below which the job may write results. Output files go to the first one.
              * @default []
              */
             places: string[];
             /** @description Higher numbers run first. Default: 0. */
             priority: number | null;
-            /** @description The last report of the worker. */
+            /** @description The progress last reported by the worker. */
             progress: components["schemas"]["JobProgress"] | null;
             /** @description Index of the entry that created the job. */
             requested: number;
-            /** @description Time of that entry. */
+            /** @description When the job was created. */
             requested_us: number;
             /**
-             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
             requires: string[];
             /** @description The schedule that created the job. */
             schedule: string | null;
-            /** @description If the job is delayed, the end of the delay. */
+            /** @description When a delayed job becomes ready to run. */
             start_us: number | null;
             /** @description The state of the job. */
             state: components["schemas"]["JobState"];
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
+            /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
             type: string;
-            /** @description The answer of a job that is done. */
+            /** @description The return value of a completed job. */
             value: string | null;
-            /** @description If the job is queued, delayed or blocked, the reason. */
+            /** @description Why the job is queued, delayed or blocked. */
             waits: components["schemas"]["JobWait"] | null;
-            /** @description The worker of the last claim. */
+            /** @description The worker that last claimed the job. */
             worker: string | null;
-            /** @description The first keys that the result put. Keys that are not valid text are only counted. */
+            /** @description The first keys written by the job's result. Keys that are not valid text are counted but not listed. */
             written: string[];
-            /** @description The number of all keys that the result put. */
+            /** @description Total number of keys written by the job's result. */
             written_count: number;
         };
-        /** @description One key's hold on a name. */
+        /** @description A named lease and its holder. */
         ShownLease: {
             /** @description When the lease expires by the log's clock, in microseconds since the Unix epoch. */
             ends_us: number;
             /** @description Index of the entry that granted the lease. */
             fence: number;
-            /** @description The key that holds the name, in hexadecimal. */
+            /** @description The holder's public key, in hexadecimal. */
             holder: string;
             /** @description The name. */
             name: string;
             /** @description The holder's description of itself. */
             note: string;
-            /** @description The time that the lease lasts without a renewal, in microseconds. */
+            /** @description How long the lease lasts unless renewed, in microseconds. */
             ttl_us: number;
         };
         /** @description A message that could not be delivered. */
@@ -7932,10 +8034,7 @@ export interface components {
             failure: components["schemas"]["ShownFailure"];
             /** @description The sender. */
             from: components["schemas"]["ShownSender"];
-            /**
-             * @description Number of messages before this one in its chain. Each message of a chain made an actor send
-             *     the next one.
-             */
+            /** @description Hop count: the number of earlier messages in the chain that triggered this one. */
             hops: number;
             /** @description Index of the entry that tried to deliver it. */
             index: number;
@@ -7945,17 +8044,14 @@ export interface components {
             message: unknown;
             /** @description Index of the entry that sent the message. */
             sent: number;
-            /** @description Time of that entry, in microseconds since the Unix epoch. */
+            /** @description Time of the delivery attempt, in microseconds since the Unix epoch. */
             timestamp_us: number;
         };
         /** @description A message with its sender. */
         ShownMail: {
             /** @description The sender. */
             from: components["schemas"]["ShownSender"];
-            /**
-             * @description Number of messages before this one in its chain. Each message of a chain made an actor send
-             *     the next one.
-             */
+            /** @description Hop count: the number of earlier messages in the chain that triggered this one. */
             hops: number;
             /** @description The message. */
             message: unknown;
@@ -7966,31 +8062,28 @@ export interface components {
         ShownOut: {
             /** @description BLAKE3 of the message as canonical JSON. */
             hash: string;
-            /**
-             * @description The message. Absent in the history, and in an outcome if the message is too long: there is
-             *     only its hash.
-             */
+            /** @description The message. Omitted from the history, and from an outcome if too long, leaving only its hash. */
             message?: unknown;
             /** @description The receiver's id. */
             to: string;
         };
         /** @description The outcome of an instruction. */
         ShownOutcome: {
-            /** @description What it emitted. */
+            /** @description The emitted events. */
             events?: components["schemas"]["ShownEvent"][];
             /** @description Fuel used. */
             fuel: number;
-            /** @description Index of the entry in which it ran: for a retry, the first one. */
+            /** @description The log index at which the instruction ran. For a retry, this is the original index. */
             index: number;
             /** @description Kind of error. */
             kind?: string | null;
             /** @description The error's text. */
             message?: string | null;
-            /** @description Whether it succeeded. */
+            /** @description Whether the instruction succeeded. */
             ok: boolean;
-            /** @description The output, if it is JSON; that of native programs is shown as JSON. */
+            /** @description The output, if it is JSON. Native programs' output is converted to JSON. */
             output?: unknown;
-            /** @description The output in base64, if it is not. */
+            /** @description The output in base64, if it is not JSON. */
             output_base64?: string | null;
             /** @description When to try again, in milliseconds. */
             retry_after_ms?: number | null;
@@ -7998,39 +8091,39 @@ export interface components {
         /** @description A schedule. */
         ShownSchedule: {
             /**
-             * @description The arguments, as the schema of the type describes them.
+             * @description The arguments, matching the job type's schema.
              * @default {}
              */
             arguments: {
                 [key: string]: unknown;
             };
-            /** @description After this number of failed attempts, the job is a dead letter. Default: 3. */
+            /** @description Number of failed attempts after which the job becomes a dead letter. Default: 3. */
             attempts: number | null;
-            /** @description The key whose grants count at each firing. */
+            /** @description The key whose grants are checked each time the schedule fires. */
             author: string;
             /**
-             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
-             *     doubles the wait. Default: 10 seconds.
+             * @description Maximum retry delay after the first failed attempt, in microseconds. Doubles with each further attempt. Default:
+             *     10 seconds.
              */
             backoff_us: number | null;
-            /** @description The times of the firings. */
+            /** @description The cron expression. */
             cron: string;
-            /** @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch. */
+            /** @description Deadline at which an unfinished job becomes a dead letter, in microseconds since the Unix epoch. */
             deadline_at_us: number | null;
-            /** @description The same, in microseconds from the time at which the job may start. */
+            /** @description Relative deadline, in microseconds after the job's earliest start time. */
             deadline_in_us: number | null;
-            /** @description Files go into this folder of the first place, like `2026/june`. */
+            /** @description Subfolder for output files within the first of `places`, like `2026/june`. */
             folder: string | null;
             /**
              * @description Paths of the files that the job reads.
              * @default []
              */
             inputs: string[];
-            /** @description Whether someone must fix the cause in `skipped`. */
+            /** @description Whether the cause in `skipped` needs manual intervention. */
             is_refused: boolean;
-            /** @description The newest job of the schedule. */
+            /** @description The most recent job created by the schedule. */
             last_job: number | null;
-            /** @description The state of that job, while the realm keeps the job. Only the query has it. */
+            /** @description The state of `last_job`, if it is still retained. Returned only by the query. */
             last_state: components["schemas"]["JobState"] | null;
             /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
             later_us: number[];
@@ -8040,27 +8133,27 @@ export interface components {
             name: string;
             /** @description The next firing, if there is one, in microseconds since the Unix epoch. */
             next_us: number | null;
-            /** @description Why no worker could take a job of the schedule now. Only the query has it. */
+            /** @description Why no worker could currently run the schedule's job. Returned only by the query. */
             obstacle: components["schemas"]["JobWait"] | null;
             /** @description What to do if the schedule fires while its previous job is still open. */
             overlap: components["schemas"]["Overlap"];
             /**
-             * @description The result may write at and below these paths only. Files go to the first place.
+             * @description Paths at or below which the job may write results. Output files go to the first one.
              * @default []
              */
             places: string[];
             /** @description Higher numbers run first. Default: 0. */
             priority: number | null;
             /**
-             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @description Required worker labels, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
             requires: string[];
             /** @description Why the last firing did not create a job. */
             skipped: string | null;
-            /** @description A name that `query:jobs.types.v1` lists, or the path of a file with a task package. */
+            /** @description A job type from `query:jobs.types.v1`, or the path of a task package. */
             type: string;
-            /** @description The POSIX rule of the time zone. */
+            /** @description The time zone as a POSIX TZ string. */
             zone: string;
             /** @description The name of the time zone. */
             zone_name: string | null;
@@ -8076,7 +8169,7 @@ export interface components {
             actor: string;
             /** @constant */
             kind: "actor";
-            /** @description The actor's program at that time. */
+            /** @description The actor's program when the message was sent. */
             program: string;
         } | {
             /** @description Public key that signed the timer. */
@@ -8144,7 +8237,7 @@ export interface components {
             /** @constant */
             kind: "unknown";
         });
-        /** @description A subscription of an actor: events that it gets as messages. */
+        /** @description A subscription that delivers events to an actor as messages. */
         ShownSubscription: {
             /** @description The actor's id. */
             actor: string;
@@ -8152,11 +8245,11 @@ export interface components {
             author: string;
             /** @description Index of the entry that created the subscription. */
             index: number;
-            /** @description Only keys under this prefix count. Present if the prefix is text. */
+            /** @description Matches only keys under this prefix. Present if the prefix is text. */
             prefix?: string | null;
             /** @description The prefix in base64. Present if the prefix is not text. */
             prefix_base64?: string | null;
-            /** @description The program that emits the events. Program sys with topic kv stands for keys that change. */
+            /** @description The program that emits the events. Program `sys` with topic `kv` means key changes. */
             program: string;
             /** @description The events' topic. */
             topic: string;
@@ -8167,20 +8260,20 @@ export interface components {
             actor: string;
             /** @description Public key that signed the timer. */
             author: string;
-            /** @description When the timer sends next, in microseconds since the Unix epoch. */
+            /** @description When the timer next fires, in microseconds since the Unix epoch. */
             due_us: number;
             /** @description Index of the entry that set the timer. */
             index: number;
             /** @description The message that the timer sends. */
             message: unknown;
-            /** @description Microseconds between two messages. Absent if the timer sends only one. */
+            /** @description Interval between messages, in microseconds. Absent for a one-shot timer. */
             period_us?: number | null;
             /** @description The timer's name. */
             timer: string;
         };
         /** @description How an upgrade ended. */
         ShownUpgraded: {
-            /** @description The actor at which the upgrade failed. */
+            /** @description The actor whose migration failed. */
             actor?: string | null;
             /** @description Why the upgrade failed. The previous version keeps running. */
             failure?: components["schemas"]["ShownFailure"] | null;
@@ -8191,7 +8284,7 @@ export interface components {
             /** @description Number of actors whose states were migrated. */
             migrated: number;
         };
-        /** @description An upgrade in progress. The program's actors handle no messages until it ends. */
+        /** @description An upgrade in progress. The program's actors are paused until it finishes. */
         ShownUpgrading: {
             /** @description BLAKE3 of the new component. */
             image: string;
@@ -8202,9 +8295,9 @@ export interface components {
             /** @description Version of the new component. */
             version: string;
         };
-        /** @description A worker, as its last offer describes it. */
+        /** @description A worker, as described by its latest offer. */
         ShownWorker: {
-            /** @description Whether the worker has stopped, or has missed two offers. */
+            /** @description Whether the worker has stopped, or has missed two of its periodic offers. */
             is_away: boolean;
             /** @description The key that signs the worker's results. */
             key: string;
@@ -8216,7 +8309,7 @@ export interface components {
             name: string;
             /** @description Time of the last offer. */
             offered_us: number;
-            /** @description The jobs that the worker holds. */
+            /** @description The jobs that the worker is running. */
             running: components["schemas"]["RunningJob"][];
             /** @description Whether the worker runs tasks. */
             runs_tasks: boolean;
@@ -8229,13 +8322,13 @@ export interface components {
         Sidecar: {
             /** @description The time of the write, in microseconds since the Unix epoch. */
             modified_us: number;
-            /** @description The name that its writer gave. */
+            /** @description The name chosen by the writer. */
             name: string;
-            /** @description Its key in the tree, for `althing kv del`. */
+            /** @description The sidecar's storage key, for use with `althing kv del`. */
             path: string;
             /** @description The number of bytes. */
             size: number;
-            /** @description `extension:NAME` or `key:HEX`. */
+            /** @description The writer: `extension:NAME` or `key:HEX`. */
             writer: string;
         };
         /** @description The sidecars of an entry. */
@@ -8247,27 +8340,27 @@ export interface components {
         Silent: "keep" | "on" | "off";
         /** @description What an automation does while its sensor sends no data. */
         SilentInput: "keep" | "on" | "off";
-        /** @description The entries that are nearest in meaning. */
+        /** @description Semantic search results. */
         Similar: {
-            /** @description Entries that would be among the results, but whose content changed after they got their embeddings. */
+            /** @description The number of matches omitted because their content changed after being embedded. */
             outdated: number;
             /** @description The entries that the caller may read, the nearest first. */
             results: components["schemas"]["SimilarEntry"][];
         };
-        /** @description An entry that a search has found. */
+        /** @description A semantic search result. */
         SimilarEntry: {
             /** @description The entry. */
             entry: components["schemas"]["VdfsEntry"];
             /** @description The cosine similarity, from -1 to 1. Unrelated texts are near 0. */
             score: number;
         };
-        /** @description Takes snapshots of a folder. */
+        /** @description A schedule for periodic snapshots of a folder. */
         SnapshotSchedule: {
             /** @description The time between two snapshots. */
             every_seconds: number;
             /** @description The folder. */
             folder: string;
-            /** @description The number of its own snapshots that the schedule keeps. */
+            /** @description How many scheduled snapshots to retain. */
             keep: number;
         };
         /** @description A new actor. */
@@ -8277,33 +8370,33 @@ export interface components {
             /** @description The program that handles the actor's messages. */
             program: string;
         };
-        /** @description A spoke, as its hub knows it. */
+        /** @description A spoke, as seen by its hub. */
         SpokeShown: {
             /** @description Time of its last push, in microseconds since the Unix epoch. */
             heard_us: number;
-            /** @description The public key of its node, in hexadecimal. */
+            /** @description The spoke's public key, in hexadecimal. */
             key: string;
-            /** @description The name with which its series begin. */
+            /** @description The spoke's name, as used in its series. */
             name: string;
         };
-        /** @description The spokes of a realm, and the hub of a node. */
+        /** @description The realm's spokes, and this node's connection to its hub. */
         Standing: {
             /** @description If this node is a spoke, its connection to its hub. */
             hub: components["schemas"]["Link"] | null;
             /** @description Whether this node accepts pushes. */
             is_hub: boolean;
-            /** @description The public key of the node that answers, in hexadecimal. */
+            /** @description The responding node's public key, in hexadecimal. */
             key: string;
             /** @description Machines that this node has refused within the last minute. */
             refused: components["schemas"]["Refused"][];
-            /** @description The spokes that the realm admits and has heard from, by name. */
+            /** @description The admitted spokes that have pushed at least once, sorted by name. */
             spokes: components["schemas"]["SpokeShown"][];
         };
         /** @description A capsule with all its paths. */
         Stat: {
-            /** @description The capsule at the path that was asked for. */
+            /** @description The capsule at the requested path. */
             capsule: components["schemas"]["Capsule"];
-            /** @description The first 100 of its paths that the caller may read. */
+            /** @description Up to 100 of the capsule's paths that the caller may read. */
             paths: string[];
         };
         /** @description An actor, and the step whose state to read. */
@@ -8317,18 +8410,18 @@ export interface components {
         StateOutput: {
             /** @description BLAKE3 of the state as canonical JSON. */
             hash: string;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
-            /** @description The actor as it is now. */
+            /** @description Current information about the actor. */
             info: components["schemas"]["ShownActor"];
-            /** @description If the state is absent, a replay from this step computes it. */
+            /** @description If the state is absent, the step to replay from to recompute it. */
             replay_from?: number | null;
             /** @description The state. Absent if the realm no longer keeps it. */
             state?: unknown;
             /** @description The step after which the actor had this state. */
             step: number;
         };
-        /** @description A realm on this node, at one moment. */
+        /** @description A realm's current status on this node. */
         Status: {
             /** @description The actors of the realm. Null if this node can no longer read its state. */
             actors: components["schemas"]["Actors"] | null;
@@ -8347,7 +8440,7 @@ export interface components {
             disk_free_bytes: number | null;
             /** @description Index up to which the state is on disk. */
             durable_index: number;
-            /** @description Chain over entries at `index`. */
+            /** @description Entry chain hash at `index`. */
             entry_chain: string;
             /** @description Instructions that failed since the node started. */
             failures: number;
@@ -8357,7 +8450,7 @@ export interface components {
             founder: string;
             /** @description Fuel used since the node started. */
             fuel: number;
-            /** @description Guests on this node. */
+            /** @description Guest execution status on this node. */
             guests: components["schemas"]["Guests"];
             /** @description Index of the last entry applied. */
             index: number;
@@ -8365,15 +8458,15 @@ export interface components {
             instructions: number;
             /** @description Whether this node refuses writes because too little space is free. */
             is_disk_low: boolean;
-            /** @description The leader's number, as far as this node knows. */
+            /** @description The leader's member id, if known. */
             leader: number | null;
             /** @description Whether this node is the leader. */
             leads: boolean;
             /** @description Number of members that follow without a vote. */
             learners: number;
-            /** @description Flushes of the log. */
+            /** @description Number of log flushes. */
             log_flushes: number;
-            /** @description This node's number among the members. */
+            /** @description This node's member id. */
             member: number;
             /** @description The realm's name. */
             name: string;
@@ -8381,11 +8474,11 @@ export interface components {
             queued: number;
             /** @description The realm's id. */
             realm: string;
-            /** @description Chain over results at `index`. */
+            /** @description Result chain hash at `index`. */
             result_chain: string;
             /** @description This node's role: `voter`, `learner` or `observer`, or `none` until the leader has added it. */
             role: string;
-            /** @description Number of the semantics that the realm runs. */
+            /** @description The active semantics version. */
             semantics: number;
             /** @description Hash of the state at `durable_index`. */
             state_hash: string;
@@ -8399,7 +8492,7 @@ export interface components {
             voters: number;
             /** @description What this node is waiting for before it is fully operational. Null if it is not waiting. */
             waits_for: string | null;
-            /** @description For an observer that was meant to run entries: why it no longer does. */
+            /** @description Why this observer stopped executing entries and fell back to light mode, if it did. */
             went_light?: string | null;
         };
         /** @description One operation of a transaction. */
@@ -8410,18 +8503,21 @@ export interface components {
         } | {
             get: components["schemas"]["CapsuleKeyInput"];
         };
-        /** @description A secret, and the places that may receive it. */
+        /** @description A secret and the addresses that it may be sent to. */
         StoreInput: {
             /**
-             * @description The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+             * @description Treat the secret as an API key, sent as `Authorization: Bearer KEY`.
              * @default false
              */
             api_key?: boolean;
-            /** @description The service behind a webhook. Without one, the webhook gets the whole notice as JSON. */
+            /** @description The webhook's payload format. By default, the full notice is sent as JSON. */
             format?: components["schemas"]["WebhookFormatInput"] | null;
-            /** @description The secret is an API key, which a request carries bare in this header. */
+            /** @description Treat the secret as an API key, sent verbatim in this header. */
             header?: string | null;
-            /** @description 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced. */
+            /**
+             * @description The credential name: 1 to 64 characters from `a-z 0-9 - _`. Extensions prefix it with their own name and `/`.
+             *     Replaces any credential with this name.
+             */
             name: string;
             /** @description An additional entry for `receivers`. */
             receiver?: string | null;
@@ -8430,21 +8526,21 @@ export interface components {
              * @default []
              */
             receivers?: string[];
-            /** @description With receivers, a password or an API key. Without receivers, the address of a webhook. */
+            /** @description A password or API key if receivers are given, otherwise a webhook URL. */
             secret: string;
             /**
              * @description Return the transaction for the client to sign.
              * @default false
              */
             sign?: boolean;
-            /** @description The user that goes with the password. */
+            /** @description The user name for the password. */
             user?: string | null;
         };
         /** @description Any `data` of the `data + parity` shards of a chunk are enough to rebuild it. */
         Stripe: {
-            /** @description Shards that hold a part of the chunk. */
+            /** @description Number of data shards. */
             data: number;
-            /** @description Extra shards. This many nodes can be lost without losing data. */
+            /** @description Number of parity shards. This many nodes can fail without data loss. */
             parity: number;
         };
         /** @description Instructions, in order. */
@@ -8461,11 +8557,14 @@ export interface components {
         };
         /** @description A topic, and a position in the log. */
         SubscribeInput: {
-            /** @description Only events after this entry of the log: the `next` of the last answer. Default: events from now on. */
+            /** @description Return events after this log index, usually the previous response's `next`. Default: only new events. */
             after?: number | null;
-            /** @description The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000. */
+            /** @description Stop after the log entry that brings the event count to this limit: 1 to 1,000. Default: 1,000. */
             limit?: number | null;
-            /** @description The topic. Default: all topics. */
+            /**
+             * @description The topic. Default: all published events. A contract's events are at `program:NAME/TOPIC`, and require the grant
+             *     `NAME/events` instead.
+             */
             topic?: string | null;
             /**
              * @description If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
@@ -8475,14 +8574,14 @@ export interface components {
         };
         /** @description A page of subscriptions. */
         Subscriptions: {
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description Whether there are more items after this page. */
             more: boolean;
             /** @description The subscriptions of this page. */
             subscriptions: components["schemas"]["ShownSubscription"][];
         };
-        /** @description A page of an actor's subscriptions. */
+        /** @description Options for listing an actor's subscriptions. */
         SubscriptionsInput: {
             /** @description The actor's id. */
             actor: string;
@@ -8491,44 +8590,46 @@ export interface components {
             /** @description Maximum number of subscriptions to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
-        /** @description A switch that all voters can follow. */
+        /** @description A semantics switch that all voters support. */
         SwitchChecked: {
-            /** @description The number in force. */
+            /** @description The active semantics version. */
             from: number;
             /** @description The current leader, which saves a snapshot before the switch. */
             leader?: number | null;
-            /** @description The learners that are not responding or cannot run the new number. */
+            /** @description The learners that are unresponsive or do not support the target version. */
             left_behind: number[];
-            /** @description The new number. */
+            /** @description The target semantics version. */
             to: number;
         };
-        /** @description A switch of the semantics. */
+        /** @description A request to raise the semantics version. */
         SwitchInput: {
             /**
-             * @description Continue without learners that are not responding or cannot run the new number.
+             * @description Proceed even if some learners are not responding or do not support the new version.
              * @default false
              */
             anyway?: boolean;
-            /** @description The new number. It must be higher than the number in force. */
+            /** @description The new semantics version. Must be higher than the current one. */
             to: number;
         };
-        /** @description A recorded switch, with the state that it should have, and the reason. */
+        /** @description A switch, with its desired state and the reason for it. */
         SwitchedDevice: {
-            /** @description What happens at that time, as a sentence. */
+            /** @description A sentence describing what happens when the override expires. */
             afterwards: string | null;
-            /** @description How long a change by hand stands, if the node controls the device. */
+            /** @description How long a manual override lasts, if the node controls the device. */
             by_hand_seconds: number | null;
-            /** @description If a change by hand stands: its end, in milliseconds since the Unix epoch. */
+            /** @description When the manual override expires, if any, in milliseconds since the Unix epoch. */
             by_hand_until_ms: number | null;
-            /** @description The messages that switch it. */
+            /** @description The MQTT messages that control the switch. */
             command: components["schemas"]["MqttCommand"];
-            /** @description Null if nothing asks for a state. */
+            /** @description The desired state. Null if no rule or override applies. */
             desired: components["schemas"]["DevicePosition"] | null;
-            /** @description Oldest first. Empty in a list. */
+            /** @description The extensions that have a demand on it. */
+            extensions?: components["schemas"]["DeviceExtension"][];
+            /** @description Recent events, oldest first. Empty in list responses. */
             history: components["schemas"]["AutomationEvent"][];
             /** @description `DEVICE/NAME`. */
             name: string;
-            /** @description What is wrong, with the remedy. */
+            /** @description The current fault and how to fix it. */
             problem: string | null;
             /** @description Whether `action:switch.release.v1` would change anything. */
             releasable: boolean;
@@ -8536,11 +8637,11 @@ export interface components {
             reported: string;
             /** @description The automations that switch it. */
             rules: components["schemas"]["DeviceRule"][];
-            /** @description Null until its owner has named it. Only then does the node control the device. */
+            /** @description The safe state. Null if not configured, in which case the node does not control the device. */
             safe: components["schemas"]["SafeState"] | null;
-            /** @description The series of its state. */
+            /** @description The series that records the switch's state. */
             series: string;
-            /** @description Explains its state. */
+            /** @description An explanation of the current state. */
             why: string;
         };
         /** @description The switches that the caller may see. */
@@ -8561,36 +8662,36 @@ export interface components {
         Target: {
             /** @description Whether it is a spoke rather than a member. */
             is_spoke: boolean;
-            /** @description The name with which its series begin. */
+            /** @description The machine's name, as used in its series. */
             name: string;
         };
         /** @description The last error of a background task. */
         TaskError: {
-            /** @description Like `unavailable`. */
+            /** @description The error kind, such as `unavailable`. */
             kind: string;
-            /** @description It may name a private path, so only a reader of the log gets it. */
+            /** @description The error message. Shown only to callers who may read the log, since it may contain private paths. */
             message?: string | null;
-            /** @description In microseconds since the Unix epoch. */
+            /** @description When the error occurred, in microseconds since the Unix epoch. */
             time_us: number;
         };
         /** @description A background task of a node. */
         TaskStatus: {
             /** @description The feature that owns the task. */
             feature: string;
-            /** @description Whether a panic has ended it. Only restarting the node brings it back. */
+            /** @description Whether the task panicked. It stays down until the node restarts. */
             has_crashed: boolean;
-            /** @description The last error, after which the task continued. */
+            /** @description The most recent non-fatal error. */
             last_error?: components["schemas"]["TaskError"] | null;
-            /** @description Its name within that feature. */
+            /** @description The task's name within its feature. */
             name: string;
-            /** @description Its state in a few words, like `runs` or `waits for its lease`. */
+            /** @description A short status, such as `runs` or `waits for its lease`. */
             state: string;
         };
-        /** @description An image, and a page of capsules. */
+        /** @description A placement program and the capsules to test it on. */
         TestInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
-            /** @description The arguments. Default: those in the policy of each capsule. */
+            /** @description The program's arguments. Default: those in each capsule's policy. */
             args?: {
                 [key: string]: string;
             } | null;
@@ -8604,16 +8705,16 @@ export interface components {
              */
             prefix?: string;
         };
-        /** @description A small copy of a picture, or of one page. */
+        /** @description A thumbnail of an image or document page. */
         Thumbnail: {
             /** @description An upright JPEG, in base64. */
             data_base64: string;
             /** @description The number of pages of a PDF or a TIFF. */
             page_count?: number | null;
         };
-        /** @description A file, and the thumbnail to make of it. */
+        /** @description A thumbnail request. */
         ThumbnailInput: {
-            /** @description The UUID of a version in the trash, to show that one in place of the present file. */
+            /** @description The UUID of a version in the trash to use instead of the current file. */
             deleted?: string | null;
             /** @description The page of a PDF or a TIFF. Default: 1. */
             page?: number | null;
@@ -8625,18 +8726,18 @@ export interface components {
              */
             size?: components["schemas"]["ThumbnailSizeInput"];
         };
-        /** @description The size of a thumbnail. A smaller picture keeps its size. */
+        /** @description Thumbnail size. Smaller images are not upscaled. */
         ThumbnailSizeInput: "tile" | "screen";
         /** @description A page of timers. */
         Timers: {
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description Whether there are more items after this page. */
             more: boolean;
             /** @description The timers of this page. */
             timers: components["schemas"]["ShownTimer"][];
         };
-        /** @description A page of an actor's timers. */
+        /** @description Options for listing an actor's timers. */
         TimersInput: {
             /** @description The actor's id. */
             actor: string;
@@ -8645,7 +8746,7 @@ export interface components {
             /** @description Maximum number of timers to return, up to 1,000. Default: 100. */
             limit?: number | null;
         };
-        /** @description A name for one thing. */
+        /** @description The title to set, and what it applies to. */
         TitleInput: {
             /** @description `NODE/PLUGIN`, `NODE/PLUGIN/NAME`, the name of an automation, or the public key of a token. */
             id: string;
@@ -8656,7 +8757,7 @@ export interface components {
             keep?: boolean;
             /** @description `series`, which includes devices, `automation` or `person`. */
             kind: components["schemas"]["TitleKindInput"];
-            /** @description Up to 80 characters in any script. The empty text removes the title. */
+            /** @description Up to 80 characters in any script. An empty string removes the title. */
             title: string;
         };
         /**
@@ -8664,33 +8765,36 @@ export interface components {
          * @enum {string}
          */
         TitleKindInput: "series" | "automation" | "person";
-        /** @description The names that people have given, by id. */
+        /** @description User-assigned display names, keyed by id. */
         Titles: {
-            /** @description By the name of the automation. */
+            /** @description Automation titles, keyed by automation name. */
             automations: {
                 [key: string]: string;
             };
-            /** @description By the public key of the person's token, in hexadecimal. */
+            /** @description People's titles, keyed by their token's public key in hexadecimal. */
             people: {
                 [key: string]: string;
             };
-            /** @description By `NODE/PLUGIN` for a device, and by `NODE/PLUGIN/NAME` for a series. Only those that the caller may read. */
+            /**
+             * @description Titles of devices, keyed by `NODE/PLUGIN`, and of series, keyed by `NODE/PLUGIN/NAME`. Includes only those the
+             *     caller may read.
+             */
             series: {
                 [key: string]: string;
             };
         };
-        /** @description Names a token. */
+        /** @description Identifies a token. */
         TokenInput: {
             /** @description The caller's name. */
             name: string;
         };
         /** @description A new token. */
         TokenShown: {
-            /** @description Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`. */
+            /** @description The caller's public key, in hexadecimal. Use `key:KEY` as the subject of its grants. */
             key: string;
             /** @description The caller's name. */
             name: string;
-            /** @description The token. It is shown this once. */
+            /** @description The token. It is shown only once. */
             token: string;
         };
         /** @description Which tools to list. */
@@ -8700,18 +8804,18 @@ export interface components {
              * @default false
              */
             all?: boolean;
-            /** @description Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`. */
+            /** @description Return only this tool, regardless of the caller's grants. Fails with `not-found` if the tool is not picked. */
             name?: string | null;
         };
-        /** @description An actor, and the events that it gets as messages. */
+        /** @description An actor, and the events to deliver to it as messages. */
         TopicInput: {
             /** @description The actor's id. */
             actor: string;
-            /** @description With sys and kv: only keys under this prefix of whole segments, as text. Default: all keys. */
+            /** @description For `sys` and `kv`: a key prefix to filter by, as text. Matches whole path segments. Default: all keys. */
             prefix?: string | null;
             /** @description The prefix, in base64. */
             prefix_base64?: string | null;
-            /** @description The program that emits the events. Program sys with topic kv stands for keys that change. */
+            /** @description The program that emits the events. Program `sys` with topic `kv` means key changes. */
             program: string;
             /** @description The events' topic. */
             topic: string;
@@ -8731,69 +8835,69 @@ export interface components {
              */
             returns_to?: number | null;
         };
-        /** @description One program of a chain. */
+        /** @description One step in a transform chain. */
         Transform: {
             /**
-             * @description Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
+             * @description The transform's arguments. Values are kept verbatim as strings, so `007` stays `007`.
              * @default {}
              */
             args: {
                 [key: string]: string;
             };
-            /** @description Where its module is, like `file://resize.wasm`. */
+            /** @description The module's location, such as `file://resize.wasm`. */
             image: string;
-            /** @description Its name in errors. */
+            /** @description The name shown in error messages. */
             name: string;
             /**
-             * @description Its limits.
+             * @description Resource limits.
              * @default {
              *       "max_memory_pages": 4096
              *     }
              */
             resources: components["schemas"]["Resources"];
             /**
-             * @description When it runs.
+             * @description When the transform runs.
              * @default on-read
              */
             trigger: components["schemas"]["Trigger"];
             /**
-             * @description The hash and the signature that its image must have.
+             * @description The image's expected hash and signature.
              * @default {}
              */
             verification: components["schemas"]["Verification"];
         };
-        /** @description One program of a chain. */
+        /** @description One step in a transform chain. */
         TransformInput: {
             /**
-             * @description Its arguments. Each value is a string, exactly as it is written: `007` stays `007`.
+             * @description The transform's arguments. Values are kept verbatim as strings, so `007` stays `007`.
              * @default {}
              */
             args?: {
                 [key: string]: string;
             };
-            /** @description Where its module is, like `file://resize.wasm`. */
+            /** @description The module's location, such as `file://resize.wasm`. */
             image: string;
-            /** @description Its name in errors. */
+            /** @description The name shown in error messages. */
             name: string;
             /**
-             * @description Its limits.
+             * @description Resource limits.
              * @default {
              *       "max_memory_pages": 4096
              *     }
              */
             resources?: components["schemas"]["ResourcesInput"];
             /**
-             * @description When it runs.
+             * @description When the transform runs.
              * @default on-read
              */
             trigger?: components["schemas"]["TriggerInput"];
             /**
-             * @description The hash and the signature that its image must have.
+             * @description The image's expected hash and signature.
              * @default {}
              */
             verification?: components["schemas"]["VerificationInput"];
         };
-        /** @description A page of the trash. */
+        /** @description Options for listing the trash. */
         TrashListInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
@@ -8812,32 +8916,35 @@ export interface components {
             /** @description List the files of this snapshot that have since been deleted or replaced. */
             snapshot?: string | null;
         };
-        /** @description Versions in the order of their paths, the newest first. */
+        /** @description Trashed versions, sorted by path, then newest first. */
         TrashPage: {
             /** @description The `after` value for the next page, if there is one. */
             next?: string | null;
             /** @description The versions whose paths the caller may list. */
             versions: components["schemas"]["TrashedVersion"][];
         };
-        /** @description One transaction on the trash. */
+        /** @description The result of one batch of restores or permanent deletions. */
         TrashStep: {
-            /** @description The sum of their sizes. */
+            /** @description Total size of the restored or deleted files. */
             bytes: number;
             /** @description Files that were restored or permanently deleted. */
             capsules: number;
             /** @description Index of the entry that made the change. */
             index?: number | null;
-            /** @description If work may be left, call again with this as `after`. */
+            /** @description Set if more work may remain. Pass it as `after` in the next call. */
             next?: string | null;
             /** @description The paths that were restored. */
             paths?: string[];
             /** @description Files that were skipped because their paths are taken or a snapshot contains them. */
             skipped: number;
-            /** @description The first 100 private folders that were not emptied, because the caller may not read them. To empty one, name it. */
+            /**
+             * @description The first 100 private folders skipped because the caller may not read them. To empty one, pass its path
+             *     explicitly.
+             */
             spared?: string[];
-            /** @description The first 100 paths that are taken. */
+            /** @description The first 100 paths skipped because they already exist. */
             taken?: string[];
-            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            /** @description The transaction to sign, if the input set `sign`. Nothing has been written yet. */
             unsigned?: components["schemas"]["Unsigned"] | null;
         };
         /** @description A deleted or replaced version of a file. Times are microseconds since the Unix epoch. */
@@ -8854,7 +8961,7 @@ export interface components {
             replaced: boolean;
             /** @description The size of the original, in bytes. */
             size: number;
-            /** @description When it expires from the trash. A snapshot may keep it for longer. */
+            /** @description When the version expires from the trash. A snapshot may keep it for longer. */
             until_us: number;
         };
         /** @description The changes that a policy would make. */
@@ -8863,14 +8970,14 @@ export interface components {
             after: components["schemas"]["Rule"];
             /** @description The policy that currently applies at the prefix. */
             before: components["schemas"]["Rule"];
-            /** @description The number of capsules to which it would apply. */
+            /** @description The number of capsules that the policy would apply to. */
             capsules: number;
             /**
              * @description Parts of the policy that have no effect.
              * @default []
              */
             notes: string[];
-            /** @description Reads of the first ten of them. */
+            /** @description Sample reads of the first ten affected capsules. */
             samples: components["schemas"]["Sample"][];
         };
         /** @description When a transform runs. */
@@ -8892,7 +8999,7 @@ export interface components {
              */
             sign?: boolean;
         };
-        /** @description A publisher that the realm trusts. */
+        /** @description The publisher to stop trusting. */
         TrustRemoveInput: {
             /** @description The publisher's public key, in hexadecimal. */
             key: string;
@@ -8904,7 +9011,7 @@ export interface components {
         };
         /** @description All trusted publishers. */
         Trusted: {
-            /** @description The publishers, in the order of their keys. */
+            /** @description The publishers, sorted by key. */
             publishers: components["schemas"]["Publisher"][];
         };
         /** @description A rule to try. */
@@ -8916,11 +9023,11 @@ export interface components {
         };
         /** @description Conditions, and the operations to run. */
         TxnInput: {
-            /** @description Whether the keys that the transaction puts disappear with the lease. Default: false. */
+            /** @description Whether the keys written by the transaction are deleted when the lease ends. Default: false. */
             bind?: boolean | null;
             /** @description Conditions that must all hold. An empty list always holds. */
             conditions?: components["schemas"]["ConditionInput"][];
-            /** @description Operations to run if one condition does not hold. */
+            /** @description Operations to run if any condition fails. */
             failure?: components["schemas"]["StepInput"][];
             /** @description The fence that the lease must have. Default: any fence. */
             fence?: number | null;
@@ -8938,14 +9045,14 @@ export interface components {
             /** @description Whether the conditions held. */
             succeeded: boolean;
         };
-        /** @description The versions to restore. By default, the newest one of each free path. */
+        /** @description The versions to restore. Defaults to the newest version of each path that no longer exists. */
         UndeleteInput: {
             /** @description The `next` value of the previous call. */
             after?: string | null;
             /** @description A file or a folder. */
             path: string;
             /**
-             * @description Also replace the current values. Files among them go to the trash.
+             * @description Overwrite existing values. Overwritten files are moved to the trash.
              * @default false
              */
             replace?: boolean;
@@ -8956,9 +9063,9 @@ export interface components {
             sign?: boolean;
             /** @description For each path, the first version that was deleted or replaced at this time or later. */
             since_us?: number | null;
-            /** @description The versions of this snapshot. */
+            /** @description Restore the versions in this snapshot. */
             snapshot?: string | null;
-            /** @description Only the version of the file `path` whose UUID starts with this text. */
+            /** @description Restore only the version of `path` with this UUID prefix. */
             version?: string | null;
         };
         /** @description Identifies an invitation. */
@@ -8966,7 +9073,7 @@ export interface components {
             /** @description The invitation's public key, in hexadecimal, as query:member.list.v1 shows it. */
             invite: string;
         };
-        /** @description A folder and a namespace. */
+        /** @description Selects the entries to count. */
         UnreadInput: {
             /**
              * @description File extensions to ignore, in lower case and without the dot.
@@ -8975,19 +9082,19 @@ export interface components {
             except?: string[];
             /** @description The namespace of the metadata. */
             namespace: string;
-            /** @description The folder, with all folders in it. Names that begin with a dot do not count. */
+            /** @description The folder, including subfolders. Names that start with a dot are ignored. */
             path: string;
         };
         /** @description A change that is waiting for the client's signature. */
         Unsigned: {
-            /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+            /** @description The action to submit `txn` to, if not the default: `action:capsule.write.v1` for paths in a mount like `/zfs`. */
             action?: string | null;
-            /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+            /** @description The ticket to pass to `action:capsule.confirm.v1` on the same node, after submitting the transaction. */
             ticket: string;
             /** @description The input for `action:kv.txn.v1`. */
             txn: unknown;
         };
-        /** @description New fields of one namespace. */
+        /** @description An update to one metadata namespace. */
         UpdateInput: {
             /** @description The UUID or the path of the entry. */
             entry: string;
@@ -8995,7 +9102,7 @@ export interface components {
             fields: {
                 [key: string]: unknown;
             };
-            /** @description Write only while the entry's content has this revision. */
+            /** @description Write only if the entry's content is at this revision. */
             if_revision?: number | null;
             /** @description The namespace. It is removed along with its last field. */
             namespace: string;
@@ -9005,13 +9112,13 @@ export interface components {
              */
             replace?: boolean;
         };
-        /** @description The upgrades of a program's actors. */
+        /** @description Upgrade status for a program's actors. */
         UpgradeOutput: {
             /** @description Number of the program's actors. */
             actors: number;
-            /** @description Number of the last upgrade that changed the program's version. 0: none did. */
+            /** @description Sequence number of the last upgrade that changed the program's version, or 0 if there was none. */
             generation: number;
-            /** @description Index of the last entry that this read saw. */
+            /** @description The log index at which the read was served. */
             index: number;
             /** @description How the last upgrade ended. */
             last?: components["schemas"]["ShownUpgraded"] | null;
@@ -9022,20 +9129,20 @@ export interface components {
         };
         /** @description The progress of an upload. */
         Uploaded: {
-            /** @description The number of bytes that the node has. 0 for an upload that the node does not know. */
+            /** @description The number of bytes received so far, or 0 for an unknown upload. */
             offset: number;
         };
-        /** @description An entry of the tree. */
+        /** @description A file or value in the tree, with its metadata. */
         VdfsEntry: {
             /** @description The media type of a capsule. Absent for plain bytes. */
             content_type?: string | null;
-            /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
+            /** @description The type set by the creator. Default: `file` for a capsule, `value` for plain bytes. */
             entry_type: string;
             /** @description Identifies the bytes that a read returns. */
             hash: string;
-            /** @description The UUID. New content and `move_entry` keep it. */
+            /** @description The UUID, which is stable across content changes and `move_entry`. */
             id: string;
-            /** @description Fields by namespace. */
+            /** @description Metadata fields, grouped by namespace. */
             metadata: {
                 [key: string]: {
                     [key: string]: unknown;
@@ -9049,10 +9156,10 @@ export interface components {
             path: string;
             /** @description Index of the log entry that wrote the content. */
             revision: number;
-            /** @description Bytes of the content. */
+            /** @description The content size in bytes. */
             size: number;
         };
-        /** @description A page of a folder. */
+        /** @description Options for listing a folder. */
         VdfsListInput: {
             /** @description The `next` value of the previous page. */
             after?: string | null;
@@ -9064,12 +9171,12 @@ export interface components {
              */
             path?: string;
             /**
-             * @description List the entries of deeper folders too, and no folders.
+             * @description List the entries in subfolders instead of the subfolders themselves.
              * @default false
              */
             recursive?: boolean;
         };
-        /** @description A piece of a sidecar. */
+        /** @description The byte range to read from a sidecar. */
         VdfsReadInput: {
             /** @description The UUID or the path of the entry. */
             entry: string;
@@ -9078,14 +9185,14 @@ export interface components {
             /** @description The name of the sidecar. */
             name: string;
             /**
-             * @description The first byte. Default: 0.
+             * @description The byte offset to start at. Default: 0.
              * @default 0
              */
             offset?: number;
             /** @description `extension:NAME` or `key:HEX`. Default: the caller. */
             writer?: string | null;
         };
-        /** @description Entries with their embeddings. All of them change, or none. */
+        /** @description Embeddings to store in one atomic update. */
         VdfsSetInput: {
             /** @description 1 to 64 entries. */
             entries: components["schemas"]["EntryEmbeddingInput"][];
@@ -9104,7 +9211,7 @@ export interface components {
             /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
             signature?: string | null;
         };
-        /** @description The result of a verification: everything that was recomputed agrees. */
+        /** @description Summary of a successful verification. */
         Verified: {
             /** @description Checkpoints in the log whose chains agree. */
             checkpoints: number;
@@ -9118,11 +9225,11 @@ export interface components {
             not_compared?: number[];
             /** @description Hash chain over results at `to`. The recomputed chain and the state agree on it. */
             result_chain: string;
-            /** @description The other members whose chains were compared with this node's, and are the same. */
+            /** @description Members whose chain hashes match this node's. */
             same_as?: number[];
             /** @description Signatures checked. */
             signatures: number;
-            /** @description Hash of that state, recomputed from every pair. */
+            /** @description Hash of the state on disk, recomputed from every pair. */
             state_hash: string;
             /** @description The last entry that the state on disk includes. The log holds the entries after it. */
             state_index: number;
@@ -9160,8 +9267,12 @@ export interface components {
             placement: components["schemas"]["ExtensionPlacement"];
             /** @description The public key that signed the component. */
             publisher: string | null;
-            /** @description The grants that it asks for. */
+            /** @description The series whose readings it receives. */
+            readings?: string[];
+            /** @description The requested grants. */
             requests: components["schemas"]["RequestShown"][];
+            /** @description A description of each schedule. */
+            schedules?: string[];
             /**
              * @description Whether a lease keeps it to one instance.
              * @default false
@@ -9175,7 +9286,7 @@ export interface components {
             /** @description The version in the manifest. */
             version: string;
         };
-        /** @description A message that is waiting for its actor. */
+        /** @description The result of queueing a message for an actor. */
         WaitingOutput: {
             /** @description Index of the log entry. */
             index: number;
@@ -9241,40 +9352,40 @@ export interface components {
             /** @constant */
             kind: "need";
         };
-        /** @description A part of each day. */
+        /** @description A daily time window. */
         Window: {
-            /** @description Like `22:00`. */
+            /** @description Start time, such as `22:00`. */
             from: string;
-            /** @description Like `06:00`. */
+            /** @description End time, such as `06:00`. */
             to: string;
         };
-        /** @description A part of each day. */
+        /** @description A daily time window. */
         WindowInput: {
-            /** @description Like `22:00`. */
+            /** @description Start time, such as `22:00`. */
             from: string;
-            /** @description Like `06:00`. */
+            /** @description End time, such as `06:00`. */
             to: string;
         };
-        /** @description A file that a link without positions does not give out. */
+        /** @description A file that is withheld from share links that hide locations. */
         WithheldFile: {
-            /** @description Its path. */
+            /** @description The file's path. */
             path: string;
             /** @description The reason, like `the video has a GPS track`. */
             reason: string;
         };
-        /** @description One page of the files whose position cannot be removed. */
+        /** @description One page of files whose location metadata cannot be removed. */
         WithheldFiles: {
-            /** @description The files, in the order of their paths. */
+            /** @description The files, sorted by path. */
             files: components["schemas"]["WithheldFile"][];
-            /** @description The `after` value for the next page, if there is one. An empty page may have it too. */
+            /** @description The `after` value for the next page, if any. May be set even if this page is empty. */
             next?: string | null;
         };
-        /** @description The machines to leave out. */
+        /** @description The machines whose failure to simulate. */
         WithoutInput: {
-            /** @description Each by its name or its number. */
+            /** @description Machine names or member ids. */
             machines: string[];
         };
-        /** @description A sidecar with its bytes. */
+        /** @description The sidecar to write. */
         WriteInput: {
             /** @description The bytes, as text. */
             data?: string | null;
@@ -9282,11 +9393,11 @@ export interface components {
             data_base64?: string | null;
             /** @description The UUID or the path of the entry. */
             entry: string;
-            /** @description Write only while the entry's content has this revision. */
+            /** @description Write only if the entry's content is at this revision. */
             if_revision?: number | null;
-            /** @description Any name. */
+            /** @description The sidecar's name. */
             name: string;
-            /** @description The bytes, as an upload for the path of the entry followed by `/.vdfs`. */
+            /** @description The content, as an upload to the entry's path plus `/.vdfs`. */
             upload?: components["schemas"]["ExtensionUploadInput"] | null;
         };
         QueryLogExplainV1OutputCallShown: components["schemas"]["CallShown"];

@@ -1,5 +1,5 @@
-//! Write contracts and actors for Althing in Rust. This page covers contracts. See [`actor`] for actors and [`plugin`]
-//! for sensor drivers. The `extension` and `task` features add modules for extensions and job tasks.
+//! Write contracts and actors for Althing in Rust. This page covers contracts. See [`mod@actor`] for actors and
+//! [`plugin`] for sensor drivers. The `extension` and `task` features add modules for extensions and job tasks.
 //!
 //! A contract is a type with two functions: one runs instructions, the other answers queries. Its
 //! messages are enums; a variant is a method, its fields are the arguments (JSON on the wire).

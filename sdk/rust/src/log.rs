@@ -27,7 +27,7 @@ macro_rules! levels {
     ($($name:ident $level:ident,)*) => { levels! { ($) $($name $level,)* } };
     (($d:tt) $($name:ident $level:ident,)*) => {
         $(
-            #[doc = concat!("Logs a formatted line at the level [`", stringify!($level), "`](log::Level::", stringify!($level), ").")]
+            #[doc = concat!("Logs a formatted line at the level [`", stringify!($level), "`](crate::log::Level::", stringify!($level), ").")]
             #[macro_export]
             macro_rules! $name {
                 ($d($d text:tt)*) => {

@@ -35,9 +35,9 @@ macro_rules! __data {
     };
 }
 
-/// Exports an [`Actor`] from this crate. Use it once, in a `cdylib` crate.
+/// Exports an [`Actor`](crate::actor::Actor) from this crate. Use it once, in a `cdylib` crate.
 ///
-/// `actor!(Mine, migrate)` exports its [`MigrateState`] as well.
+/// `actor!(Mine, migrate)` exports its [`MigrateState`](crate::actor::MigrateState) as well.
 #[macro_export]
 macro_rules! actor {
     ($actor:ty $(, $migrate:ident)?) => {

@@ -154,7 +154,8 @@ impl Mqtt {
     pub(crate) async fn obstacle(&self, view: &View) -> Option<Trouble> {
         let NodeContext { realm, key, .. } = &self.node;
         if let Err(error) = realm.check_switched("leases", view).await {
-            return Some(error.into());
+            let remedy = "Once all members can switch, run `althing semantics 2`.";
+            return Some(Trouble::lasting(said(&error.message), remedy));
         }
         let mut commands = althing_context::access::missing_grants(realm, &key.public());
         commands.extend(lease::missing_grant(&self.node, LEASE));

@@ -83,21 +83,27 @@ async fn ask_with_retries(core: &Core, member: u64) -> Result<Option<Answer>> {
     let links = &core.cluster.links;
     let begun = Instant::now();
     let only_dials = links.directory().peer(member)?.address.is_empty();
+    let mut conflict = None;
     loop {
         let error = match ask(core, member, Question::default()).await {
             Ok(answer) => return Ok(Some(answer)),
             Err(error) => error,
         };
+        // Another running node has this key, or had it a moment ago. A later dial that merely fails does not disprove
+        // that; only a connection does.
+        if error.kind == Kind::Conflict {
+            conflict = Some(error.clone());
+        } else if links.is_connected(member) {
+            conflict = None;
+        }
         let wait = match error.kind {
-            // Another running node has this key, or had it a moment ago.
-            Kind::Conflict if begun.elapsed() >= DIAL_WAIT => return Err(error),
-            Kind::Conflict => Duration::MAX,
+            _ if conflict.is_some() => DIAL_WAIT,
             Kind::Unavailable if error.cause.is_none() && links.is_connected(member) => START_WAIT,
             Kind::Unavailable if only_dials => DIAL_WAIT,
             _ => Duration::ZERO,
         };
         if begun.elapsed() >= wait {
-            return Ok(None);
+            return conflict.map_or(Ok(None), Err);
         }
         sleep(PAUSE).await;
     }

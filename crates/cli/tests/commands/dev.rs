@@ -77,20 +77,20 @@ fn contract_is_upgraded_on_save_and_survives_a_broken_build() {
 fn files_that_javascript_imports_are_watched_wherever_they_are() {
     let house = House::new();
     let mut session = Session::begin(&house, "contract", "js", &[]);
-    fs::write(session.dir.join("../shared.json"), "100").unwrap();
+    fs::write(session.dir.join("../common.json"), "100").unwrap();
     session.save("app.js", |text| {
         let text = text.replacen(
             "const number = ",
             "const number = console.log(`sum ${own + shared}`) ?? ",
             1,
         );
-        format!("import own from './own.json';\nimport shared from '../shared.json';\n{text}")
+        format!("import own from './own.json';\nimport shared from '../common.json';\n{text}")
     });
     session.prints("not installed");
     for (file, number, logged) in [
         ("own.json", "1", "sum 101"),
         ("own.json", "2", "sum 102"),
-        ("../shared.json", "200", "sum 202"),
+        ("../common.json", "200", "sum 202"),
     ] {
         session.write(file, number);
         session.prints("mine: installed");

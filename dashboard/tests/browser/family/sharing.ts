@@ -146,15 +146,18 @@ export function sharing(family: Family): void {
     await ann.getByText("Shows nothing any more").waitFor();
   });
 
-  test("a link in a mount shows whatever is at its path, and the form says so", async (t) => {
+  test("a link in a mount follows its folder, and not the name", async (t) => {
     await family.node.deploy("zfs");
     await family.node.run("zfs", "list", "--yes");
     await family.put("/zfs/notes/plan.txt", "abc");
     const page = await family.phoneOf("ann", t, "#/files/zfs/notes/");
     await press(page, "Share…");
-    await page.getByText("It shows whatever is at the shared paths").waitFor();
-    const guest = await family.follow(t, await createLink(page));
+    const link = await createLink(page);
+    await family.node.run("file", "mv", "/zfs/notes", "/zfs/plans");
+    await family.put("/zfs/notes/diary.txt", "somebody else's");
+    const guest = await family.follow(t, link);
     await guest.getByText("plan.txt").first().waitFor();
+    assert.equal(await guest.getByText("diary.txt").count(), 0);
   });
 
   test("the form names a file whose position cannot be removed", async (t) => {

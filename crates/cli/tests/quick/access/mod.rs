@@ -9,6 +9,7 @@ mod roles;
 mod rules;
 mod safeguards;
 mod sharing;
+mod sharing_mounts;
 mod spelling;
 mod steps;
 mod summaries;

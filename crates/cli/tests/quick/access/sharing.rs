@@ -16,13 +16,13 @@ impl Home {
         home
     }
 
-    fn share_with_guests(&self, path: &str) {
+    pub(super) fn share_with_guests(&self, path: &str) {
         self.does(&format!("share new {path} --out link"));
         self.token("page", &format!("--grant sys/get|list|present --prefix {path}"));
         self.token("command", &format!("--role guest --prefix {path}"));
     }
 
-    fn can_open(&self, name: &str, path: &str) -> bool {
+    pub(super) fn can_open(&self, name: &str, path: &str) -> bool {
         let answer = self.asks(name, "query:capsule.read.v1", json!({"path": path}));
         let is_open = answer.contains("data_base64");
         assert!(is_open || answer.contains("denied"), "{name} at {path}: {answer}");
@@ -31,7 +31,7 @@ impl Home {
 
     /// Checks which of all current files each guest can open.
     #[track_caller]
-    fn guests_see(&self, expected: &[&str]) {
+    pub(super) fn guests_see(&self, expected: &[&str]) {
         let all = self.json("file list / --recursive");
         let all = all["capsules"].as_array().unwrap();
         assert!(!all.is_empty());

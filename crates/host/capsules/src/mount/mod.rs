@@ -16,6 +16,7 @@ use althing_realm::View;
 use althing_transforms::Trigger;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 /// A file or folder returned by a mount's contract.
 #[derive(Deserialize)]
@@ -136,7 +137,12 @@ fn ask<T: DeserializeOwned>(
     if records.realm.program(view, &mount.program)?.is_none() {
         return Ok(None);
     }
-    let answer = records.realm.query(view, &mount.program, method, &json::encode(args));
+    let query = || records.realm.query(view, &mount.program, method, &json::encode(args));
+    // A link's grants are also computed on tokio's workers, which must hand over their tasks before they wait.
+    let answer = match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
+        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(query),
+        _ => query(),
+    };
     let answer = answer.map_err(|error| error.at(format_args!("mount {}", mount.path)))?;
     serde_json::from_slice(&answer).map(Some).map_err(|error| {
         fault(mount, format_args!("returned an invalid response to {method} ({error})"))

@@ -101,9 +101,6 @@ pub struct ShareListInput {
 pub struct SharedLinks {
     /// The links, sorted by their first path. Empty for a guest.
     pub links: Vec<SharedLink>,
-    /// Whether the folder is in a mount. Only a guest token can share there, and it shows whatever is at its paths.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_mounted: bool,
 }
 
 /// A link, without its secret.

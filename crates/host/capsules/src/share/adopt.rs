@@ -6,10 +6,11 @@ use super::{
     BROWSE, NO_POSITIONS, POSITIONS,
     item::Item,
     links::State,
+    mounted::unless_broken,
     names,
     record::{Edit, LinkRecord},
 };
-use crate::{Capsules, FolderPath, mount};
+use crate::Capsules;
 use althing_protocol::{PublicKey, Result, SYS, TokenRole, grant::PRESENT, v1::Grant};
 use althing_realm::{GrantTable, kv};
 use std::sync::Arc;
@@ -68,8 +69,11 @@ impl State<'_> {
             return Ok(link);
         }
         for guest in guest_grants(&self.grants, key) {
-            if link.adopted.insert(guest.id) {
-                link.items.extend(self.item_of(&guest)?);
+            if !link.adopted.contains(&guest.id)
+                && let Some(item) = unless_broken(self.item_of(&guest))?
+            {
+                link.adopted.insert(guest.id);
+                link.items.extend(item);
             }
         }
         Ok(link)
@@ -78,15 +82,14 @@ impl State<'_> {
     fn item_of(&self, guest: &GuestGrant<'_>) -> Result<Option<Item>> {
         if let Some(item) = self.item_at(guest.path)? {
             let item = guest.bind(item);
-            let is_same =
-                item.is_folder() || kv::revision(self.view, &item.path)? <= item.shared_at;
+            let is_same = item.is_folder()
+                || self.file_at(&item.path)?.is_some_and(|file| file.modified <= item.shared_at);
             return Ok(is_same.then_some(item));
         }
         // The page, whose grants have `present`, shared what existed. So if nothing is there, it has moved or is gone.
         let awaits_files = !names(guest.grant, PRESENT)
             || kv::get(self.view, guest.path)?.is_some()
-            || self.has_keys_below(guest.path)?
-            || mount::is_mounted(self.view, &FolderPath::new(guest.path))?;
+            || self.has_keys_below(guest.path)?;
         Ok(awaits_files.then(|| guest.empty_folder()))
     }
 }
@@ -100,7 +103,9 @@ impl Capsules {
         let adopt = move |state: &State<'_>| {
             let mut link = state.link(&key)?;
             for guest in guest_grants(&state.grants, &key) {
-                if link.items.iter().all(|item| item.grant != Some(guest.id)) {
+                if link.adopted.contains(&guest.id)
+                    && link.items.iter().all(|item| item.grant != Some(guest.id))
+                {
                     link.items.push(guest.empty_folder());
                 }
             }

@@ -13,7 +13,7 @@ use crate::{
     Capsules, Change, FolderPath, Rule,
     access::{SEAL, may},
     limits::{IDLE_MAX, LINK_BYTES_MAX},
-    path,
+    mount, path,
 };
 use althing_operations::Context;
 use althing_protocol::{Cause, PublicKey, Result, is_prefix};
@@ -115,18 +115,23 @@ impl Capsules {
         Ok(())
     }
 
-    /// Binds the empty shared folders in which the committed `change` has put the first file.
+    /// Binds the empty shared folders in which the committed `change` has put the first file. Also drops what
+    /// it has removed from a mount, which a rollback would otherwise share again.
     pub(crate) async fn bind_links(self: &Arc<Self>, change: &Change) {
         let Ok(records) = self.link_records(&self.realm.local_view()) else { return };
         let is_filled = |item: &Item| {
             item.identity == Identity::Empty
                 && change.txn.writes.keys().any(|path| path.starts_with(&item.path))
         };
+        let may_have_left_mount = |item: &Item| {
+            change.txn.writes.keys().any(|path| item.relies_on(path))
+                && mount::is_mounted(&self.realm.local_view(), &item.path).unwrap_or(true)
+        };
         for (&key, link) in &records.by_key {
-            if link.items.iter().any(is_filled) {
+            if link.items.iter().any(|item| is_filled(item) || may_have_left_mount(item)) {
                 let bind = move |state: &State<'_>| state.update(&key, &Plan::default());
                 if let Err(error) = self.edit_link(key, bind).boxed().await {
-                    tracing::warn!(%error, "a shared folder stays unbound until its next write");
+                    tracing::warn!(%error, "a link is not updated until the next write to its files");
                 }
             }
         }
@@ -179,10 +184,15 @@ impl State<'_> {
             let is_same = |it: &Item| it.path == item.path && it.grant == item.grant;
             if let Some(at) = present.iter().position(is_same) {
                 // The remaining item takes over this witness, since its own may be about to leave.
-                present[at] = self.renewed(present[at].clone(), true);
+                present[at] = self.renewed(present[at].clone(), &witness, true, plan)?;
                 continue;
             }
-            let loses_witness = plan.deletes(&witness);
+            let loses_witness = if self.is_mounted(&item.path)? {
+                // In a mount, overwriting a witness loses it too.
+                plan.writes.keys().any(|path| *path == witness || item.relies_on(path))
+            } else {
+                plan.deletes(&witness)
+            };
             if item.is_folder() && loses_witness {
                 // The change may rename all files within the folder.
                 arriving.extend(self.arrival(&item, item.path.clone(), plan)?);
@@ -198,7 +208,7 @@ impl State<'_> {
                     arriving.extend(self.arrival(&item, to, plan)?);
                 }
             }
-            present.push(self.renewed(item, loses_witness));
+            present.push(self.renewed(item, &witness, loses_witness, plan)?);
         }
         // Another write at the destination of a failed move must not complete that move.
         awaited.retain(|item: &Item| {
@@ -222,27 +232,34 @@ impl State<'_> {
             Identity::Arriving { announced_us, .. } => {
                 u128::from(self.now_us.saturating_sub(announced_us)) < IDLE_MAX.as_micros()
             }
-            Identity::File { .. } | Identity::Folder { .. } => false,
+            Identity::File { .. } | Identity::Folder { .. } | Identity::MountedFolder { .. } => {
+                false
+            }
         }
     }
 
     /// Notes that `item` is at its path now. All current files of a folder can then be its witnesses.
-    fn renewed(&self, item: Item, loses_witness: bool) -> Item {
+    fn renewed(&self, item: Item, witness: &str, loses_witness: bool, plan: &Plan) -> Result<Item> {
         let seen = self.index();
         let identity = match item.identity {
-            Identity::File { .. } => return item,
-            Identity::Folder { .. } if !loses_witness => return item,
+            Identity::File { .. } => return Ok(item),
+            Identity::Folder { .. } | Identity::MountedFolder { .. } if !loses_witness => {
+                return Ok(item);
+            }
             Identity::Arriving { id, .. } if !item.is_folder() => Identity::File { id, seen },
+            _ if self.is_mounted(&item.path)? => {
+                self.mounted_folder(&item.path, witness, |path| !plan.writes.contains_key(path))?
+            }
             _ => Identity::Folder { seen },
         };
-        Item { identity, ..item }
+        Ok(Item { identity, ..item })
     }
 
     /// A link ends rather than enter a private folder, escape a redaction, or gain the files of another folder.
     fn may_follow(&self, item: &Item, to: &str) -> Result<bool> {
         let privacy = self.private_folder(to);
         let hides = privacy.is_some() && privacy != self.private_folder(&item.path);
-        let reveals = self.would_reveal(&item.path, to)?;
+        let reveals = self.would_reveal(&item.path, to)? || self.covers_snapshots(to)?;
         let merges = item.is_folder() && self.has_keys_below(to)?;
         Ok(!(self.is_hidden(item) || hides || reveals || merges))
     }

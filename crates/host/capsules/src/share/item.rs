@@ -14,7 +14,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::{GrantTable, kv};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use uuid::Uuid;
 
 /// Size of the witness cache, which is cleared when full.
@@ -40,6 +40,8 @@ pub(super) enum Identity {
     File { id: Uuid, seen: u64 },
     /// The folder, if it still has a file that it had at the log index `seen`.
     Folder { seen: u64 },
+    /// A folder in a mount, if it has had one of these capsules, by relative path, since the log index `seen`.
+    MountedFolder { witnesses: BTreeMap<String, Uuid>, seen: u64 },
     /// A folder that has had no file yet.
     Empty,
     /// The destination of a move. It counts once the capsule `id` is at `file`, so a failed move shares nothing.
@@ -55,6 +57,25 @@ impl Item {
     pub(super) fn is_folder(&self) -> bool {
         self.path.ends_with('/')
     }
+
+    /// Whether the identity names the file at `path`.
+    pub(super) fn relies_on(&self, path: &str) -> bool {
+        match &self.identity {
+            Identity::File { .. } => self.path == path,
+            Identity::Arriving { file, .. } => file == path,
+            Identity::MountedFolder { witnesses, .. } => {
+                path.strip_prefix(&self.path).is_some_and(|name| witnesses.contains_key(name))
+            }
+            Identity::Folder { .. } | Identity::Empty => false,
+        }
+    }
+}
+
+/// The file at a path, with the log indexes of its first and last write. A mount knows only the last.
+pub(super) struct StoredFile {
+    details: Details,
+    created: u64,
+    pub(super) modified: u64,
 }
 
 /// The latest witness of each folder. No file can become a witness later, so a search resumes here.
@@ -75,8 +96,13 @@ impl State<'_> {
         let seen = self.index();
         let item = |path, identity| Item { path, identity, shared_at: seen, grant: None };
         let folder = FolderPath::new(path);
-        if self.first_file(&folder)?.is_some() {
-            return Ok(Some(item(folder.into(), Identity::Folder { seen })));
+        if let Some(first) = self.first_file(&folder)? {
+            let identity = if self.is_mounted(&folder)? {
+                self.mounted_folder(&folder, &first, |_| true)?
+            } else {
+                Identity::Folder { seen }
+            };
+            return Ok(Some(item(folder.into(), identity)));
         }
         Ok(self.id_at(path, seen)?.map(|id| item(path.to_owned(), Identity::File { id, seen })))
     }
@@ -88,7 +114,21 @@ impl State<'_> {
         match &item.identity {
             Identity::File { id, seen } => file_if(&item.path, *id, *seen),
             Identity::Arriving { file, id, .. } => file_if(file, *id, self.index()),
+            // A mount has since hidden the folder.
+            Identity::Folder { .. } if self.is_mounted(&item.path)? => Ok(None),
             Identity::Folder { seen } => self.witness_of_folder(&item.path, *seen),
+            Identity::MountedFolder { witnesses, seen } => {
+                let privacy = self.private_folder(&item.path);
+                for (name, id) in witnesses {
+                    let path = format!("{}{name}", item.path);
+                    if self.private_folder(&path) == privacy
+                        && self.id_at(&path, *seen)? == Some(*id)
+                    {
+                        return Ok(Some(path));
+                    }
+                }
+                Ok(None)
+            }
             Identity::Empty => self.first_file(&item.path),
         }
     }
@@ -112,15 +152,35 @@ impl State<'_> {
     }
 
     pub(super) fn first_file(&self, folder: &str) -> Result<Option<String>> {
+        if self.is_mounted(folder)? {
+            let privacy = self.private_folder(folder);
+            let is_own = |path: &str| self.private_folder(path) == privacy;
+            return Ok(self.mounted_files(folder, 1, is_own)?.pop());
+        }
         self.next_file(folder, folder, self.index())
     }
 
     /// The id of the capsule at `path`, if the path has been in use since the log index `seen`.
     pub(super) fn id_at(&self, path: &str, seen: u64) -> Result<Option<Uuid>> {
-        match kv::get(self.view, path)?.filter(|stored| stored.create <= seen) {
-            Some(stored) => self.id_in(path, &stored.value),
-            None => Ok(None),
+        Ok(self.file_at(path)?.filter(|file| file.created <= seen).map(|file| file.details.id))
+    }
+
+    pub(super) fn file_at(&self, path: &str) -> Result<Option<StoredFile>> {
+        if self.is_mounted(path)? {
+            let found = self.capsules.records.find(self.view, path)?;
+            return Ok(found.map(|found| StoredFile {
+                details: found.record.details,
+                created: found.revision,
+                modified: found.revision,
+            }));
         }
+        let Some(stored) = kv::get(self.view, path)? else { return Ok(None) };
+        let details = self.details_in(path, &stored.value)?;
+        Ok(details.map(|details| StoredFile {
+            details,
+            created: stored.create,
+            modified: stored.modify,
+        }))
     }
 
     /// The id in `value`, if it is a record for `path`.
@@ -128,12 +188,12 @@ impl State<'_> {
         Ok(self.details_in(path, value)?.map(|details| details.id))
     }
 
-    /// Whether writing `value` at `path` replaces its capsule with another that has the same content.
+    /// Whether writing `value` at `path` changes the file's identity, but not its content.
     pub(super) fn is_put_again(&self, path: &str, value: &[u8]) -> Result<bool> {
-        let Some(stored) = kv::get(self.view, path)? else { return Ok(false) };
-        let Some(old) = self.details_in(path, &stored.value)? else { return Ok(false) };
+        let Some(StoredFile { details: old, .. }) = self.file_at(path)? else { return Ok(false) };
         let Some(new) = self.details_in(path, value)? else { return Ok(false) };
-        Ok(new.id != old.id && !new.hash.is_empty() && new.hash == old.hash)
+        let changes_identity = new.id != old.id || self.is_mounted(path)?;
+        Ok(changes_identity && !new.hash.is_empty() && new.hash == old.hash)
     }
 
     fn details_in(&self, path: &str, value: &[u8]) -> Result<Option<Details>> {
@@ -179,6 +239,9 @@ impl State<'_> {
     /// Whether `path` is also the name of a folder. Its attached keys do not count.
     pub(super) fn has_keys_below(&self, path: &str) -> Result<bool> {
         let folder = FolderPath::new(path);
+        if self.is_mounted(&folder)? {
+            return Ok(!self.mounted_files(&folder, 1, |_| true)?.is_empty());
+        }
         let attached = attached::key(path, "").into_bytes();
         match kv::first(self.view, &folder, folder.as_bytes())? {
             Some(first) if first.starts_with(&attached) => {

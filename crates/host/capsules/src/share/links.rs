@@ -4,6 +4,7 @@ use super::{
     BROWSE, Positions, SHARE,
     adopt::{GuestGrant, guest_grants},
     item::{Item, Witnesses},
+    mounted::unless_broken,
     names,
     record::{LinkRecords, Terms},
 };
@@ -231,7 +232,7 @@ impl<'a> State<'a> {
         let stored = guest_grants(&self.grants, key);
         let mut shown = Vec::new();
         for item in link.items {
-            if !self.can_show(&item)? {
+            if unless_broken(self.can_show(&item))? != Some(true) {
                 continue;
             }
             let guest = stored.iter().find(|guest| item.grant == Some(guest.id));
@@ -280,7 +281,7 @@ impl<'a> State<'a> {
         let Some(bare) = item.path.strip_suffix('/') else { return Ok(&item.path) };
         let means_the_same = !bare.ends_with('/')
             && self.private_folder(bare) == self.private_folder(&item.path)
-            && self.id_at(bare, self.index())?.is_none();
+            && unless_broken(self.id_at(bare, self.index()))?.is_some_and(|id| id.is_none());
         Ok(if means_the_same { bare } else { &item.path })
     }
 

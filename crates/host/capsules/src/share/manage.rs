@@ -12,7 +12,7 @@ use crate::{
     access::{may, need},
     api::{NewLink, ShareCreateInput, ShareListInput, ShareRevokeInput, SharedLink, SharedLinks},
     limits::{LINK_BYTES_MAX, LINKS_EACH_MAX},
-    mount, path,
+    path,
 };
 use althing_operations::{Context, Nothing};
 use althing_protocol::{AccessToken, Error, PublicKey, Result};
@@ -64,7 +64,7 @@ pub(crate) async fn list(
         let state = State::of(this, view)?;
         let mut links = Vec::new();
         if state.is_link(&context.caller.key) {
-            return Ok(SharedLinks { links, is_mounted: false });
+            return Ok(SharedLinks { links });
         }
         let folder = FolderPath::new(&input.path);
         let check = ReadCheck::of_list(&this.realm, &context, &*folder)?;
@@ -72,7 +72,7 @@ pub(crate) async fn list(
             links.extend(state.describe(&key, &context, &check, &folder)?);
         }
         links.sort_by(|a, b| a.paths.first().cmp(&b.paths.first()));
-        Ok(SharedLinks { links, is_mounted: mount::is_mounted(view, &folder)? })
+        Ok(SharedLinks { links })
     });
     listing.await
 }
@@ -131,10 +131,10 @@ impl State<'_> {
         if path == "/" {
             return Err(Error::invalid("folder /: also holds the settings; share a folder in it"));
         }
-        if mount::is_mounted(self.view, path)? {
+        if self.covers_snapshots(path)? {
             return Err(Error::invalid(format!(
-                "{path}: a program manages these files, so a link cannot follow them; copy them to another \
-                 folder, or share the path with `althing token new NAME --role guest --prefix FOLDER`"
+                "{path}: a link cannot show snapshots, or the mount that holds them; share a dataset, or \
+                 a copy of the files"
             )));
         }
         // A selected file must never be taken for a folder of the same name.

@@ -5,7 +5,7 @@
 //!   links      computes a guest's grants from them         follow     updates them before a write
 //!   manage     creates, lists and revokes links            link       the stored grants of a guest token
 //!   adopt      treats such a token as a link               rights     evaluates a guest's grants
-//!   blanking   strips location metadata on read
+//!   blanking   strips location metadata on read             mounted    identifies a folder in a mount
 //! ```
 //!
 //! A guest's grants are a function of the state. A write that bypasses `follow`, on an older node for example, can
@@ -20,6 +20,7 @@ mod item;
 mod link;
 mod links;
 pub(crate) mod manage;
+mod mounted;
 mod record;
 mod rights;
 

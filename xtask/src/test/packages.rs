@@ -10,7 +10,7 @@ use crate::{
 use std::{fs, process::Command};
 
 /// The guests that the quick tests run. A test builds a missing guest itself, but does not rebuild an outdated one.
-const QUICK_TEST_GUESTS: [&str; 15] = [
+const QUICK_TEST_GUESTS: [&str; 16] = [
     "guests/alarm",
     "guests/counter",
     "guests/counter-js",
@@ -20,6 +20,7 @@ const QUICK_TEST_GUESTS: [&str; 15] = [
     "guests/tagger",
     "guests/token",
     "guests/wc",
+    "guests/zfs",
     "plugins/bme280",
     "plugins/python",
     "transforms/redact",

@@ -77,7 +77,9 @@ impl Realm {
         &self,
         work: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        futures::executor::block_on(self.core.execution.queries.run(work))
+        // Inside a task, a spent tokio budget would never be renewed while this thread waits.
+        let query = tokio::task::unconstrained(self.core.execution.queries.run(work));
+        futures::executor::block_on(query)
     }
 
     /// Runs the contract query `method` as `caller`, returning the output and the fuel used. Must be called within

@@ -1,6 +1,6 @@
 //! Tests that a link into a mount never shows anything but what was shared.
 
-use super::Home;
+use super::{Home, until};
 
 fn home_with_datasets(paths: &[&str]) -> Home {
     let home = Home::new();
@@ -55,8 +55,11 @@ fn link_shows_no_namesake_from_a_snapshot() {
     home.file("/zfs/photos/party/a", "shared");
     home.does("share new /zfs/photos/party/a --out single");
     home.share_with_guests("/zfs/photos/party");
-    home.file("/zfs/photos/party/b", "added later");
-    home.guests_see(&["/zfs/photos/party/a", "/zfs/photos/party/b"]);
+    until("both links and both tokens are bound without a write", || {
+        let records = home.does("kv list /.althing/nodes/links/");
+        (records.matches("/.althing/nodes/links/").count() == 4).then_some(())
+    });
+    home.guests_see(&["/zfs/photos/party/a"]);
     assert!(home.can_open("single", "/zfs/photos/party/a"));
     for replacement in [
         "zfs rollback photos@old --yes",

@@ -191,6 +191,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(tasks, capsules, "expiring the trash", SCHEDULE_POLL_INTERVAL, |this| async move {
         if this.realm.leads() { this.trash.expire().await } else { Ok(()) }
     });
+    repeat(tasks, capsules, "binding guest tokens", POLL_INTERVAL, Capsules::adopt_mounted_guests);
     repeat(tasks, results, "measuring results", POLL_INTERVAL, Results::measure_backlog);
     repeat(
         tasks,

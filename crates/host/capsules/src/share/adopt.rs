@@ -12,7 +12,7 @@ use super::{
 };
 use crate::Capsules;
 use althing_protocol::{PublicKey, Result, SYS, TokenRole, grant::PRESENT, v1::Grant};
-use althing_realm::{GrantTable, kv};
+use althing_realm::{Freshness, GrantTable, kv};
 use std::sync::Arc;
 
 const OPTIONS: [&str; 3] = [PRESENT, POSITIONS, NO_POSITIONS];
@@ -79,6 +79,21 @@ impl State<'_> {
         Ok(link)
     }
 
+    fn unbound_in_mounts(&self) -> Result<Vec<PublicKey>> {
+        let mut unbound = Vec::new();
+        for key in self.keys() {
+            let link = self.records.by_key.get(&key);
+            for guest in guest_grants(&self.grants, &key) {
+                let is_bound = link.is_some_and(|link| link.adopted.contains(&guest.id));
+                if !is_bound && self.is_mounted(guest.path)? {
+                    unbound.push(key);
+                    break;
+                }
+            }
+        }
+        Ok(unbound)
+    }
+
     fn item_of(&self, guest: &GuestGrant<'_>) -> Result<Option<Item>> {
         if let Some(item) = self.item_at(guest.path)? {
             let item = guest.bind(item);
@@ -95,6 +110,17 @@ impl State<'_> {
 }
 
 impl Capsules {
+    /// Binds the guest tokens in mounts without waiting for a write, because a rollback or a clone replaces files
+    /// without one.
+    pub(crate) async fn adopt_mounted_guests(self: Arc<Self>) -> Result<()> {
+        let unbound =
+            self.inspect(Freshness::Local, |this, view| State::of(this, view)?.unbound_in_mounts());
+        for key in unbound.await? {
+            self.update_link(key, Arc::default()).await?;
+        }
+        Ok(())
+    }
+
     /// Binds the grants of the guest token `key`, which was just created, to its files.
     ///
     /// # Errors

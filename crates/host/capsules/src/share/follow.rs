@@ -70,7 +70,7 @@ impl Change {
 
 /// What a change is about to do to files.
 #[derive(Default)]
-struct Plan {
+pub(super) struct Plan {
     /// `None` deletes the file.
     writes: BTreeMap<String, Option<Vec<u8>>>,
     moves: Vec<Move>,
@@ -138,7 +138,11 @@ impl Capsules {
     }
 
     /// Boxed, to keep this rare path out of the future of every write.
-    fn update_link(self: &Arc<Self>, key: PublicKey, plan: Arc<Plan>) -> BoxFuture<'_, Result<()>> {
+    pub(super) fn update_link(
+        self: &Arc<Self>,
+        key: PublicKey,
+        plan: Arc<Plan>,
+    ) -> BoxFuture<'_, Result<()>> {
         let decide = move |state: &State<'_>| state.update(&key, &plan);
         let update = async move {
             // Most writes to a shared folder need no update, and so need not queue for one.

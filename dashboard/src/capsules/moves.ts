@@ -45,11 +45,7 @@ export async function planMoves({ folder, files }: Choice, target: string): Prom
     const check = await checkMoves([move]);
     return { moves: [{ ...move, files: check.files }], checks: [check] };
   }
-  const chosen = files.map(({ path }) => path);
-  const moves = chosen.map((path) => moveInto(target, path));
-  const plan = await planFiles(moves);
-  const companions = hides(plan) ? await companionsOf(chosen, target) : [];
-  return companions.length === 0 ? plan : planFiles([...moves, ...companions]);
+  return planFiles(files.map(({ path }) => moveInto(target, path)));
 }
 
 function moveInto(target: string, path: string): Move {
@@ -100,20 +96,6 @@ export async function* stepsOf(
     yield { done: step.paths, failures };
     after = step.next ?? null;
   } while (after !== null);
-}
-
-/** The JSON or XMP file beside a hidden photo would still tell its name, its time and its position. */
-async function companionsOf(photos: string[], target: string): Promise<Move[]> {
-  const all: Move[] = [];
-  for (let at = 0; at < photos.length; at += PAGE_ITEMS) {
-    const paths = photos.slice(at, at + PAGE_ITEMS);
-    const found = await call("query:media.companions.v1", { paths }, "linearizable");
-    for (const path of found.paths) all.push(moveInto(target, path));
-    for (const { path, relative } of found.previews ?? []) {
-      all.push({ path, to: target + relative });
-    }
-  }
-  return all;
 }
 
 function inTheWay(taken: string[]): Error {

@@ -124,9 +124,12 @@ fn making_a_photo_private_reports_what_remains_visible() {
         house.user.write(&format!("in/{name}"), name);
     }
     house.says("ingest in --contents --prefix /photos");
-    let notes = house.run("--token-file ann.token file mv /photos/a.jpg /home/ann/").err;
-    assert!(!notes.contains("a.MOV"), "a name alone makes no pair: {notes}");
-    assert!(notes.contains("althing file mv /photos/a.jpg.json /home/ann/"), "{notes}");
+    house.says("--token-file ann.token file mv /photos/a.jpg /home/ann/");
+    assert_eq!(
+        house.paths("/photos/"),
+        ["/photos/a.MOV", "/photos/b.jpg"],
+        "a name alone makes no pair"
+    );
     house.says("file put in/b.jpg /archive/");
     house.ends(
         "--token-file ann.token file mv /archive/b.jpg /home/ann/",

@@ -1,7 +1,7 @@
 //! The operations that Rust code calls, with their inputs and outputs.
 
 pub use crate::{
-    companions::{Companions, CompanionsInput, NasPreview},
+    companions::{Companions, CompanionsInput},
     files::{MediaListInput, MediaPage, MediaShowInput, SetDateInput},
     item::{DateDetail, DateSource, MediaItem},
     thumbnails::ThumbnailInput,

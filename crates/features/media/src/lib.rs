@@ -5,7 +5,7 @@
 //!        └──────> timeline/, files ─> item: chooses a file's date        ├─> decoder ─> althing-models, on any member
 //!   the leader:   dates/ ─> the facts of each capsule ───────────────────┘
 //!
-//!   companions, takeout: the files that an export puts beside a photo
+//!   companions, takeout: the files that belong to a photo, and are hidden with it
 //!   pair: which picture and video form a Live Photo
 //! ```
 //!
@@ -53,14 +53,16 @@ pub struct Media {
 impl Media {
     /// Registers the peer service for requests from other members. A worker is started on first use.
     pub fn new(node: NodeContext, tree: &Arc<Tree>, runner: &Arc<Runner>) -> Arc<Self> {
-        Arc::new(Self {
+        let media = Arc::new(Self {
             node,
             capsules: Arc::clone(&runner.capsules),
             tree: Arc::clone(tree),
             decoder: Decoder::start(runner),
             thumbnails: thumbnails::Queue::new(),
             timelines: timeline::Cache::new(),
-        })
+        });
+        media.capsules.attach_companion_finder(Arc::<Self>::downgrade(&media));
+        media
     }
 }
 

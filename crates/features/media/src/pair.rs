@@ -46,6 +46,16 @@ pub(crate) fn stem(path: &str) -> Option<&str> {
     Some(path.rsplit_once('.')?.0)
 }
 
+/// Whether two files of the same name are the raw file and the picture of one shot.
+pub(crate) fn are_raw_twins(one: &MediaFile, other: &MediaFile) -> bool {
+    let kinds = [one.kind, other.kind];
+    let times = one.evidence.taken.zip(other.evidence.taken);
+    kinds.contains(&MediaKind::Raw)
+        && kinds.contains(&MediaKind::Picture)
+        && stem(&one.path) == stem(&other.path)
+        && times.is_some_and(|(one, other)| coincide(one, other))
+}
+
 fn is_pair(picture: &Evidence, video: &Evidence) -> bool {
     if let (Some(one), Some(other)) = (&picture.content_id, &video.content_id) {
         return one == other;

@@ -12,21 +12,39 @@ use crate::{
     refusal::{Answer, Refusal},
     spellings,
 };
-use althing_capsules::{Attributes, Change, WHOLE};
+use althing_capsules::{Attributes, Change, WHOLE, moves::FileMove};
 use althing_protocol::Kind;
 use futures::TryStreamExt;
 use s3s::{S3ErrorCode as Code, dto};
 use std::time::SystemTime;
 
+/// The source of a copy, which may be the first half of a move.
+pub(crate) struct CopySource {
+    pub(crate) from: Place,
+    pub(crate) object: Object,
+    /// Keeps the caller's other requests from taking the object along with its photo.
+    pub(crate) turn: FileMove,
+}
+
 /// Opens the source of a copy, if its conditions hold.
-pub(crate) async fn source(call: &Call, source: &dto::CopySource) -> Answer<(Place, Object)> {
+pub(crate) async fn source(
+    call: &Call,
+    source: &dto::CopySource,
+    to: &Place,
+) -> Answer<CopySource> {
     let dto::CopySource::Bucket { bucket, key, version_id } = source else {
         return Err(Refusal::unsupported("access point"));
     };
-    let place = Place::of_version(call, bucket, key, version_id.as_deref()).await?;
-    let object = Object::open(call, &place, version_id.as_deref()).await?;
+    let mut from = Place::of_version(call, bucket, key, version_id.as_deref()).await?;
+    let turn = call.capsules.begin_move(&call.context, &from.path, &to.path).await?;
+    if version_id.is_none() && turn.done_at().await?.is_some() {
+        // The client listed the object before it followed its photo to this very place.
+        from = Place { is_raw: from.is_raw, ..to.clone() };
+    }
+    let object = Object::open(call, &from, version_id.as_deref()).await?;
     Conditions::with_prefix("x-amz-copy-source-", &call.headers).check(&object)?;
-    Ok((place, object))
+    call.capsules.note_private_copy(&call.context, &object.found, &to.path)?;
+    Ok(CopySource { from, object, turn })
 }
 
 pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto::CopyObjectOutput> {
@@ -34,7 +52,7 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     let mut plan = Plan::of(&call.headers, input.metadata)?;
     plan.check(&call, &place).await?;
     let write = Write::begin(&call, place, Conditions::of(&call.headers)).await?;
-    let (from, object) = source(&call, &input.copy_source).await?;
+    let CopySource { from, object, turn } = source(&call, &input.copy_source, &write.place).await?;
     let etag = object.measure.etag.clone();
     let notes = Notes::of(&object.capsule);
     plan.attributes.etag = Some(etag.clone());
@@ -69,6 +87,7 @@ pub(crate) async fn copy(call: Call, input: dto::CopyObjectInput) -> Answer<dto:
     let change = change.expect(&from.path, revision);
     spellings::note_copy(&call, &from, to).await?;
     let put = plan.commit(&call, &write, change, etag).await?;
+    drop(turn);
     if is_linked && !object.found.is_lossless(&object.measure) {
         call.capsules.mark_copy(&object.found, false).await?;
     }

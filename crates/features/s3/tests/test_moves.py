@@ -1,7 +1,60 @@
-"""A move is a copy and a delete. Out of a bucket that resizes, it must not cost the original."""
+"""A move is a copy and a delete. Out of a bucket that resizes, it must not cost the original.
+
+Into a private folder, it must not leave a photo's previews behind.
+"""
 
 import test_clients
 from house import PHOTO, RESIZE, ZIPPED, Credentials
+
+
+class Hiding(test_clients.Clients):
+    PREVIEW = "@eaDir/1.jpg/XL.jpg"
+    NAMES = ("1.jpg", "1.jpg.xmp", PREVIEW)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.node.althing("private", "add", f"/{self.bucket}/mine", self.bucket)
+        self.s3 = self.node.client(self.writer)
+        for name in reversed(self.NAMES):
+            self.put(f"open/{name}", name.encode())
+
+    def copy(self, name: str) -> None:
+        self.s3.copy_object(**self.at(f"mine/{name}"), CopySource=self.at(f"open/{name}"))
+
+    def check_hidden(self) -> None:
+        self.assertEqual(self.keys(), [f"mine/{name}" for name in self.NAMES])
+        for name in self.NAMES:
+            self.assertEqual(self.get(f"mine/{name}"), name.encode())
+
+    def test_companions_follow_the_delete_and_can_still_be_copied(self) -> None:
+        self.copy("1.jpg")
+        self.copy("1.jpg.xmp")
+        self.assertIn(f"open/{self.PREVIEW}", self.keys())
+        self.s3.delete_object(**self.at("open/1.jpg"))
+        self.check_hidden()
+        self.copy(self.PREVIEW)
+        self.s3.delete_object(**self.at(f"open/{self.PREVIEW}"))
+        self.check_hidden()
+        trash = self.node.althing("file", "list", f"/{self.bucket}/open", "--deleted")
+        self.assertNotIn("1.jpg", str(trash))
+
+    def test_rclone_moves_the_folder_without_an_error(self) -> None:
+        self.rclone("move", f"{self.remote}/open", f"{self.remote}/mine")
+        self.check_hidden()
+
+    def test_companions_follow_a_copy_in_parts(self) -> None:
+        upload = self.at("mine/1.jpg")
+        upload["UploadId"] = self.s3.create_multipart_upload(**upload)["UploadId"]
+        copied = self.s3.upload_part_copy(**upload, PartNumber=1, CopySource=self.at("open/1.jpg"))
+        part = {"PartNumber": 1, "ETag": copied["CopyPartResult"]["ETag"]}
+        self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+        self.s3.delete_object(**self.at("open/1.jpg"))
+        self.check_hidden()
+
+    def test_a_delete_by_somebody_else_moves_nothing(self) -> None:
+        self.copy("1.jpg")
+        self.node.client().delete_object(**self.at("open/1.jpg"))
+        self.assertEqual(self.keys(), ["mine/1.jpg", "open/1.jpg.xmp", f"open/{self.PREVIEW}"])
 
 
 class Moves(test_clients.Clients):

@@ -6,6 +6,7 @@ use crate::{
     derive::{Chains, Results},
     keys::Keyring,
     maintenance::{self, Maintenance},
+    moves::HidingState,
     operations,
     placement::Decisions,
     records::Records,
@@ -69,11 +70,12 @@ pub struct Capsules {
     pub(crate) pending: Pending,
     pub(crate) scans: Scans,
     pub(crate) links: Links,
+    pub(crate) hiding: HidingState,
 }
 
 althing_realm::prove_send_sync! { Capsules {
     realm, options, tasks, keyring, store, records, maintenance, chains, decisions, results,
-    trash, uploads, pending, scans, links,
+    trash, uploads, pending, scans, links, hiding,
 } }
 
 impl Capsules {
@@ -108,6 +110,7 @@ impl Capsules {
             pending: Pending::default(),
             scans: Scans::default(),
             links: Links::default(),
+            hiding: HidingState::default(),
             options,
             tasks,
             keyring,

@@ -75,7 +75,9 @@ export function MoveForm({ choice, close }: { choice: Choice; close: () => void 
               </p>
             )}
             {files && access.isPrivate(target) && !access.isPrivate(folder) && (
-              <small>A photo's JSON, XMP and Live Photo files move with it.</small>
+              <small>
+                A photo's previews and its raw, JSON, XMP and Live Photo files move with it.
+              </small>
             )}
           </div>
         </>

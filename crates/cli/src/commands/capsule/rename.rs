@@ -101,7 +101,7 @@ async fn notes(remote: &Remote, route: &Route, check: &MoveCheck) -> Vec<String>
     let mut notes = Vec::from_iter(exposure);
     notes.extend(slips::of_path(remote, to, "move it there").await);
     if check.hides {
-        notes.extend(slips::of_hiding(remote, from, to).await);
+        notes.extend(slips::of_hiding(remote, from).await);
     }
     // Few callers may list the grants.
     if route.is_folder()

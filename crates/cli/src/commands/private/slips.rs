@@ -5,7 +5,7 @@ use crate::{commands::rights::Rights, context::Remote, prelude::printable};
 use althing_capsules::api::{
     CAPSULE_LIST, FOLDER_SNAPSHOTS, ListInput, SnapshotListInput, TRASH_LIST, TrashListInput,
 };
-use althing_media::api::{CompanionsInput, CopiesInput, MEDIA_COMPANIONS, MEDIA_COPIES};
+use althing_media::api::{CopiesInput, MEDIA_COPIES};
 use althing_node::api::realm::{ACCESS_KEY, KeyInput};
 use althing_operations::text::shell_word;
 use althing_protocol::{PublicKey, RequiredGrant, SYS, is_prefix};
@@ -36,14 +36,13 @@ pub(crate) async fn of_copy(remote: &Remote, from: &str, to: &str) -> Option<Str
 }
 
 /// Lists what stays visible when `from` moves into a private folder.
-pub(crate) async fn of_hiding(remote: &Remote, from: &str, to: &str) -> Vec<String> {
+pub(crate) async fn of_hiding(remote: &Remote, from: &str) -> Vec<String> {
     let input = TrashListInput { path: from.into(), limit: Some(1), ..Default::default() };
     let trash = remote.send(TRASH_LIST, &input).await;
     let versions = trash.is_ok_and(|it| !it.versions.is_empty()).then(|| trash_note(from));
     let mut notes = Vec::from_iter(versions);
     notes.extend(snapshot_note(remote, from).await);
     notes.extend(source_note(remote, from).await);
-    notes.extend(companion_notes(remote, from, to).await);
     notes.extend(copy_notes(remote, from).await);
     notes
 }
@@ -51,7 +50,9 @@ pub(crate) async fn of_hiding(remote: &Remote, from: &str, to: &str) -> Vec<Stri
 async fn copy_notes(remote: &Remote, photo: &str) -> Vec<String> {
     let own = own(remote).await;
     let found = remote.send(MEDIA_COPIES, &CopiesInput { paths: vec![photo.into()] }).await;
-    let copies = found.into_iter().flat_map(|found| found.paths);
+    // The folders are those of previews, which move with the photo.
+    let copies =
+        found.into_iter().flat_map(|found| found.paths).filter(|path| !path.ends_with('/'));
     let shared = copies.filter(|path| !own.iter().any(|folder| has(folder, path)));
     shared.map(|path| format!("a copy of the photo stays open to others: {path}")).collect()
 }
@@ -67,24 +68,6 @@ async fn source_note(remote: &Remote, path: &str) -> Option<String> {
          prevent that, move the original out of the folder that you copy from",
         printable(path)
     ))
-}
-
-async fn companion_notes(remote: &Remote, photo: &str, to: &str) -> Vec<String> {
-    let found = remote.send(MEDIA_COMPANIONS, &CompanionsInput { paths: vec![photo.into()] }).await;
-    let Ok(found) = found else { return Vec::new() };
-    let folder = to.trim_end_matches(|it| it != '/');
-    let note = |path: &str, to: &str| {
-        let command = format!("althing file mv {} {}", shell_word(path), shell_word(to));
-        format!(
-            "a file that belongs to the photo stays open to others; to hide it too, run: {}",
-            printable(&command)
-        )
-    };
-    let mut notes = Vec::from_iter(found.paths.iter().map(|path| note(path, folder)));
-    for preview in &found.previews {
-        notes.push(note(&preview.path, &format!("{folder}{}", preview.relative)));
-    }
-    notes
 }
 
 /// Returns a note about the newest snapshot that covers `path`.

@@ -5,12 +5,12 @@ use althing_harness::{House, until};
 use serde_json::{Value, json};
 
 const OWNER: &str = "";
-const ANN: &str = "--token-file ann.token";
+pub(super) const ANN: &str = "--token-file ann.token";
 /// The time of [`HEIC`], in seconds since 1904.
-const HEIC_TAKEN: u32 = 3_697_813_800;
+pub(super) const HEIC_TAKEN: u32 = 3_697_813_800;
 
 /// A real video of one second. `created` is in seconds since 1904.
-fn clip(created: u32) -> Vec<u8> {
+pub(super) fn clip(created: u32) -> Vec<u8> {
     let mut clip = include_bytes!("../../../../../dashboard/tests/inputs/clip.mp4").to_vec();
     let header = clip.windows(4).position(|bytes| bytes == b"mvhd").unwrap();
     clip[header + 8..][..4].copy_from_slice(&created.to_be_bytes());
@@ -22,7 +22,7 @@ fn ask(house: &House, caller: &str, query: &str, input: &Value) -> Value {
 }
 
 /// Returns the timeline of `folder` once all dates are read.
-fn timeline(house: &House, caller: &str, folder: &str) -> Value {
+pub(super) fn timeline(house: &House, caller: &str, folder: &str) -> Value {
     until("the dates are read", || {
         let page = ask(house, caller, "timeline", &json!({"path": folder, "recursive": true}));
         (page["summary"]["pending"] == 0).then_some(page)
@@ -127,10 +127,6 @@ fn clutter_is_left_out_and_identical_photos_show_once() {
 
     let copies = ask(&house, OWNER, "copies", &json!({"paths": ["/in/1965/a.jpg"]}));
     assert_eq!(copies["paths"], json!(["/in/1965/@eaDir/a.jpg/", "/in/wedding/a.jpg"]));
-    let companions = ask(&house, OWNER, "companions", &json!({"paths": ["/in/1965/a.jpg"]}));
-    let relative = "@eaDir/a.jpg/SYNOPHOTO_THUMB_XL.jpg";
-    let path = format!("/in/1965/{relative}");
-    assert_eq!(companions["previews"], json!([{"path": path, "relative": relative}]));
     house.says("file rm /in/1965/a.jpg");
     assert_eq!(paths(&timeline(&house, OWNER, "/")), ["/in/wedding/a.jpg"]);
 }

@@ -96,7 +96,9 @@ pub(crate) async fn copy_part(
     input: UploadPartCopyInput,
 ) -> Answer<UploadPartCopyOutput> {
     let name = Name::new(&call, input.bucket, input.key, input.upload_id);
-    let (from, source) = copy::source(&call, &input.copy_source).await?;
+    let place = name.place(&call).await?;
+    let copy::CopySource { from, object: source, .. } =
+        copy::source(&call, &input.copy_source, &place).await?;
     let range = match input.copy_source_range.as_deref().map(Range::parse) {
         None => WHOLE,
         Some(Ok(range @ Range::Int { last: Some(last), .. })) => {
@@ -110,7 +112,6 @@ pub(crate) async fn copy_part(
         }
     };
     call.uploads.read(&name, |_| ())?;
-    let place = name.place(&call).await?;
     copy::guard_result(&call, &source, &place).await?;
     let body = call.capsules.read(&call.context, &source.found, range).await?;
     let part = store(&call, &name, input.part_number, Payload::default(), body).await?;

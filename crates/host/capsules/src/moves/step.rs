@@ -1,7 +1,7 @@
 //! Moves the files that fit into one transaction.
 
 use super::{
-    Route,
+    FileMove, Route,
     check::Survey,
     route::{Page, Transfer},
 };
@@ -51,7 +51,7 @@ pub struct MoveInput {
 /// One transaction of a move.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct MoveStep {
-    /// The old paths of the moved files.
+    /// The old paths of the moved files, including those that follow a photo into a private folder.
     pub paths: Vec<String>,
     /// Their total size.
     pub bytes: u64,
@@ -95,6 +95,15 @@ impl Capsules {
         if route.is_folder() && input.after.is_none() {
             input.check_consent(&route, &self.survey_all(context, &route).await?)?;
         }
+        // A folder contains the companions of its photos.
+        let mut single = None;
+        if !route.is_folder() {
+            let file = self.begin_move(context, &route.from, &route.to).await?;
+            if file.done_at().await?.is_some() {
+                return Ok(MoveStep::default());
+            }
+            single = Some(file);
+        }
         let Page { transfers, next } =
             self.transfers(context, &route, input.after.clone(), STEP_FILES_MAX).await?;
         if transfers.is_empty() {
@@ -106,7 +115,7 @@ impl Capsules {
         let transfers = Arc::<[Transfer]>::from(transfers);
         let survey = self.survey(context, Arc::clone(&transfers), Survey::default()).await?;
         input.check_consent(&route, &survey)?;
-        self.transfer(context, input, &route, &transfers, along).await
+        self.transfer(context, input, &route, &transfers, single.as_ref(), along).await
     }
 
     /// The trash follows in a step of its own, because by then a client that signs has committed the files.
@@ -131,6 +140,7 @@ impl Capsules {
         input: &MoveInput,
         route: &Route,
         transfers: &[Transfer],
+        single: Option<&FileMove>,
         along: impl Fn(Route) -> F,
     ) -> Result<MoveStep> {
         let began = Instant::now();
@@ -165,6 +175,14 @@ impl Capsules {
         }
         if route.is_folder() {
             change = change.moving_folder(&route.from, &route.to);
+        }
+        if let Some(file) = single {
+            let all = file.with_companions(change).await?;
+            change = all.change;
+            for companion in all.companions {
+                step.bytes += companion.record.size();
+                step.paths.push(companion.path);
+            }
         }
         step.change = self.conclude(context, change, input.sign).await?;
         Ok(step)

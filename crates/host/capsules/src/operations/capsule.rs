@@ -243,8 +243,13 @@ async fn copy(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Re
 }
 
 async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
+    let file = capsules.begin_move(&context, &input.from, &input.to).await?;
+    if let Some(index) = file.done_at().await? {
+        return Ok(Concluded { index: Some(index), unsigned: None });
+    }
     let change = capsules.rename(&context, &input.from, &input.to).await?;
     let change = change.expect(&rooted(&input.to), input.if_revision);
+    let change = file.with_companions(change).await?.change;
     capsules.conclude(&context, change, input.sign).await
 }
 

@@ -60,7 +60,7 @@ impl Tree {
     }
 
     /// The change that stores a file's UUID at its new path, since it may have been derived from the old one.
-    async fn keep_id(&self, route: Route) -> Result<Change> {
+    pub async fn keep_id(&self, route: Route) -> Result<Change> {
         let to = route.to.clone();
         let entry = self.capsules.inspect(Freshness::Local, move |capsules, view| {
             let has_no_entry = route.is_folder()

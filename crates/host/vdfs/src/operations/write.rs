@@ -195,7 +195,10 @@ async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<C
         let head = entry.head.write(&tree.capsules, &to).await?;
         let change =
             entry.guard().and(attached).and(content).and(head).moving_file(&entry.path, &to);
-        Ok((change.expect(&to, Some(0)).delete(&entry.path), (entry.head.id, String::from(to))))
+        let change = change.expect(&to, Some(0)).delete(&entry.path);
+        let file = tree.capsules.begin_move(&context, &entry.path, &to).await?;
+        let change = file.with_companions(change).await?.change;
+        Ok((change, (entry.head.id, String::from(to))))
     };
     tree.change(&context, prepare).await.map(Changed::from)
 }

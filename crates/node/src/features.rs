@@ -6,7 +6,7 @@ use crate::plugins::Plugins;
 use crate::titles::TitleStore;
 use crate::workers::Workers;
 use crate::{job_types, spokes};
-use althing_address::{Address, Discovery, Listener};
+use althing_address::{Address, Discovery, Listener, PeerPort};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
 use althing_backup::{Backups, schedule::Schedule};
@@ -61,11 +61,12 @@ impl NodeFeatures {
         let mut all = Features::new(realm, secret.clone());
         let capsules = all.try_add(|node| Capsules::start(node, settings.for_capsules(dir)?))?;
         supplier.attach(&capsules);
-        let address = all.add(|node| Address::new(node, &capsules, listener));
+        let address = all.add(|node| Address::new(node, &capsules, listener, dir));
         // Refresh now, so that the first client gets the same certificate as before the restart.
         if let Err(error) = address.refresh().await {
             tracing::warn!(%error, "the address of the realm is not known yet");
         }
+        all.add(|node| PeerPort::new(node, settings.node.address.0.is_some()));
         if settings.http.announce {
             all.add(Discovery::new);
         }

@@ -14,7 +14,7 @@ export function care(world: World): void {
       t.after(() => page.context().close());
       await page.getByText("No backup has been made yet.").waitFor();
       await world.home.run("backup", folder);
-      await page.getByText("The last good backup was made").waitFor();
+      await page.getByText("but on the same disk as the data").waitFor();
       await page.getByRole("link", { name: "Backup", exact: true }).click();
       await page.getByText(`It is stored at ${folder}`).waitFor();
       await page.getByText("It is not encrypted.").waitFor();

@@ -114,8 +114,9 @@ async fn listen_of_members(
         node.shutdown().await?;
         return Err(error);
     }
-    let any_address = match node.realm().peer_listener() {
-        Some(SocketAddr::V6(_)) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
+    // An IPv6 address may be public, so clients get one only if the members need it too.
+    let any_address = match node.realm().peer_address().parse::<SocketAddr>() {
+        Ok(SocketAddr::V6(_)) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
         _ => IpAddr::from(Ipv4Addr::UNSPECIFIED),
     };
     let listen = node.realm_port().await?.map(|port| SocketAddr::new(any_address, port));

@@ -279,6 +279,17 @@ fn a_backup_into_the_data_directory_is_refused() {
 }
 
 #[test]
+fn status_does_not_rely_on_a_backup_that_would_be_lost_with_the_data() {
+    let house = with_words();
+    house.put("/photo", "bytes");
+    house.ends("backup data/backups/", 0, "does not count");
+    has_findings(&house, &["backup-none", "backup-incomplete"]);
+    house.says("backup usb/");
+    has_findings(&house, &[]);
+    assert_eq!(house.json("status")["house"]["last_backup"]["is_on_data_disk"], true);
+}
+
+#[test]
 fn denied_backup_destination_suggests_omitting_the_token() {
     let house = House::new();
     house.says("token new script --role operator --out token");

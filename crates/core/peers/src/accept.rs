@@ -20,7 +20,7 @@ use std::{
 };
 use tokio::{
     io::AsyncWriteExt,
-    net::{TcpListener, TcpStream},
+    net::{TcpListener, TcpSocket, TcpStream},
     sync::{OwnedSemaphorePermit, Semaphore},
     time::{sleep, timeout},
 };
@@ -28,6 +28,18 @@ use tokio_rustls::TlsAcceptor;
 
 /// The pause after a failed `accept`. The likely cause is a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+const BACKLOG: u32 = 1_024;
+
+/// Opens a listener. `[::]` accepts IPv4 too, whatever the system's default is.
+pub(crate) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    if address.is_ipv6() {
+        socket2::SockRef::from(&socket).set_only_v6(false)?;
+    }
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
 
 /// Accepts connections until the node stops.
 pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor: TlsAcceptor) {
@@ -35,7 +47,8 @@ pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor:
     let mut crowd = HandshakeLimiter::default();
     while let Ok(of_all) = handshakes.clone().acquire_owned().await {
         match listener.accept().await {
-            Ok((tcp, from)) => {
+            Ok((tcp, mut from)) => {
+                from.set_ip(from.ip().to_canonical());
                 let Some(of_source) = crowd.enter(from.into()) else {
                     refused(&shared, from, &Refusal::HandshakeLimiter);
                     continue;
@@ -58,6 +71,10 @@ pub(crate) async fn listen(shared: Arc<Shared>, listener: TcpListener, acceptor:
 }
 
 fn refused(shared: &Shared, from: SocketAddr, refusal: &Refusal) {
+    // Members probe each other's ports regularly, and hang up after the TLS handshake.
+    if matches!(refusal, Refusal::Greeting(_, GreetingError::Io(_))) {
+        return;
+    }
     shared.notices.say(format_args!("refused a connection from {from}: {refusal}"));
 }
 

@@ -19,7 +19,7 @@ use std::{
     sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
-use tokio::{net::TcpListener, time::timeout_at};
+use tokio::time::timeout_at;
 use tokio_util::sync::DropGuard;
 
 /// A node's key and address.
@@ -76,7 +76,7 @@ impl Peers {
             Error::unavailable(format!("listening for nodes on {address}: {error}; {remedy}"))
         };
         let acceptor = self.shared.identity.acceptor()?;
-        let listener = TcpListener::bind(address).await.map_err(failed)?;
+        let listener = accept::bind(address).map_err(failed)?;
         let bound = listener.local_addr().map_err(failed)?;
         Ok(*self.local_addr.get_or_init(|| {
             self.shared.spawn(accept::listen(self.shared.clone(), listener, acceptor));
@@ -176,8 +176,17 @@ impl Peers {
     /// Whether the machine at `peer`'s address proves `peer`'s key. Sends nothing but the TLS handshake, and does not
     /// affect other connections, so the address may come from an untrusted source.
     pub async fn verify(&self, peer: &Peer) -> bool {
-        let handshake = tokio::time::timeout(limits::HANDSHAKE_MAX, connect(&self.shared, peer));
-        matches!(handshake.await, Ok(Ok(_)))
+        self.probe(peer).await.is_ok()
+    }
+
+    /// Like [`Self::verify`], but gives the reason for a failure.
+    ///
+    /// # Errors
+    /// `unavailable` if nothing responds at the address, or something else does.
+    pub async fn probe(&self, peer: &Peer) -> Result<()> {
+        let wait = limits::HANDSHAKE_MAX;
+        let handshake = tokio::time::timeout(wait, connect(&self.shared, peer)).await;
+        handshake.map_err(|_| unreachable(peer, &format!("no answer in {wait:?}")))?.map(drop)
     }
 
     /// Disconnects a removed member and forgets its key. The handler must already reject the key, or the peer can

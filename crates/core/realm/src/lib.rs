@@ -80,7 +80,7 @@ pub use backup::{Moment, Rebuild};
 pub use changed::{ChangedKey, all_changes, changed_keys};
 pub use cluster::{
     Bulk, CatchUp, Comparison, Elections, Fork, ForkSide, Identity, MemberSemantics, OtherHistory,
-    PeerService, ReplacedWrites, is_guest_bridge,
+    PeerService, ReplacedWrites, default_route_sources, is_guest_bridge,
 };
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use examine::{AtRest, Examined};

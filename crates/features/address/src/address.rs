@@ -2,7 +2,7 @@
 
 use crate::authority::Stored;
 use crate::presence::{PRESENCES, Presence};
-use crate::probe::{self, Probed, Reachability};
+use crate::probe::{self, Probed, Reachability, alone::Confirmation};
 use crate::{Directory, HTTPS_LABEL, Silence, Standing, certificates, mdns, operations};
 use althing_capsules::{Capsules, Change};
 use althing_context::{
@@ -13,6 +13,7 @@ use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, blocking};
 use futures::future::{BoxFuture, ok};
 use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
@@ -86,6 +87,7 @@ pub struct Address {
     /// The mDNS name that `standing` applies to.
     pub(crate) standing_for: watch::Sender<String>,
     pub(crate) probed: watch::Sender<Probed>,
+    pub(crate) confirmation: Arc<Confirmation>,
     /// Serialises refreshes, so a stale directory cannot overwrite a newer one.
     reading: Mutex<()>,
 }
@@ -96,6 +98,7 @@ impl Address {
         node: NodeContext,
         capsules: &Arc<Capsules>,
         listener: Option<Listener>,
+        data_dir: &Path,
     ) -> Arc<Self> {
         let standing =
             listener.as_ref().map_or(Standing::Silent(Silence::Loopback), |_| Standing::Listening);
@@ -107,6 +110,7 @@ impl Address {
             standing: watch::Sender::new(standing),
             standing_for: watch::Sender::default(),
             probed: watch::Sender::default(),
+            confirmation: Confirmation::new(data_dir),
             reading: Mutex::default(),
         })
     }
@@ -128,6 +132,15 @@ impl Address {
             _ if self.own_address().as_ref() != Some(&address) => Reachability::Unknown,
             Reachability::Reachable if !self.is_certified() => Reachability::Unknown,
             verdict => verdict,
+        }
+    }
+
+    /// Records that a client on another machine has signed in at `host`, the value of its `Host` header.
+    pub fn note_arrival(&self, host: &str) {
+        let Some(own) = self.own_address() else { return };
+        let in_url = own.strip_suffix(":443").unwrap_or(&own);
+        if host.eq_ignore_ascii_case(&own) || host.eq_ignore_ascii_case(in_url) {
+            self.confirmation.note_arrival();
         }
     }
 
@@ -350,6 +363,9 @@ impl Feature for Address {
         if !self.node.realm.observes() {
             self.node.spawn("authority", async move { keeper.keep_records(location).await });
             self.node.spawn("reachability", async move { probe::run(&prober).await });
+            if listener.outer_port.is_some() {
+                self.node.spawn("outer address", probe::alone::run(Arc::clone(&self)));
+            }
         }
     }
 
@@ -380,12 +396,11 @@ impl Feature for Address {
             pending: Vec::new(),
         };
         if let Some(address) = self.own_address() {
-            match self.reachability() {
-                Reachability::Unreachable => problems.present.push(unreachable(&address)),
-                Reachability::Unknown => {
-                    problems.pending.push(format!("{UNREACHABLE}@{}", self.node.realm.me()))
-                }
-                Reachability::Reachable => {}
+            match (self.reachability(), self.confirmation.verdict()) {
+                (Reachability::Unreachable, _) => problems.present.push(unreachable(&address)),
+                (Reachability::Reachable, _) | (_, Reachability::Reachable) => {}
+                (_, Reachability::Unreachable) => problems.present.push(unconfirmed(&address)),
+                _ => problems.pending.push(format!("{UNREACHABLE}@{}", self.node.realm.me())),
             }
         }
         Box::pin(ok(problems))
@@ -409,6 +424,17 @@ fn unreachable(address: &str) -> Problem {
         "Open the port in its firewall. If the address is wrong, correct node.address (ALTHING_NODE_ADDRESS) there if \
          the node is behind published ports, or else the first entry of http.names. If it need not serve phones, set \
          http.listen to 127.0.0.1:3000.",
+    )
+    .command("althing address")
+}
+
+fn unconfirmed(address: &str) -> Problem {
+    Problem::new(
+        UNREACHABLE,
+        "The address for phones could not be confirmed",
+        format!("This node does not reach itself at https://{address}, and nobody has signed in there."),
+        "If the address is right, sign in there from another device, which ends this notice. Otherwise correct \
+         node.address (ALTHING_NODE_ADDRESS), and check that the port is published.",
     )
     .command("althing address")
 }

@@ -31,5 +31,5 @@ pub use authority::Authority;
 pub use directory::{Directory, HTTPS_LABEL, Member};
 pub use mdns::Discovery;
 pub use names::Names;
-pub use probe::Reachability;
+pub use probe::{Reachability, peer_port::PeerPort};
 pub use standing::{Silence, Standing};

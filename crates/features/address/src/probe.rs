@@ -1,12 +1,15 @@
 //! Has other members try this member's address for clients. A machine cannot see its own firewall or port forwarding.
 
+pub(crate) mod alone;
+pub(crate) mod peer_port;
+
 use crate::Address;
 use crate::certificates::{is_home, is_within};
 use althing_capsules::OFTEN_OFF;
 use althing_client::{Bytes, Endpoint, Token};
 use althing_context::note_error;
 use althing_protocol::{AccessToken, Contact, Error, Result};
-use althing_realm::PeerService;
+use althing_realm::{PeerService, Realm};
 use futures::future::BoxFuture;
 use if_addrs::IfAddr;
 use serde::{Deserialize, Serialize};
@@ -23,7 +26,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const CONNECT_WAIT: Duration = Duration::from_secs(4);
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
 
-/// Whether other machines reach a member at its address for clients.
+/// Whether other machines reach a member at one of its addresses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reachability {
@@ -32,7 +35,7 @@ pub enum Reachability {
     Unknown,
     /// Another member connected, and verified the member's key.
     Reachable,
-    /// Every member that tried has failed, twice in a row.
+    /// Every member that tried has failed, at least twice in a row.
     Unreachable,
 }
 
@@ -50,6 +53,27 @@ pub(crate) struct Probed {
     pub(crate) reachability: Reachability,
 }
 
+/// Counts the rounds in a row that have failed.
+#[derive(Default)]
+struct Failures(u32);
+
+impl Failures {
+    /// Fewer may come from a machine that is busy, starting, or about to publish a new address.
+    const LASTING: u32 = 3;
+    const PAUSE: Duration = Duration::from_secs(3);
+
+    /// Returns the verdict after one more round.
+    fn note(&mut self, round: Reachability) -> Reachability {
+        self.0 = if round == Reachability::Unreachable { self.0.saturating_add(1) } else { 0 };
+        if (1..Self::LASTING).contains(&self.0) { Reachability::Unknown } else { round }
+    }
+
+    /// The time until the next round.
+    fn pause(verdict: Reachability) -> Duration {
+        if verdict == Reachability::Reachable { INTERVAL } else { Self::PAUSE }
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 struct Request {
     member: u64,
@@ -64,7 +88,9 @@ pub(crate) async fn run(feature: &Address) {
         if let Err(error) = feature.renew_if_expired().await {
             note_error(&error);
         }
-        let reachability = ask_members(feature, &address, &mut witness).await.unwrap_or_default();
+        let reachability = ask_members(&feature.node.realm, TOPIC, &address, &mut witness)
+            .await
+            .unwrap_or_default();
         let round = Probed { address: address.clone(), reachability };
         let reachability = match reachability {
             // A busy machine may miss one round.
@@ -80,11 +106,11 @@ pub(crate) async fn run(feature: &Address) {
 
 /// Asks one member after another until one gets through. That `witness` is asked first the next time.
 async fn ask_members(
-    feature: &Address,
+    realm: &Realm,
+    topic: &str,
     address: &str,
     witness: &mut Option<u64>,
 ) -> Result<Reachability> {
-    let realm = &feature.node.realm;
     let request = Request { member: realm.me(), address: address.to_owned() };
     let request = Bytes::from(serde_json::to_vec(&request).map_err(garbled)?);
     let mut others = realm.members()?;
@@ -94,7 +120,7 @@ async fn ask_members(
     others.sort_by_key(|member| Some(member.id) != *witness);
     let mut verdict = Reachability::Unknown;
     for member in others {
-        let asked = realm.ask_member(member.id, TOPIC, request.clone(), ANSWER_WAIT);
+        let asked = realm.ask_member(member.id, topic, request.clone(), ANSWER_WAIT);
         let Ok(Ok(answer)) = timeout(ANSWER_WAIT, asked).await else { continue };
         if serde_json::from_slice::<bool>(&answer).map_err(garbled)? {
             *witness = Some(member.id);
@@ -123,24 +149,32 @@ async fn reaches(feature: &Address, Request { member, address }: Request) -> Res
     // Clients learn the address from the state, so no other address is worth trying.
     let directory = feature.refresh().await?;
     let published = directory.members.iter().find(|it| it.id == member && it.address == address);
-    let published = published.ok_or_else(|| {
-        Error::unavailable(format!(
-            "member {member}: has not published that address yet; try again"
-        ))
-    })?;
+    let published = published.ok_or_else(|| unpublished(member))?;
     // The token only names the expected key. Its secret grants nothing.
     let contact = Contact { address, key: published.key };
     let token = AccessToken::new(&rand::random(), feature.node.realm.id(), vec![contact]);
     let endpoint = Endpoint::new(&published.url(), Token::new(&token.text()));
     let is_reached = matches!(timeout(CONNECT_WAIT, endpoint.get("/v1/identity")).await, Ok(Ok(_)));
-    // Behind published ports, a node cannot see which network its host is on.
     let is_forwarded = feature.listener.as_ref().is_some_and(|it| it.outer_port.is_some());
-    if !is_reached && !is_forwarded && is_in_another_home(&published.address, &subnets()) {
+    if !is_reached {
+        check_same_home(member, &published.address, is_forwarded)?;
+    }
+    Ok(is_reached)
+}
+
+fn unpublished(member: u64) -> Error {
+    Error::unavailable(format!("member {member}: has not published that address yet; try again"))
+}
+
+/// Checks that this node's failure to reach `address` means something.
+fn check_same_home(member: u64, address: &str, is_forwarded: bool) -> Result<()> {
+    // Behind published ports, a node cannot see which network its host is on.
+    if !is_forwarded && is_in_another_home(address, &subnets()) {
         return Err(Error::unavailable(format!(
             "member {member}: is on another private network; ask a member there"
         )));
     }
-    Ok(is_reached)
+    Ok(())
 }
 
 /// Whether `address` is private and outside `subnets`. A failure to reach it says nothing about the phones there.
@@ -166,6 +200,17 @@ fn garbled(error: serde_json::Error) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_unbroken_run_of_failures_counts() {
+        use Reachability::{Reachable, Unknown, Unreachable};
+        let mut failures = Failures::default();
+        for round in [Unreachable, Unreachable, Unknown, Unreachable, Unreachable] {
+            assert_eq!(failures.note(round), Unknown);
+        }
+        assert_eq!(failures.note(Unreachable), Unreachable);
+        assert_eq!(failures.note(Reachable), Reachable);
+    }
 
     #[test]
     fn only_a_private_address_outside_the_subnets_is_in_another_home() {

@@ -56,12 +56,15 @@ async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> 
         let mut unwritten = Backup::default();
         let gaps = [full.message.clone()];
         unwritten.header.capsules = request.capsules;
-        if let Err(error) = schedule::record(&backups, &request.place, &unwritten, &gaps).await {
+        let site = backups.site(&request.place).await?;
+        if let Err(error) =
+            schedule::record(&backups, &request.place, site, &unwritten, &gaps).await
+        {
             tracing::warn!(%error, "could not record the failed backup in the realm");
         }
     }
     let mut taken = taken?;
-    let sent = backups.send_heartbeat(&taken.backup).await;
+    let sent = backups.send_heartbeat(&request.place, &taken.backup).await;
     taken.warnings.extend(sent.err().map(|error| error.message));
     Ok(taken)
 }

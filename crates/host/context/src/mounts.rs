@@ -1,9 +1,17 @@
 //! Looks up the mount point of a canonical path. All functions block.
 
 use std::{
-    fs,
+    env, fs,
     path::{Path, PathBuf},
 };
+
+/// The environment variable for users with ordinary folders under `/mnt`.
+pub const ALLOW_UNMOUNTED: &str = "ALTHING_ALLOW_UNMOUNTED";
+
+/// Whether a folder may be used although its disk seems to be missing.
+pub fn allows_unmounted() -> bool {
+    env::var_os(ALLOW_UNMOUNTED).is_some_and(|it| !it.is_empty())
+}
 
 /// Returns the mount point that `dir` is on now.
 pub fn current_point(dir: &Path) -> Option<PathBuf> {

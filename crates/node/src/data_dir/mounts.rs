@@ -2,15 +2,9 @@
 //! mount.
 
 use althing_capsules::lacks_disk;
-use althing_context::mounts;
+use althing_context::mounts::{self, ALLOW_UNMOUNTED};
 use althing_protocol::{Error, Result};
-use std::{
-    env,
-    path::{Path, PathBuf},
-};
-
-/// Environment variable that disables the check, for users with ordinary folders under `/mnt`.
-const OVERRIDE: &str = "ALTHING_ALLOW_UNMOUNTED";
+use std::path::{Path, PathBuf};
 
 /// Checks that the disk for the absolute path `dir` is mounted, before `dir` is created or written to. Blocks.
 ///
@@ -27,7 +21,7 @@ pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
         )));
     }
     // An existing node shows that the location is intended.
-    if super::realm(dir).exists() || env::var_os(OVERRIDE).is_some_and(|it| !it.is_empty()) {
+    if super::realm(dir).exists() || mounts::allows_unmounted() {
         return Ok(());
     }
     let existing = dir.ancestors().find_map(|it| it.canonicalize().ok()).unwrap_or_default();
@@ -40,7 +34,7 @@ pub fn check_disk_is_mounted(dir: &Path) -> Result<()> {
     }
     Err(Error::unavailable(format!(
         "{}: no disk is mounted there, so nothing was written; mount the disk, and try again. If the folder is meant \
-         to be on the system's disk, set {OVERRIDE}=1",
+         to be on the system's disk, set {ALLOW_UNMOUNTED}=1",
         dir.display()
     )))
 }

@@ -29,6 +29,9 @@ pub(super) fn check(
     };
     let none = || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned();
     notes.see(status.last.as_ref().map_or_else(none, |last| last_good(last, now_us)));
+    if status.last.as_ref().is_some_and(|last| last.is_on_data_disk) {
+        notes.see("It is on the same disk as the data, and would be lost with it.");
+    }
     if files > 0 && status.last.as_ref().is_none_or(|last| !last.capsules) {
         let lack = match status.last {
             Some(_) => "The last backup leaves out the files",
@@ -79,5 +82,9 @@ fn last_good(last: &LastBackup, now_us: u64) -> String {
         None => "by a clock that was ahead".to_owned(),
     };
     let without = if last.capsules { "" } else { ", without capsules" };
-    format!("The last good backup is from {}, {age}, at {}{without}.", date(last.time_us), last.to)
+    format!(
+        "The last complete backup is from {}, {age}, at {}{without}.",
+        date(last.time_us),
+        last.to
+    )
 }

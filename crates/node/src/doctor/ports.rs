@@ -2,14 +2,12 @@
 
 use super::{DAY_US, SECOND_US, as_sentence, date, diagnosis::Notes, members::Members, span};
 use crate::{config::Settings, listen, reach::Validity};
-use althing_address::{Address, Silence, Standing};
-use althing_protocol::Result;
+use althing_address::{Address, PeerPort, Silence, Standing};
+use althing_protocol::{Contact, Result};
+use althing_realm::Realm;
 use futures::future::join_all;
-use std::{io::ErrorKind, net::TcpListener, time::Duration};
-use tokio::{net::TcpStream, time::timeout};
+use std::{io::ErrorKind, net::TcpListener};
 
-/// Timeout for connecting to a member's port.
-const DIAL_WAIT: Duration = Duration::from_secs(5);
 /// Minimum remaining certificate validity. Let's Encrypt and the node both renew 30 days before expiry, so less than
 /// this means that renewal failed.
 pub(super) const LEFT_US_MIN: u64 = 14 * DAY_US;
@@ -44,13 +42,21 @@ pub(super) fn at_rest(settings: &Settings) -> Notes {
     notes
 }
 
-/// Dials every responding member, including this one. Nothing else reveals a closed port, because the member still
-/// responds over its outbound connections.
-pub(super) async fn running(port: u16, members: &Members) -> Notes {
+/// Dials every responding member, as [`PeerPort`] does on request. A node behind published ports leaves itself out,
+/// because its host may not route it back.
+pub(super) async fn running(
+    realm: &Realm,
+    settings: &Settings,
+    port: u16,
+    members: &Members,
+) -> Notes {
     let mut notes = Notes::new(format!("The node listens for clients on port {port}."));
-    let dials = members.answering().filter_map(|member| {
+    let is_forwarded = settings.node.address.0.is_some();
+    let wanted = members.answering().filter(|member| !is_forwarded || member.id != members.me);
+    let dials = wanted.filter_map(|member| {
         let address = member.address.as_deref()?;
-        Some(async move { (member.id, address, dial(address).await) })
+        let contact = Contact { address: address.to_owned(), key: member.key.parse().ok()? };
+        Some(async move { (member.id, address, realm.probe_peer(contact).await) })
     });
     for (id, address, dialled) in join_all(dials).await {
         let name = members.name(id);
@@ -58,10 +64,8 @@ pub(super) async fn running(port: u16, members: &Members) -> Notes {
             Ok(()) => notes.see(format!("{name} listens for members at {address}.")),
             Err(why) => notes.find(
                 format!("member-{id}-port"),
-                format!("This machine cannot reach {name} at {address}: {why}."),
-                "If its node is running, open the port in the firewall. If the address has changed, set peers.listen \
-                 to 0.0.0.0:PORT on that machine, and unset peers.advertise. In a container, publish the port, and \
-                 check ALTHING_NODE_ADDRESS.",
+                format!("This machine cannot reach {name}: {}", as_sentence(&why)),
+                PeerPort::REMEDY,
                 None,
             ),
         }
@@ -100,12 +104,6 @@ pub(super) fn name(notes: &mut Notes, address: &Address) {
              under .lan in node.address or http.names, or give the realm a name with `althing address set NAME`."
         ));
     }
-}
-
-async fn dial(address: &str) -> Result<(), String> {
-    let silent = |_| format!("no answer within {} seconds", DIAL_WAIT.as_secs());
-    let connected = timeout(DIAL_WAIT, TcpStream::connect(address)).await.map_err(silent)?;
-    connected.map(drop).map_err(|error| error.to_string())
 }
 
 /// The origin of a certificate, which decides the remedy.

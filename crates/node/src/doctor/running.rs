@@ -18,6 +18,7 @@ use crate::{
     reach::{Reach, Tls},
     tokens::PROGRAM,
 };
+use althing_address::PeerPort;
 use althing_backup::schedule::Status;
 use althing_capsules::Report;
 use althing_operations::{Context, Nothing, Operation, RequiredGrant, task::spawn, with};
@@ -185,7 +186,10 @@ impl Doctor {
         depth: Depth,
     ) -> Result<Checks> {
         let (found, mut ports) = match depth {
-            Depth::Thorough => tokio::join!(self.examine(), ports::running(self.port, members)),
+            Depth::Thorough => tokio::join!(
+                self.examine(),
+                ports::running(&self.realm, &self.settings, self.port, members)
+            ),
             Depth::Quick => {
                 let examined = blocking_with(&self.realm, Realm::examine_briefly).await;
                 (examined.map(|it| (it, Ok(Vec::new()))), Notes::default())
@@ -268,8 +272,13 @@ fn unchecked(error: &Error) -> Checks {
 }
 
 /// Maps a problem to the id of the equivalent finding.
-fn finding_id<'a>(house: &House, problem: &'a Problem) -> &'a str {
-    if problem.id == format!("member-{}-disk", house.member) { "disk-full" } else { &problem.id }
+fn finding_id(house: &House, problem: &Problem) -> String {
+    match problem.id.split_once('@') {
+        Some((PeerPort::PROBLEM, member)) => format!("member-{member}-port"),
+        None if problem.id == PeerPort::PROBLEM => format!("member-{}-port", house.member),
+        None if problem.id == format!("member-{}-disk", house.member) => "disk-full".to_owned(),
+        _ => problem.id.clone(),
+    }
 }
 
 /// Adds each problem in `house` to the matching check, skipping duplicates.
@@ -278,7 +287,7 @@ pub(super) fn with_problems(mut checks: Checks, house: &House) -> Diagnosis {
     for problem in &house.needs {
         let check = checks.iter_mut().find(|(name, _)| *name == check_of(&problem.id));
         let notes = check.map_or(&mut rest, |(_, notes)| notes);
-        if !notes.has(finding_id(house, problem)) {
+        if !notes.has(&finding_id(house, problem)) {
             notes.add_problem(problem);
         }
     }
@@ -298,7 +307,7 @@ fn check_of(id: &str) -> &'static str {
         ["member" | "members" | "elections", ..] | ["no", "leader"] => "quorum",
         ["capsules" | "keys" | "trash", ..] => "capsules",
         ["backup", ..] => "backup",
-        ["address", ..] => "ports",
+        ["address" | "port", ..] => "ports",
         _ => "house",
     }
 }

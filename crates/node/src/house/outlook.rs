@@ -3,7 +3,7 @@
 //! A missing fact is never assumed to be safe: the effect is then `unknown`.
 
 use super::{Facts, MemberFacts, votes::Votes};
-use althing_address::{HTTPS_LABEL, Reachability};
+use althing_address::{HTTPS_LABEL, PeerPort, Reachability};
 use althing_capsules::{Exposure, Holding};
 use althing_realm::Comparison;
 use schemars::JsonSchema;
@@ -84,7 +84,7 @@ pub(super) fn without(facts: &Facts, absent: &BTreeSet<u64>) -> Vec<Effect> {
     effects.extend(phones(facts, absent, &left));
     effects.extend(duties(facts, absent, &left));
     effects.extend(forks(facts, absent));
-    effects.extend(apart(&left));
+    effects.extend(apart(&left).or_else(|| closed_ports(facts, &left)));
     effects.extend(unreported(facts).or_else(|| uncompared(facts)));
     effects.sort_by_key(|effect| (!effect.is_vital(), effect.kind));
     effects
@@ -215,6 +215,20 @@ fn duties(facts: &Facts, absent: &BTreeSet<u64>, left: &[&MemberFacts]) -> Vec<E
 fn apart(left: &[&MemberFacts]) -> Option<Effect> {
     let [one, other] = super::votes::apart(left).next()?;
     let text = format!("{} and {} may fail to get each other's files", one.name, other.name);
+    Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
+}
+
+/// Reports two remaining members of which neither can dial the other. Polls miss that between learners, and for as long
+/// as a connection from before the port was closed lasts.
+fn closed_ports(facts: &Facts, left: &[&MemberFacts]) -> Option<Effect> {
+    let is_closed = |member: &MemberFacts| {
+        let report = facts.reports.get(&member.shown.id);
+        report.is_some_and(|report| report.needs.iter().any(|it| it.id == PeerPort::PROBLEM))
+    };
+    let one = left.iter().find(|it| is_closed(it))?;
+    let mut others = left.iter().filter(|it| it.shown.id != one.shown.id);
+    let other = others.find(|it| is_closed(it) || it.shown.address.is_none())?;
+    let text = format!("neither {} nor {} has an open port for the other", one.name, other.name);
     Some(Effect::new(EffectKind::Unknown, Effect::MEMBERS, text))
 }
 

@@ -2,11 +2,19 @@
 //! from those that this node cannot currently check.
 
 use super::{Facts, Problem, Quorum, Room, problems};
+use althing_address::PeerPort;
 use althing_context::{ProblemReport, ReportedProblem};
 
 /// Per-machine problems whose text does not identify the machine.
-pub(super) const OF_ONE_MACHINE: [&str; 6] =
-    ["address-unreachable", "backup-paused", "board", "capsules-disk", "capsules-full", "hub"];
+pub(super) const OF_ONE_MACHINE: [&str; 7] = [
+    "address-unreachable",
+    "backup-paused",
+    "board",
+    "capsules-disk",
+    "capsules-full",
+    "hub",
+    PeerPort::PROBLEM,
+];
 /// Problems tracked only in memory, which take a while to be rediscovered after a restart.
 pub(super) const FOUND_AFTER_START: [&str; 2] = ["capsules-*", "history-*"];
 

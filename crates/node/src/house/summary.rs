@@ -26,6 +26,10 @@ pub(super) fn sentence(
         format!("Nothing is broken, but {} a look.", some.to_lowercase())
     } else if let Some(it) = facts.answering().find(|it| it.history() == Comparison::WentBack) {
         format!("{} was started from an old copy of its data, and is catching up.", it.name)
+    } else if facts.capsules.paths > 0
+        && facts.last_backup.as_ref().is_some_and(|it| it.is_on_data_disk)
+    {
+        "Nothing is broken, but the last backup is on the same disk as the data.".to_owned()
     } else if facts.capsules.is_stale || effects.any(|effect| effect.kind == EffectKind::Unknown) {
         "Nothing needs you, as far as this machine can tell.".to_owned()
     } else {

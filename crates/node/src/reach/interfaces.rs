@@ -1,11 +1,8 @@
 //! Lists this machine's addresses, and picks the one that clients most likely reach.
 
 use althing_address::certificates::is_home;
-use althing_realm::is_guest_bridge;
-use std::net::{IpAddr, UdpSocket};
-
-/// An address reserved for documentation, which only matches the default route.
-const DEFAULT_ROUTE_PROBE: &str = "192.0.2.1:9";
+use althing_realm::{default_route_sources, is_guest_bridge};
+use std::net::IpAddr;
 
 /// What an interface leads to, the best for clients first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +38,8 @@ pub(super) fn addresses(listening: IpAddr) -> Vec<OwnAddress> {
         tracing::debug!(%error, "the addresses of this machine are not known");
         Vec::new()
     });
-    let routed = default_source();
+    // The source for IPv6 is often a temporary address.
+    let routed = default_route_sources().into_iter().find(IpAddr::is_ipv4);
     let used = interfaces
         .iter()
         .filter(|it| !it.is_link_local() && (it.ip().is_ipv4() || listening.is_ipv6()));
@@ -69,13 +67,6 @@ fn link(interface: &if_addrs::Interface, routed: Option<IpAddr>) -> Link {
     } else {
         Link::Unplugged
     }
-}
-
-/// Queries the system's routing table. No packet is sent.
-fn default_source() -> Option<IpAddr> {
-    let socket = UdpSocket::bind("0.0.0.0:0").ok()?;
-    socket.connect(DEFAULT_ROUTE_PROBE).ok()?;
-    Some(socket.local_addr().ok()?.ip())
 }
 
 #[cfg(test)]

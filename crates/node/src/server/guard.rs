@@ -108,6 +108,11 @@ fn admit(
     let token = bearer(request.headers());
     let refused = || Refusal::with_status(unknown_token(token), StatusCode::UNAUTHORIZED);
     let caller = token.and_then(|token| host.authenticate(token)).ok_or_else(refused)?;
+    if !way.is_from_here
+        && let Some(name) = authority.or(only(request.headers(), header::HOST)?)
+    {
+        host.features.address.note_arrival(name);
+    }
     Ok(Admission::Enters(Some(caller)))
 }
 

@@ -55,6 +55,14 @@ export function Backup() {
 
 function Age({ last }: { last: Backups["last"] }) {
   if (last == null) return <>No backup has been made yet.</>;
+  if (last.is_on_data_disk) {
+    return (
+      <span class="attention">
+        The last backup was made <Ago ms={last.time_us / 1_000} />, but on the same disk as the
+        data.
+      </span>
+    );
+  }
   return (
     <>
       The last good backup was made <Ago ms={last.time_us / 1_000} />.

@@ -34,8 +34,10 @@ export function Checks() {
 }
 
 function Check({ check, seen, findings }: { check: string; seen: string; findings: Finding[] }) {
-  const hasBackup = useCell(house)?.last_backup != null;
-  const lack = check === "backup" && !hasBackup ? "none yet" : null;
+  const last = useCell(house)?.last_backup;
+  const risk = last?.is_on_data_disk ? "on the same disk" : null;
+  const ofBackup = last == null ? "none yet" : risk;
+  const lack = check === "backup" ? ofBackup : null;
   const fault = findings.length > 0 ? "needs attention" : lack;
   return (
     <li>

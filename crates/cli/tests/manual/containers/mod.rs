@@ -146,7 +146,9 @@ fn restores_a_backup(host: &Host<'_>) {
     }
     host.refuses(&format!("{ALTHING} backup /dev/shm/althing/"), "would be deleted with it");
     assert!(host.says(&format!("{ALTHING} backup /data/backup/ 2>&1")).contains("own volume"));
+    host.soon_says(&format!("{ALTHING} status"), "does not count");
     host.follow(PAGE, "Back up");
+    host.soon_says(&format!("{ALTHING} status"), "on the same disk as the data");
     host.says(&format!("{ALTHING} restore /backup/althing/ --dry-run --words - <words.txt"));
     assert_eq!(host.says("podman stop althing >&2; podman wait althing").trim(), "0");
     host.says("podman rm althing");

@@ -7,7 +7,8 @@ use super::{
     message::{Addresses, read},
 };
 use crate::Realm;
-use althing_protocol::{Error, Result, check_address, limits::JOIN_CONTACTS_MAX};
+use althing_peers::Peer;
+use althing_protocol::{Contact, Error, Result, check_address, limits::JOIN_CONTACTS_MAX};
 use bytes::Bytes;
 use if_addrs::Interface;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -23,7 +24,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 impl Realm {
     /// Starts listening for other nodes at `address`, unless this node already listens. Returns the address in use.
-    /// On a machine that has only IPv6, `0.0.0.0` becomes `[::]`.
+    /// On a machine that has IPv6, `0.0.0.0` becomes `[::]`, which accepts both kinds of address.
     ///
     /// # Errors
     /// `unavailable` when the address cannot be bound; `conflict` on a node without peer networking.
@@ -31,7 +32,7 @@ impl Realm {
         let peers = self.core.cluster.links.peers().ok_or_else(|| {
             Error::conflict("this node is not a member, so no machine can join it; try a member")
         })?;
-        if needs_ipv6(address) {
+        if address.ip() == Ipv4Addr::UNSPECIFIED && outward_ips().iter().any(IpAddr::is_ipv6) {
             address.set_ip(Ipv6Addr::UNSPECIFIED.into());
         }
         peers.listen(address).await
@@ -40,6 +41,23 @@ impl Realm {
     /// Returns the address on which this node listens for other nodes, which may be a wildcard.
     pub fn peer_listener(&self) -> Option<SocketAddr> {
         self.core.cluster.bound()
+    }
+
+    /// Returns the address that this node advertises to other nodes, or an empty string if it cannot be dialled.
+    pub fn peer_address(&self) -> String {
+        self.core.cluster.address()
+    }
+
+    /// Checks on a new connection that a node proves its key at its address. An existing connection says nothing about
+    /// the port, because either side may have dialled it.
+    ///
+    /// # Errors
+    /// `unavailable` if it does not; `conflict` on a node without peer networking.
+    pub async fn probe_peer(&self, Contact { address, key }: Contact) -> Result<()> {
+        let peers = self.core.cluster.links.peers().ok_or_else(|| {
+            Error::conflict("this node is not a member, so it cannot dial one; try a member")
+        })?;
+        peers.probe(&Peer { key, address }).await
     }
 
     /// Checks that a wildcard listener covers a network of this machine, if it has any.
@@ -144,13 +162,24 @@ fn is_dialable(ip: IpAddr) -> bool {
 
 /// Whether `listen` is `0.0.0.0` on a machine that has only IPv6.
 fn needs_ipv6(listen: SocketAddr) -> bool {
-    // A bridge that holds a default route, such as `br-lan`, is a real network.
-    let routed = DEFAULT_ROUTE_PROBES.map(source_towards);
-    let mut outward = interfaces((Ipv6Addr::UNSPECIFIED, 0).into());
-    outward.retain(|it| !is_guest_bridge(&it.name) || routed.contains(&Some(it.ip())));
+    let outward = outward_ips();
     listen.ip() == Ipv4Addr::UNSPECIFIED
         && !outward.is_empty()
-        && outward.iter().all(|it| it.ip().is_ipv6())
+        && outward.iter().all(IpAddr::is_ipv6)
+}
+
+/// Lists this machine's addresses on the networks that lead to other machines.
+fn outward_ips() -> Vec<IpAddr> {
+    // A bridge that holds a default route, such as `br-lan`, is a real network.
+    let routed = default_route_sources();
+    let mut outward = interfaces((Ipv6Addr::UNSPECIFIED, 0).into());
+    outward.retain(|it| !is_guest_bridge(&it.name) || routed.contains(&it.ip()));
+    outward.iter().map(Interface::ip).collect()
+}
+
+/// Returns this machine's addresses on its default routes, IPv4 first.
+pub fn default_route_sources() -> Vec<IpAddr> {
+    DEFAULT_ROUTE_PROBES.into_iter().filter_map(source_towards).collect()
 }
 
 /// Whether `address` has a wildcard host or port, which is only resolved once the node listens.

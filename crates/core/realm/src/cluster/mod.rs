@@ -57,7 +57,7 @@ mod signing;
 mod snapshots;
 mod ticks;
 
-pub use address::is_guest_bridge;
+pub use address::{default_route_sources, is_guest_bridge};
 pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;

@@ -180,7 +180,8 @@ impl Member<'_> {
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
         state.last_us = Some(taken.backup.header.time_us);
         state.recipient.clone_from(&taken.backup.recipient);
-        let heartbeat = self.schedule.backups.send_heartbeat(&taken.backup).await;
+        let heartbeat =
+            self.schedule.backups.send_heartbeat(&self.options.place, &taken.backup).await;
         let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| error.at("old backups cannot be deleted"))?;
         let id = &taken.backup.id;

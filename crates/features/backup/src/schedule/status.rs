@@ -4,6 +4,7 @@ use crate::{
     Backups,
     archive::{Backup, Place},
     recovery,
+    take::Site,
 };
 use althing_context::Failure;
 use althing_context::Transaction;
@@ -40,11 +41,11 @@ pub struct Status {
     pub recovery_key: Option<String>,
 }
 
-/// A backup with gaps or damage, or one that ran out of space. The next complete backup clears the flaw.
+/// A backup with gaps or damage, or one that ran out of space or is in an unsafe place. The next good backup clears the flaw.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "BackupFlaw")]
 pub struct Flaw {
-    /// The id of the backup. Empty if it ran out of space.
+    /// The id of the backup. Empty if it ran out of space, or is in an unsafe place.
     pub id: String,
     /// The destination file, folder or bucket.
     pub to: String,
@@ -75,6 +76,9 @@ pub struct LastBackup {
     pub is_encrypted: bool,
     /// Whether this was a scheduled backup.
     pub is_scheduled: bool,
+    /// Whether it shares a disk with that member's data, and would be lost with it. Omitted by older nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_on_data_disk: bool,
     /// The public recovery key that the backup is encrypted to. Omitted by older nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<String>,
@@ -141,13 +145,14 @@ impl Scheduled {
     }
 }
 
-/// Records a backup in the realm. Only a backup without `gaps` becomes the last good one.
+/// Records a backup in the realm. Only a backup without `gaps`, at a `site` that counts, becomes the last good one.
 ///
 /// # Errors
 /// `denied` if the nodes lack the required grant. The message includes the command to add it.
 pub(crate) async fn record(
     backups: &Backups,
     place: &Place,
+    site: Site,
     backup: &Backup,
     gaps: &[String],
 ) -> Result<()> {
@@ -155,8 +160,10 @@ pub(crate) async fn record(
     let before = backups.node.read(Freshness::Local, |view| read::<Flaw>(view, FLAW)).await?;
     // A backup without capsules cannot supersede a flaw in one that included them.
     let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
-    if let Some(reason) = gaps.last().cloned() {
-        let flaw = Flaw { id: backup.id.clone(), to: place.to_string(), capsules, reason };
+    let flaw = |id, reason| Flaw { id, to: place.to_string(), capsules, reason };
+    let incomplete = gaps.last().map(|gap| flaw(backup.id.clone(), gap.clone()));
+    let misplaced = site.fault().map(|fault| flaw(String::new(), fault));
+    if let Some(flaw) = incomplete.or(misplaced) {
         let change = Transaction::default().put(FLAW, stored::encode(&flaw)?);
         return if replaces { commit(backups, change).await } else { Ok(()) };
     }
@@ -170,6 +177,7 @@ pub(crate) async fn record(
         capsules,
         is_encrypted: backup.recipient.is_some(),
         is_scheduled: backup.header.scheduled,
+        is_on_data_disk: site == Site::SameDisk,
         recipient: backup.recipient.clone(),
     };
     let change = Transaction::default().put(LAST, stored::encode(&last)?);

@@ -1,6 +1,9 @@
 //! Takes a consistent backup of a running node's realm state and associated data.
 
 mod chunks;
+mod site;
+
+pub(crate) use site::Site;
 
 use crate::{
     archive::{Archive, Backup, Content, Header, Place, Plan, Writer},
@@ -128,28 +131,18 @@ impl Backups {
                     .into(),
             );
         }
-        warnings.extend(self.same_disk_warning(&place));
-        if is_fresh && let Err(error) = schedule::record(self, &place, &backup, &gaps).await {
+        let site = self.site(&place).await?;
+        warnings.extend(site.fault().map(|fault| format!("{place}: {fault}")));
+        if is_fresh && let Err(error) = schedule::record(self, &place, site, &backup, &gaps).await {
             warnings.push(format!("the backup was not recorded in the realm: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
     }
 
-    /// Returns a warning if `place` would be lost together with this machine's disk.
-    fn same_disk_warning(&self, place: &Place) -> Option<String> {
-        let (Place::File(path) | Place::Folder(path)) = place else { return None };
-        let path = path.canonicalize().ok()?;
-        let data = self.dir.canonicalize().ok()?;
-        let fault = if path.starts_with(&data) {
-            "is inside the data directory, and would be lost with it; name a folder on another disk"
-        } else if is_in_container() && volume_of(&path) == volume_of(&data) {
-            "is on the node's own volume, and would be lost with it; mount a folder of another disk"
-        } else if althing_capsules::lacks_disk(&path) {
-            "no disk is mounted there; if you meant a disk, mount it, and back up again"
-        } else {
-            return None;
-        };
-        Some(format!("{place}: {fault}"))
+    pub(crate) async fn site(&self, place: &Place) -> Result<Site> {
+        let place = place.clone();
+        let data = self.dir.clone();
+        blocking(move || Ok(Site::of(&place, &data))).await
     }
 
     /// Writes the backup and returns it with a list of missing items. Blocking.

@@ -1,7 +1,7 @@
 //! Tests the fault tolerance predictions in the cluster status.
 
 use super::*;
-use althing_address::{HTTPS_LABEL, Reachability};
+use althing_address::{HTTPS_LABEL, PeerPort, Reachability};
 use althing_context::Duty;
 
 fn live(facts: &mut Facts, id: usize) -> &mut MemberNow {
@@ -212,4 +212,17 @@ fn removal_is_suggested_only_once_a_later_member_has_the_same_address() {
         let away = House::of(&facts).needs.into_iter().find(|it| it.id == "member-2-away").unwrap();
         assert_eq!(away.remedy.contains("althing member remove 2"), expected, "{}", away.remedy);
     }
+}
+
+#[test]
+fn two_closed_ports_end_the_promise_although_their_connection_lasts() {
+    let mut facts = well(3);
+    for member in &mut facts.members {
+        member.shown.address = Some(format!("10.0.0.{}:3001", member.shown.id));
+    }
+    for (id, may_fail) in [(2, 1), (3, 0)] {
+        facts.reports.get_mut(&id).unwrap().needs.push(Problem::new(PeerPort::PROBLEM, "", "", ""));
+        assert_eq!(House::of(&facts).may_fail, may_fail);
+    }
+    assert_eq!(texts(&facts, &[1]), ["neither desktop nor attic has an open port for the other"]);
 }

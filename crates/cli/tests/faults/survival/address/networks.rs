@@ -217,3 +217,49 @@ fn doctor_gives_the_remedy_for_an_address_without_a_certificate() {
     let _node = nas.start("up --listen 0.0.0.0:3000 --set node.address=nas");
     nas.until_it_says("doctor", "does not cover nas:3000");
 }
+
+#[test]
+fn a_closed_peer_port_is_reported_until_it_opens() {
+    let network = Network::of(2);
+    let [one, two] = [0, 1].map(|place| Host::new(&network, place));
+    let _first = one.start("up");
+    one.until_it_writes();
+    two.ip("rule add ipproto tcp sport 3001 blackhole");
+    let _second = two.join_with(&one.invitation());
+    one.until_it_says("--json status", "port-closed@2");
+    two.until_it_says("status", "The port for members is closed");
+    two.ip("rule delete ipproto tcp sport 3001 blackhole");
+    until("the problem ends", || {
+        (!one.says("--json status").contains("port-closed")).then_some(())
+    });
+}
+
+#[test]
+fn a_client_confirms_the_address_that_a_lone_member_cannot_reach() {
+    let network = Network::of(2);
+    let [nas, phone] = [0, 1].map(|place| Host::new(&network, place));
+    // Only the phone is forwarded from the outer port, as on a host without hairpin NAT.
+    let outer = format!("{}:8300", address(0));
+    let _node = nas.start(&format!("up --listen 0.0.0.0:3000 --set node.address={outer}"));
+    nas.until_it_says("status", "could not be confirmed");
+    let made = nas.json("token new phone --role operator");
+    let token = made["token"].as_str().unwrap();
+    let forward = format!("--noproxy * --connect-to {outer}:{}:3000", address(0));
+    let line = format!("-fsSk {forward} --oauth2-bearer {token} https://{outer}/v1/operations");
+    assert!(phone.other("curl", &line).status.success());
+    nas.until_it_says("status", "All is well");
+    assert_eq!(std::fs::read_to_string(nas.user.path("data/address-confirmed")).unwrap(), outer);
+}
+
+#[test]
+fn a_dual_stack_machine_invites_at_both_addresses() {
+    let network = Network::of(3);
+    let [one, two, three] = [0, 1, 2].map(|place| Host::new(&network, place));
+    one.ip("address add fd61::1/64 dev eth0 nodad");
+    three.ip("-4 address flush dev eth0");
+    three.ip("address add fd61::3/64 dev eth0 nodad");
+    let _first = one.start("up");
+    one.until_it_writes();
+    assert_eq!(addresses(&one.invitation()), ["10.61.0.1:3001", "[fd61::1]:3001"]);
+    let _others = [&two, &three].map(|host| host.join_with(&one.invitation()));
+}

@@ -43,11 +43,6 @@ impl Realm {
         self.core.cluster.bound()
     }
 
-    /// Returns the address that this node advertises to other nodes, or an empty string if it cannot be dialled.
-    pub fn peer_address(&self) -> String {
-        self.core.cluster.address()
-    }
-
     /// Checks on a new connection that a node proves its key at its address. An existing connection says nothing about
     /// the port, because either side may have dialled it.
     ///

@@ -3,6 +3,7 @@
 use crate::authority::Stored;
 use crate::presence::{PRESENCES, Presence};
 use crate::probe::{self, Probed, Reachability};
+use crate::standing::AppConflict;
 use crate::{Directory, HTTPS_LABEL, Silence, Standing, certificates, mdns, operations};
 use althing_capsules::{Capsules, Change};
 use althing_context::{
@@ -12,6 +13,7 @@ use althing_operations::Operation;
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, blocking};
 use futures::future::{BoxFuture, ok};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -86,6 +88,9 @@ pub struct Address {
     /// The mDNS name that `standing` applies to.
     pub(crate) standing_for: watch::Sender<String>,
     pub(crate) probed: watch::Sender<Probed>,
+    pub(crate) app_conflict: watch::Sender<Option<AppConflict>>,
+    /// These enter the directory with the next refresh.
+    apps: watch::Sender<BTreeSet<String>>,
     /// Serialises refreshes, so a stale directory cannot overwrite a newer one.
     reading: Mutex<()>,
 }
@@ -107,6 +112,8 @@ impl Address {
             standing: watch::Sender::new(standing),
             standing_for: watch::Sender::default(),
             probed: watch::Sender::default(),
+            app_conflict: watch::Sender::default(),
+            apps: watch::Sender::default(),
             reading: Mutex::default(),
         })
     }
@@ -114,6 +121,11 @@ impl Address {
     /// Returns the cached directory. It only updates automatically on nodes that listen on the network.
     pub fn directory(&self) -> Arc<Directory> {
         Arc::clone(&self.directory.borrow())
+    }
+
+    /// Sets the apps that this node serves. It certifies their hosts first, and then answers for them by mDNS.
+    pub fn set_apps(&self, apps: BTreeSet<String>) {
+        self.apps.send_replace(apps);
     }
 
     /// Returns this node's mDNS responder status.
@@ -184,7 +196,8 @@ impl Address {
     /// If the state cannot be read.
     pub async fn refresh(&self) -> Result<Arc<Directory>> {
         let _reading = self.reading.lock().await;
-        let read = |capsules: &Capsules, view: &_| Directory::read(capsules, view);
+        let apps = self.apps.borrow().clone();
+        let read = move |capsules: &Capsules, view: &_| Directory::read(capsules, view, apps);
         let directory = Arc::new(self.capsules.inspect(Freshness::Local, read).await?);
         if directory != self.directory() {
             if let Some(certify) = self.listener.as_ref().and_then(|it| it.certify.clone()) {
@@ -236,12 +249,17 @@ impl Address {
 
     async fn follow(&self) {
         let mut applied = self.node.realm.applied();
+        let mut apps = self.apps.subscribe();
         loop {
             if let Err(error) = self.refresh().await {
                 note_error(&error);
             }
             sleep(READ_PAUSE).await;
-            if applied.changed().await.is_err() {
+            let changed = tokio::select! {
+                changed = applied.changed() => changed,
+                changed = apps.changed() => changed,
+            };
+            if changed.is_err() {
                 return;
             }
         }
@@ -373,6 +391,7 @@ impl Feature for Address {
             )
             .command("althing address set NAME")
         });
+        let taken = taken.or_else(|| self.app_conflict.borrow().as_ref().map(app_name_taken));
         let unreadable = (directory.has_unreadable_names)
             .then(|| Problem::unreadable(UNREADABLE, "The address of the realm"));
         let mut problems = Problems {
@@ -399,6 +418,17 @@ impl Feature for Address {
         let s3 = s3_port.map(|_| Duty::new("s3", "other machines cannot use S3"));
         Box::pin(ok(name.into_iter().chain(s3).collect()))
     }
+}
+
+fn app_name_taken(AppConflict { host, rival }: &AppConflict) -> Problem {
+    Problem::new(
+        TAKEN,
+        format!("Another machine is also called {host}"),
+        format!(
+            "{rival} answers for that name, and is not in this realm. The app's visitors may end up there."
+        ),
+        "Rename that machine. Or give the realm another name, which changes the addresses of the page and of all apps.",
+    )
 }
 
 fn unreachable(address: &str) -> Problem {

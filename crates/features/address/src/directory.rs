@@ -8,7 +8,7 @@ use althing_capsules::Capsules;
 use althing_context::records::{self, Folder};
 use althing_protocol::{PublicKey, Result, check_address, v1};
 use althing_realm::View;
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 /// The member label that holds the member's external HTTPS `HOST:PORT`.
 pub const HTTPS_LABEL: &str = "https";
@@ -22,6 +22,8 @@ pub struct Directory {
     pub members: Vec<Member>,
     /// The realm CA, or `None` if it does not exist yet or this node cannot decrypt it.
     pub authority: Option<Authority>,
+    /// The names of the apps that this node serves.
+    pub apps: BTreeSet<String>,
     /// Whether the stored names failed to decode, in which case `names` holds the defaults.
     pub(crate) has_unreadable_names: bool,
 }
@@ -70,7 +72,7 @@ impl Member {
 
 impl Directory {
     /// Loads the directory from `view`. Blocking.
-    pub(crate) fn read(capsules: &Capsules, view: &View) -> Result<Self> {
+    pub(crate) fn read(capsules: &Capsules, view: &View, apps: BTreeSet<String>) -> Result<Self> {
         let names = match records::get::<Names>(view, NAMES)? {
             Some(entry) => entry.record.ok().filter(Names::are_sound),
             None => Some(Names::default()),
@@ -83,6 +85,7 @@ impl Directory {
         Ok(Self {
             members: members.collect::<Result<_>>()?,
             authority: stored.and_then(|stored| stored.authority),
+            apps,
             has_unreadable_names: names.is_none(),
             names: names.unwrap_or_default(),
         })
@@ -207,5 +210,15 @@ mod tests {
         for (host, port) in [("home.local", 8443), ("10.0.0.3", 3000), ("m1.lan", 3002)] {
             assert!(!house.is_origin(host, port), "{host}");
         }
+    }
+
+    #[test]
+    fn no_host_belongs_to_both_an_app_and_the_page() {
+        let mut house = house(&[3000]);
+        house.apps = ["pi".to_owned(), "shop".to_owned()].into();
+        house.members[0].presence.as_mut().unwrap().hosts.push("pi-home.local".into());
+        let hosts = house.app_hosts();
+        assert_eq!(hosts, ["pi.localhost", "shop-home.local", "shop.localhost"]);
+        assert!(!hosts.iter().any(|host| house.is_origin(host, 3000)));
     }
 }

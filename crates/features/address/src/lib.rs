@@ -9,13 +9,14 @@
 //!          └─> Directory ──> the node's certificates and guard
 //!                  │
 //!                  ├───────> probe.rs whether other members reach this one
-//!                  └───────> mdns/    answers for the name
+//!                  └───────> mdns/    answers for the name, and for those of apps (apps.rs)
 //! ```
 //!
 //! Out of scope: listeners, tokens and the node's files.
 
 mod address;
 pub mod api;
+mod apps;
 mod authority;
 pub mod certificates;
 mod directory;
@@ -27,6 +28,7 @@ mod probe;
 mod standing;
 
 pub use address::{Address, Expiry, Listener, Location, OnChange};
+pub use apps::app_label;
 pub use authority::Authority;
 pub use directory::{Directory, HTTPS_LABEL, Member};
 pub use mdns::Discovery;

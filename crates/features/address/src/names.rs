@@ -6,8 +6,8 @@ use althing_protocol::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 pub(crate) const NAMES: &str = "/.althing/address";
-const LOCAL: &str = ".local";
-const LABEL_BYTES_MAX: usize = 63;
+pub(crate) const LOCAL: &str = ".local";
+pub(crate) const LABEL_BYTES_MAX: usize = 63;
 const NAME_BYTES_MAX: usize = 200;
 
 /// The names of a realm, in lower case.
@@ -85,7 +85,7 @@ fn read(typed: &str) -> Result<String> {
     Ok(name)
 }
 
-fn is_label(label: &str) -> bool {
+pub(crate) fn is_label(label: &str) -> bool {
     (1..=LABEL_BYTES_MAX).contains(&label.len())
         && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
         && label.trim_matches('-') == label

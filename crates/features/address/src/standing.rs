@@ -27,6 +27,13 @@ impl Standing {
     }
 }
 
+/// A machine outside the realm that answers for an app's name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct AppConflict {
+    pub(crate) host: String,
+    pub(crate) rival: IpAddr,
+}
+
 /// Why the mDNS responder is inactive. Displays as a clause that includes the fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Silence {

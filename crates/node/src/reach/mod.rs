@@ -3,6 +3,8 @@
 //! One port accepts both plaintext and TLS. Plaintext is for local clients only: the node never reads a token that
 //! crossed a network unencrypted. A hub's `/push` does not use a token, so it is exempt.
 
+#[cfg(test)]
+mod app_tests;
 mod clock;
 mod interfaces;
 mod locator;

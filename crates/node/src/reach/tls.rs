@@ -77,7 +77,7 @@ impl Tls {
         self.current.load_full()
     }
 
-    /// Updates the certificates for the realm's names and authority. Blocks.
+    /// Updates the certificates for the realm's names, apps and authority. Blocks.
     pub(super) fn follow(&self, directory: &Directory) {
         if let Err(error) = self.reload(|source| source.directory = Some(directory.clone())) {
             tracing::warn!(%error, "keeping the old certificate");
@@ -140,7 +140,7 @@ impl Source {
                 None => authority.certificate.clone(),
             };
             let file = data_dir::tls_of_realm(dir);
-            for leaf in realm::leaves(&file, &main, names, &directory.names, now_s)? {
+            for leaf in realm::leaves(&file, &main, names, directory, now_s)? {
                 let chain = leaf.certificate + &above;
                 of_realm.push(self.certified(&file, &chain, &leaf.key, &leaf.names)?);
             }

@@ -1,4 +1,4 @@
-//! Multicast DNS (RFC 6762) responder for the realm's name.
+//! Multicast DNS (RFC 6762) responder for the names of the realm and its apps.
 //!
 //! Members respond with staggered delays, and each suppresses its response if another has already sent one. This gives
 //! failover without failure detection. It also resolves the name to one member at a time, which matters because a
@@ -8,6 +8,7 @@
 //!   link.rs       the networks of this machine
 //!   socket.rs     the shared port, over IPv4 and IPv6
 //!   packet.rs     questions and answers about one name
+//!   entries.rs    the names to answer for
 //!   claim.rs      whether the name is ours
 //!   turns.rs      when to answer
 //!   discovery.rs  finds members that have moved
@@ -15,6 +16,7 @@
 
 mod claim;
 mod discovery;
+mod entries;
 mod link;
 mod packet;
 mod socket;
@@ -24,13 +26,15 @@ pub use discovery::Discovery;
 
 use crate::{Address, Directory, Listener, Silence, Standing};
 use althing_realm::blocking_with;
-use claim::{Claim, Query};
+use claim::Query;
+use entries::{Entries, Entry};
 use link::{Link, PORT};
-use packet::{Heard, Mark, Subject};
+use packet::{Heard, Mark};
 use socket::{Received, Sockets};
-use std::{convert::Infallible, io, net::IpAddr, time::Duration};
+use std::net::{IpAddr, SocketAddr};
+use std::{convert::Infallible, io, time::Duration};
 use tokio::time::{Instant, sleep, sleep_until};
-use turns::{Reply, Turns};
+use turns::Reply;
 
 /// Interval for polling this machine's networks.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -94,6 +98,7 @@ pub(crate) async fn run(address: &Address) {
 async fn run_responder(address: &Address, Plan { name, links }: &Plan) {
     address.standing.send_replace(Standing::Listening);
     address.standing_for.send_replace(name.clone());
+    address.app_conflict.send_replace(None);
     let links = match links {
         Ok(links) => links,
         Err(silence) => {
@@ -101,7 +106,7 @@ async fn run_responder(address: &Address, Plan { name, links }: &Plan) {
             return std::future::pending().await;
         }
     };
-    let Err(error) = async { Responder::new(address, name, links)?.run().await }.await;
+    let Err(error) = async { Responder::new(address, links)?.run(name).await }.await;
     let why = format!("UDP port {PORT} cannot be used: {error}");
     address.standing.send_replace(Standing::Silent(Silence::NoMulticast(why)));
     sleep(RETRY_PAUSE).await;
@@ -118,60 +123,55 @@ enum Health {
 
 struct Responder<'a> {
     address: &'a Address,
-    subject: Subject,
     links: &'a [Link],
     sockets: Sockets<'a>,
-    claim: Claim,
-    turns: Turns,
     health: Option<(Health, Instant)>,
 }
 
 impl<'a> Responder<'a> {
-    fn new(address: &'a Address, name: &str, links: &'a [Link]) -> io::Result<Self> {
-        Ok(Self {
-            address,
-            subject: Subject::new(name, &address.node.realm.id()),
-            links,
-            sockets: Sockets::open(links)?,
-            claim: Claim::new(Instant::now()),
-            turns: Turns::new(links.len()),
-            health: None,
-        })
+    fn new(address: &'a Address, links: &'a [Link]) -> io::Result<Self> {
+        Ok(Self { address, links, sockets: Sockets::open(links)?, health: None })
     }
 
-    async fn run(mut self) -> io::Result<Infallible> {
+    async fn run(mut self, name: &str) -> io::Result<Infallible> {
+        let mut entries = Entries::new(name, self.address.node.realm.id(), self.links.len());
+        let mut directory = self.address.directory.subscribe();
         loop {
-            self.do_due_work().await?;
-            let next = self.claim.next().min(self.turns.next().unwrap_or(self.claim.next()));
+            for entry in entries.all() {
+                self.do_due_work(entry).await?;
+            }
+            let standing = entries.realm.claim.standing();
+            if standing != self.address.standing() {
+                tracing::info!(name, ?standing, "the realm's name");
+                self.address.standing.send_replace(standing);
+                entries.follow(&self.address.directory());
+            }
+            self.address.app_conflict.send_replace(entries.app_conflict());
             tokio::select! {
-                () = sleep_until(next) => {}
-                received = self.sockets.receive() => self.handle_packet(received?).await,
+                () = sleep_until(entries.next_due()) => {}
+                Ok(()) = directory.changed() => entries.follow(&self.address.directory()),
+                received = self.sockets.receive() => self.handle_packet(&mut entries, received?).await,
             }
         }
     }
 
-    async fn do_due_work(&mut self) -> io::Result<()> {
+    async fn do_due_work(&self, entry: &mut Entry) -> io::Result<()> {
         let now = Instant::now();
-        if let Some(query) = self.claim.advance(now) {
+        if let Some(query) = entry.claim.advance(now) {
             for link in self.links {
                 let bytes = match query {
-                    Query::Probe => self.subject.probe(link.address())?,
-                    Query::Question => self.subject.question()?,
+                    Query::Probe => entry.subject.probe(link.address())?,
+                    Query::Question => entry.subject.question()?,
                 };
                 self.sockets.send(link, &bytes, link.group).await;
             }
         }
-        let standing = self.claim.standing();
-        if standing != self.address.standing() {
-            tracing::info!(name = self.subject.name(), ?standing, "the realm's name");
-            self.address.standing.send_replace(standing);
-        }
-        while let Some((link, reply)) = self.turns.take_due(now) {
+        while let Some((link, reply)) = entry.turns.take_due(now) {
             let link = &self.links[link];
             let (answer, to) = match reply {
-                Reply::ToAll => (self.subject.answer(link.address())?, link.group),
+                Reply::ToAll => (entry.subject.answer(link.address())?, link.group),
                 Reply::ToOne(asker, question) => {
-                    (self.subject.direct_answer(link.address(), &question)?, asker)
+                    (entry.subject.direct_answer(link.address(), &question)?, asker)
                 }
             };
             self.sockets.send(link, &answer, to).await;
@@ -179,34 +179,58 @@ impl<'a> Responder<'a> {
         Ok(())
     }
 
-    async fn handle_packet(&mut self, Received { link, sender, bytes }: Received) {
-        let Some(heard) = self.subject.read(&bytes) else { return };
+    async fn handle_packet(&mut self, entries: &mut Entries, received: Received) {
+        let Received { link, sender, bytes } = received;
+        if !entries.all().any(|entry| entry.subject.is_mentioned_in(&bytes)) {
+            return;
+        }
+        let Some(packet) = packet::parse(&bytes) else { return };
+        for entry in entries.all() {
+            let Some(heard) = entry.subject.find_in(&packet) else { continue };
+            self.handle(entry, heard, link, sender).await;
+            // A legacy resolver reads one response, and more would amplify a query with a forged sender.
+            if sender.port() != PORT {
+                break;
+            }
+        }
+    }
+
+    async fn handle(&mut self, entry: &mut Entry, heard: Heard, link: usize, sender: SocketAddr) {
         let now = Instant::now();
         let is_from_responder = sender.port() == PORT;
         // A firewall may block IPv4 alone, and many resolvers use nothing else.
         if self.links[link].is_native() {
-            self.claim.note_packet();
+            entry.claim.note_packet();
         }
         match heard {
             // Any member's address counts, or the next in turn would take the first one's silence for a failure.
             Heard::Question(asked) if asked.known.is_some_and(|it| self.is_member(it)) => {}
             Heard::Question(asked) => {
-                let Some(turn) = self.turn(now).await else { return };
+                let Some(turn) = self.turn(entry, now).await else { return };
                 let reply =
                     if is_from_responder { Reply::ToAll } else { Reply::ToOne(sender, asked) };
-                self.turns.plan(link, reply, turn, now);
+                entry.turns.plan(link, reply, turn, now);
             }
             _ if !is_from_responder => {}
-            Heard::Probe(proposed) => match self.turn(now).await {
-                Some(turn) => self.turns.defend(link, turn, now),
-                None if proposed > self.links[link].address() => self.claim.defer(now),
+            Heard::Probe(proposed) => match self.turn(entry, now).await {
+                Some(turn) => entry.turns.defend(link, turn, now),
+                None if proposed > self.links[link].address() => entry.claim.defer(now),
                 None => {}
             },
-            Heard::Answer { mark, address, .. } => self.handle_answer(link, mark, address, now),
+            Heard::Answer { mark, address, .. } => {
+                self.handle_answer(entry, link, mark, address, now)
+            }
         }
     }
 
-    fn handle_answer(&mut self, link: usize, mark: Mark, address: IpAddr, now: Instant) {
+    fn handle_answer(
+        &self,
+        entry: &mut Entry,
+        link: usize,
+        mark: Mark,
+        address: IpAddr,
+        now: Instant,
+    ) {
         let is_own = self.links.iter().any(|link| link.address() == address);
         let is_from_realm = match mark {
             // If another host responds for a single-member realm, it is a clone: an old disk image or a second restore.
@@ -216,14 +240,14 @@ impl<'a> Responder<'a> {
             Mark::OtherRealm => false,
         };
         if !is_from_realm {
-            self.claim.note_rival(address, now);
+            entry.claim.note_rival(address, now);
             return;
         }
-        self.claim.note_member();
+        entry.claim.note_member();
         // The other member may lack IPv6. A resolver that asks in both groups must still get only one address.
         for (index, other) in self.links.iter().enumerate() {
             if index == link || (!is_own && other.has(address)) {
-                self.turns.note_answer(index, now);
+                entry.turns.note_answer(index, now);
             }
         }
     }
@@ -239,8 +263,8 @@ impl<'a> Responder<'a> {
     }
 
     /// Returns the number of members that may respond before this one, or `None` if it must not respond.
-    async fn turn(&mut self, now: Instant) -> Option<usize> {
-        let directory = self.claim.is_held().then(|| self.address.directory())?;
+    async fn turn(&mut self, entry: &Entry, now: Instant) -> Option<usize> {
+        let directory = entry.claim.is_held().then(|| self.address.directory())?;
         let rank = directory.rank(self.address.node.realm.me());
         match self.health(now).await {
             Health::Ready | Health::Waiting if self.address.is_unreachable() => {

@@ -17,7 +17,7 @@ const MARK: &str = "althing-realm";
 /// Limit on the questions that are answered from one packet.
 const QUESTIONS_MAX: usize = 8;
 
-/// The name of a realm, or of one member.
+/// The name of a realm, an app or a member.
 pub(super) struct Subject {
     name: String,
     /// The first digits of the realm's id.
@@ -70,17 +70,27 @@ impl Subject {
 
     /// Parses a packet. Returns `None` if it is malformed or concerns other names.
     pub(super) fn read(&self, bytes: &[u8]) -> Option<Heard> {
-        // Most packets are about printers and speakers, and are not worth parsing.
-        let word = self.name.split('.').next()?.as_bytes();
-        bytes.windows(word.len()).find(|window| window.eq_ignore_ascii_case(word))?;
-        let packet = Packet::parse(bytes).ok().filter(|it| it.opcode() == OPCODE::StandardQuery)?;
-        if !packet.has_flags(PacketFlag::RESPONSE) {
-            return self.read_query(&packet);
+        if !self.is_mentioned_in(bytes) {
+            return None;
         }
-        let mut records = packet.answers;
-        records.extend(packet.additional_records);
+        self.find_in(&parse(bytes)?)
+    }
+
+    /// Most packets are about printers and speakers, and are not worth parsing.
+    pub(super) fn is_mentioned_in(&self, bytes: &[u8]) -> bool {
+        let word = self.name.split('.').next().unwrap_or(&self.name).as_bytes();
+        bytes.windows(word.len()).any(|window| window.eq_ignore_ascii_case(word))
+    }
+
+    /// Returns what `packet` says about this name.
+    pub(super) fn find_in(&self, packet: &Packet<'_>) -> Option<Heard> {
+        if !packet.has_flags(PacketFlag::RESPONSE) {
+            return self.read_query(packet);
+        }
+        let records = packet.answers.iter().chain(&packet.additional_records);
         // A TTL of 0 marks a goodbye record.
-        records.retain(|record| record.ttl > 0 && self.is(&record.name));
+        let records: Vec<_> =
+            records.filter(|record| record.ttl > 0 && self.is(&record.name)).cloned().collect();
         let port = records.iter().find_map(|record| match &record.rdata {
             RData::SRV(service) => Some(service.port),
             _ => None,
@@ -129,10 +139,10 @@ impl Subject {
     }
 
     fn is(&self, name: &Name<'_>) -> bool {
-        let labels = Vec::from_iter(name.as_bytes());
-        let own: Vec<_> = self.name.split('.').collect();
-        labels.len() == own.len()
-            && labels.iter().zip(own).all(|(label, own)| label.eq_ignore_ascii_case(own.as_bytes()))
+        let mut labels = name.as_bytes();
+        let is_next =
+            |own: &str| labels.next().is_some_and(|it| it.eq_ignore_ascii_case(own.as_bytes()));
+        self.name.split('.').all(is_next) && labels.next().is_none()
     }
 
     pub(super) fn question(&self) -> io::Result<Vec<u8>> {
@@ -193,6 +203,10 @@ impl Subject {
     fn record<'a>(&'a self, data: RData<'a>) -> ResourceRecord<'a> {
         ResourceRecord::new(Name::new_unchecked(&self.name), CLASS::IN, TTL_S, data)
     }
+}
+
+pub(super) fn parse(bytes: &[u8]) -> Option<Packet<'_>> {
+    Packet::parse(bytes).ok().filter(|packet| packet.opcode() == OPCODE::StandardQuery)
 }
 
 fn address_data<'a>(address: IpAddr) -> RData<'a> {
@@ -309,5 +323,15 @@ mod tests {
         // A name with a compression pointer loop.
         let endless = [&[0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4][..], b"home", &[0xc0, 12]].concat();
         assert_eq!(own.read(&endless), None);
+    }
+
+    #[test]
+    fn one_packet_can_ask_for_several_names() {
+        let subjects =
+            ["home.local", "shop-home.local", "bell-home.local"].map(|it| subject(it, 1));
+        let mut query = Packet::new_query(0);
+        query.questions.extend(subjects[1..].iter().map(|it| it.question_for(QTYPE::ANY)));
+        let bytes = query.build_bytes_vec_compressed().unwrap();
+        assert_eq!(subjects.each_ref().map(|it| it.read(&bytes).is_some()), [false, true, true]);
     }
 }

@@ -10,19 +10,25 @@ use futures::future::BoxFuture;
 use serde_json::Value;
 use std::sync::{Arc, Weak};
 
-/// Refreshes credentials and posts to webhooks. Its methods do not check grants.
+/// Refreshes credentials and posts to webhooks. Of its methods, only [`Self::stream`] checks grants.
 pub struct Outbound {
     pub(crate) node: NodeContext,
     /// Provides the realm keys, which seal the credentials.
     pub(crate) capsules: Arc<Capsules>,
     pub(crate) refreshes: credentials::Refreshes,
+    pub(crate) quota: http::Quota,
 }
 
 impl Outbound {
     /// Creates the service without starting its background tasks.
     pub fn new(node: NodeContext, capsules: &Arc<Capsules>) -> Arc<Self> {
         let refreshes = credentials::Refreshes::default();
-        Arc::new(Self { node, capsules: Arc::clone(capsules), refreshes })
+        Arc::new(Self {
+            node,
+            capsules: Arc::clone(capsules),
+            refreshes,
+            quota: http::Quota::default(),
+        })
     }
 
     /// Posts `body` to the webhook stored as `credential`, with `id` as the `Idempotency-Key`. Service-specific formats

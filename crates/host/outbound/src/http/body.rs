@@ -13,6 +13,13 @@ const PIECE_BYTES_MIN: usize = 64 << 10;
 /// gzip expands by a factor of at most 1,032, so one step produces about 1 MiB.
 const STEP_BYTES_MAX: usize = 1 << 10;
 
+/// Reads the next bytes of a body as the server sent them.
+pub(super) async fn next_chunk(answer: &mut reqwest::Response) -> Result<Option<Bytes>> {
+    let chunk = answer.chunk().await;
+    chunk
+        .map_err(|_| Error::unavailable("the response is shorter than announced; check the server"))
+}
+
 pub(super) struct Reader {
     answer: reqwest::Response,
     gzip: Option<MultiGzDecoder<Vec<u8>>>,
@@ -85,9 +92,7 @@ impl Reader {
 
     async fn step(&mut self) -> Result<Vec<u8>> {
         if self.pending.is_empty() {
-            let chunk = self.answer.chunk().await.map_err(|_| {
-                Error::unavailable("the response is shorter than announced; check the server")
-            })?;
+            let chunk = next_chunk(&mut self.answer).await?;
             self.has_ended = chunk.is_none();
             self.pending = chunk.unwrap_or_default();
             self.arrived += self.pending.len() as u64;

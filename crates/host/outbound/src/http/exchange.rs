@@ -11,7 +11,7 @@ use althing_capsules::collect;
 use althing_protocol::{Error, Result, tls_failure};
 use althing_realm::blocking;
 use reqwest::{Client, redirect::Policy};
-use std::{error::Error as StdError, io, net::SocketAddr, time::Duration};
+use std::{error::Error as StdError, io, mem, net::SocketAddr, time::Duration};
 use tokio::time::{Instant, timeout_at};
 
 /// A request. It has no `Debug`, because a header may hold a secret.
@@ -107,14 +107,31 @@ pub(super) async fn begin(
 ) -> Result<reqwest::Response> {
     let Request { method, url, mut headers, body } = request.clone();
     headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
-    let reached = url.clone();
+    let mut request = reqwest::Request::new(method, url);
+    *request.headers_mut() = headers;
+    *request.body_mut() = (!body.is_empty()).then(|| body.into());
+    execute(request, pinned, deadline, address).await
+}
+
+/// Like [`begin`], for a request whose body may be a stream.
+pub(super) async fn execute(
+    mut request: reqwest::Request,
+    pinned: Option<Vec<SocketAddr>>,
+    deadline: Deadline,
+    address: &str,
+) -> Result<reqwest::Response> {
+    let reached = request.url().clone();
     // Loading the system certificates reads files.
     let client = blocking(move || client(&reached, pinned.as_deref())).await?;
+    let mut headers = mem::take(request.headers_mut());
+    let body = request.body_mut().take();
     // Some servers refuse a POST without a length, and the library sends none for an empty body.
-    if body.is_empty() && matches!(method, Method::POST | Method::PUT | Method::PATCH) {
+    if body.is_none() && matches!(*request.method(), Method::POST | Method::PUT | Method::PATCH) {
         headers.insert(reqwest::header::CONTENT_LENGTH, HeaderValue::from(0));
     }
-    let sent = client.request(method, url).headers(headers).body(body).send();
+    // Only the builder turns the password in a webhook's address into a header.
+    let builder = client.request(request.method().clone(), request.url().clone());
+    let sent = builder.headers(headers).body(body.unwrap_or_default()).send();
     deadline.keep(async { sent.await.map_err(|error| failure(&error, address)) }).await
 }
 

@@ -1,7 +1,7 @@
-//! Input validation for the HTTP query and action.
+//! Input validation for the requests of clients and guests.
 
 use super::{
-    Method, Request, address,
+    Method, Request, Url, address,
     header::{HeaderMap, HeaderName, HeaderValue},
     limits::{HEADER_BYTES_MAX, HEADERS_MAX, TIMEOUT_MS, TIMEOUT_MS_MAX},
     place,
@@ -57,50 +57,59 @@ impl Input {
 
     /// Builds the request, moving the body out of `self`.
     pub(super) fn request(&mut self) -> Result<Request> {
-        let url = address(&self.url).ok_or_else(|| {
-            Error::invalid(
-                "url: is not an HTTP address; use one like https://HOST/PATH, with %20 for a space",
-            )
-        })?;
-        place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
+        let url = url(&self.url)?;
         let body = optional_bytes("body", self.body.take(), self.body_base64.take())?;
         let method = self.method()?;
-        let headers = self.headers()?;
+        let given: Vec<_> =
+            self.headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())).collect();
+        let headers = headers(&given, self.credential.as_deref())?;
         Ok(Request { method, url, headers, body: body.unwrap_or_default() })
     }
+}
 
-    fn headers(&self) -> Result<HeaderMap> {
-        let bytes: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
-        if self.headers.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
-            return Err(Error::invalid(format!(
-                "headers: too many or too long; use at most {HEADERS_MAX}, with {HEADER_BYTES_MAX} bytes in all"
-            )));
-        }
-        let each = self.headers.iter().map(|(name, value)| {
-            self.header(name, value).map_err(|fault| {
-                Error::invalid(format!("header {:?}: {fault}", on_one_line(name, 80)))
-            })
-        });
-        each.collect()
-    }
+/// Parses a caller's address.
+pub(super) fn url(text: &str) -> Result<Url> {
+    let url = address(text).ok_or_else(|| {
+        Error::invalid(
+            "url: is not an HTTP address; use one like https://HOST/PATH, with %20 for a space",
+        )
+    })?;
+    place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
+    Ok(url)
+}
 
-    fn header(&self, name: &str, value: &str) -> Result<(HeaderName, HeaderValue), &'static str> {
-        let name = HeaderName::from_bytes(name.as_bytes())
-            .map_err(|_| "is not a valid name; use letters, digits and -")?;
-        // Some servers treat `_` as `-`.
-        let read_as = name.as_str().replace('_', "-");
-        if REFUSED.split(' ').any(|refused| refused == read_as) {
-            return Err("only the node may set this header; leave it out");
-        }
-        if self.credential.is_some() && matches!(read_as.as_str(), "range" | "request-range") {
-            return Err(
-                "could leak the credential piece by piece if the server echoes it; leave it out",
-            );
-        }
-        let value = HeaderValue::from_bytes(value.as_bytes());
-        Ok((
-            name,
-            value.map_err(|_| "contains a line break or a control character; give one line")?,
-        ))
+/// Checks the names and values of a caller's headers. `credential` names the one that the node will add.
+pub(super) fn headers(given: &[(&str, &[u8])], credential: Option<&str>) -> Result<HeaderMap> {
+    let bytes: usize = given.iter().map(|(name, value)| name.len() + value.len()).sum();
+    if given.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
+        return Err(Error::invalid(format!(
+            "headers: too many or too long; use at most {HEADERS_MAX}, with {HEADER_BYTES_MAX} bytes in all"
+        )));
     }
+    let each = given.iter().map(|(name, value)| {
+        header(name, value, credential)
+            .map_err(|fault| Error::invalid(format!("header {:?}: {fault}", on_one_line(name, 80))))
+    });
+    each.collect()
+}
+
+fn header(
+    name: &str,
+    value: &[u8],
+    credential: Option<&str>,
+) -> Result<(HeaderName, HeaderValue), &'static str> {
+    let name = HeaderName::from_bytes(name.as_bytes())
+        .map_err(|_| "is not a valid name; use letters, digits and -")?;
+    // Some servers treat `_` as `-`.
+    let read_as = name.as_str().replace('_', "-");
+    if REFUSED.split(' ').any(|refused| refused == read_as) {
+        return Err("only the node may set this header; leave it out");
+    }
+    if credential.is_some() && matches!(read_as.as_str(), "range" | "request-range") {
+        return Err(
+            "could leak the credential piece by piece if the server echoes it; leave it out",
+        );
+    }
+    let value = HeaderValue::from_bytes(value);
+    Ok((name, value.map_err(|_| "contains a line break or a control character; give one line")?))
 }

@@ -5,18 +5,13 @@ use super::{
     echo::Echo,
     exchange::{self, Deadline},
     header::{self, HeaderName, HeaderValue},
-    limits::{REDIRECTS_MAX, REQUESTS_PER_MINUTE},
+    limits::REDIRECTS_MAX,
     place,
 };
 use crate::{Outbound, credentials};
-use althing_operations::{Context, RateLimit};
-use althing_protocol::{Error, PublicKey, Result};
-use parking_lot::Mutex;
-use std::{
-    collections::HashMap,
-    sync::{Arc, Weak},
-};
-use tokio::sync::Semaphore;
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use std::sync::Arc;
 
 /// Headers preserved on cross-origin redirects. Any other could contain the caller's secrets.
 const CROSS_ORIGIN_HEADERS: [HeaderName; 5] = [
@@ -31,9 +26,6 @@ const CROSS_ORIGIN_HEADERS: [HeaderName; 5] = [
 pub(super) struct Gateway {
     pub(super) outbound: Arc<Outbound>,
     pub(super) guard: Guard,
-    pub(super) rate: RateLimit,
-    /// Each caller has its own permits, so a stalled server does not delay other callers.
-    pub(super) turns: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
 }
 
 pub(super) struct Journey {
@@ -77,12 +69,7 @@ impl Journey {
     }
 
     async fn hop(&mut self, gateway: &Gateway, context: &Context) -> Result<reqwest::Response> {
-        gateway.rate.check(&context.caller.key, 1).map_err(|error| Error {
-            message: format!(
-                "the caller has sent {REQUESTS_PER_MINUTE} requests in a minute; wait a moment"
-            ),
-            ..error
-        })?;
+        gateway.outbound.quota.count(&context.caller.key)?;
         let (Request { method, url, .. }, deadline) = (&self.request, self.deadline);
         let addresses = deadline.keep(gateway.guard.request(context, method, url)).await?;
         if let Some(name) = self.credential.take() {

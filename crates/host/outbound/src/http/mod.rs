@@ -2,8 +2,10 @@
 //!
 //! ```text
 //!   operations ─> journey ─> guard ─> exchange ─> body        the requests of clients and guests
-//!   input, rate   redirects  grants,  one hop     size, gzip
+//!   input, quota  redirects  grants,  one hop     size, gzip
 //!                 │ echo     addresses
+//!
+//!   streaming ─────────────> guard ─> exchange                `wasi:http`, with the same input rules and quota
 //!
 //!   send, webhook ─────────────────> exchange                 the node's own requests
 //!
@@ -20,13 +22,17 @@ mod input;
 mod journey;
 mod operations;
 pub mod place;
+mod quota;
 mod scope;
+mod streaming;
 mod webhook;
 
 pub use exchange::{Bounds, Request, Response, send};
 pub use guard::{Guard, Resolver};
 pub use operations::{Answer, operations};
+pub(crate) use quota::Quota;
 pub use reqwest::{Method, StatusCode, Url, header};
+pub use streaming::Chunks;
 pub use webhook::WebhookFormat;
 pub(crate) use webhook::post;
 

@@ -8,31 +8,24 @@ use super::{
     header::{self, HeaderMap},
     input::Input,
     journey::{Gateway, Journey},
-    limits::{CAPSULE_BYTES_MAX, INLINE_BYTES_MAX, OPEN_PER_CALLER_MAX, REQUESTS_PER_MINUTE},
+    limits::{CAPSULE_BYTES_MAX, INLINE_BYTES_MAX},
     place::{self, PROGRAM},
 };
 use crate::{Outbound, credentials};
 use althing_capsules::{Announced, Attributes, Body, FilePath, collect, path, write_need};
 use althing_operations::{
-    Context, GrantTemplate, Operation, Quantifier, RateLimit, RequiredGrant, Requirement, text,
-    with,
+    Context, GrantTemplate, Operation, Quantifier, RequiredGrant, Requirement, text, with,
 };
-use althing_protocol::{Error, PublicKey, Result};
-use parking_lot::Mutex;
+use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Weak},
-};
-use tokio::sync::Semaphore;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Returns the HTTP query and action. `guard` supplies the DNS resolver.
 pub fn operations(outbound: &Arc<Outbound>, guard: Guard) -> Vec<Operation> {
     let outbound = Arc::clone(outbound);
-    let rate = RateLimit::per_minute(REQUESTS_PER_MINUTE);
-    let gateway = Arc::new(Gateway { outbound, guard, rate, turns: Mutex::default() });
+    let gateway = Arc::new(Gateway { outbound, guard });
     // The guard checks permissions itself, since wildcard grants also apply.
     vec![
         Operation::query(
@@ -138,13 +131,8 @@ impl Gateway {
         journey: &mut Journey,
         capsule: Option<String>,
     ) -> Result<Answer> {
-        let turns = self.turns_of(context.caller.key);
         let deadline = journey.deadline;
-        let _turn = deadline.within(turns.acquire()).await.ok_or_else(|| {
-            Error::exhausted(format!(
-                "the caller has {OPEN_PER_CALLER_MAX} open requests; wait until one ends"
-            ))
-        })?;
+        let _turn = self.outbound.quota.turn(context.caller.key, deadline).await?;
         let head = journey.travel(self, context).await?;
         // An error page must not replace the caller's file.
         let capsule = capsule.filter(|_| head.status().is_success());
@@ -161,16 +149,6 @@ impl Gateway {
         };
         let url = journey.request.url.to_string();
         Ok(Answer { status, url, headers, body, body_base64, capsule })
-    }
-
-    fn turns_of(&self, caller: PublicKey) -> Arc<Semaphore> {
-        let mut all = self.turns.lock();
-        all.get(&caller).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let turns = Arc::new(Semaphore::new(OPEN_PER_CALLER_MAX));
-            all.retain(|_, turns| turns.strong_count() > 0);
-            all.insert(caller, Arc::downgrade(&turns));
-            turns
-        })
     }
 
     async fn store(

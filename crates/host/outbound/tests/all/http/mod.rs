@@ -5,6 +5,7 @@
 mod answers;
 mod places;
 mod server;
+mod streaming;
 
 use crate::node::Node;
 use althing_operations::Operation;

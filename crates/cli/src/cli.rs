@@ -2,7 +2,7 @@
 
 use crate::{
     commands::{
-        access, actor, address, ai, alarm, audit, automation, board, build, capsule, command,
+        access, actor, address, ai, alarm, app, audit, automation, board, build, capsule, command,
         completions, config, credentials, deploy, describe, dev, device, doctor, entry, events,
         explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases,
         leave, lifecycle, lock, log, mail, man, mcp, media, members, models, mqtt, new, observe,
@@ -79,6 +79,8 @@ enum Command {
     Media(media::Command),
     #[command(subcommand)]
     Extension(extension::Command),
+    #[command(subcommand)]
+    App(app::Command),
     #[command(subcommand)]
     Events(events::Command),
     #[command(subcommand)]
@@ -240,6 +242,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Media(command) => media::run(&context, command).await,
         Command::Sidecar(command) => sidecar::run(&context, command).await,
         Command::Extension(command) => extension::run(&context, command).await,
+        Command::App(command) => app::run(&context, command).await,
         Command::Events(command) => events::run(&context, command).await,
         Command::Receipts(command) => receipts::run(&context, command).await,
         Command::Job(command) => job::run(&context, command).await,

@@ -16,7 +16,7 @@ const GROUPS: [(&str, &str); 12] = [
         "invite uninvite join observe members member promote demote transfer-leader leave semantics",
     ),
     ("Other systems", "mqtt mail mcp credentials"),
-    ("Extensions", "extension events receipts ocr ai search models"),
+    ("Extensions", "extension app events receipts ocr ai search models"),
     ("Jobs", "job worker outbox"),
     (
         "Run programs",

@@ -1,6 +1,9 @@
 //! A package on disk: a component and its manifest.
 
+pub(crate) mod bare;
 pub(crate) mod extension;
+pub(crate) mod handler;
+pub(crate) mod static_files;
 
 use crate::{
     signature,
@@ -117,6 +120,7 @@ fn image(file: &Path) -> Result<Vec<u8>> {
     if !image.starts_with(b"\0asm") {
         return Err(Error::invalid(format!("{}: is not a WebAssembly component", file.display())));
     }
+    handler::refuse_app(file, &image, "a program")?;
     let (kind, command) = match Foreign::read(&image) {
         _ if is_extension(&image) => ("an extension".to_owned(), "extension install"),
         _ if is_task(&image) => ("a task".to_owned(), "job install"),

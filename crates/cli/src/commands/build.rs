@@ -5,12 +5,13 @@ pub(super) mod driver;
 use super::inspect::{self, Inspected};
 use crate::{
     bundle, checkout,
+    package::static_files,
     prelude::*,
     shipped::{self, ShippedPackages},
     values::file_error,
 };
 use althing_operations::task::spawn_blocking;
-use althing_packaging::{Built, Project, Tools, read_manifest};
+use althing_packaging::{Built, Project, Tools, read_manifest, write_if_changed};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -150,6 +151,7 @@ pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) ->
         let built = project.build(&tools, &out)?;
         if built.is_extension {
             check_extension(&project)?;
+            attach_static_files(&project, &built.component)?;
         }
         Ok(built)
     })
@@ -159,6 +161,15 @@ pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) ->
 /// Validates an extension manifest like a node would, except for operation names.
 fn check_extension(project: &Project) -> Result<()> {
     read_manifest::<althing_extensions::Manifest>(&project.dir().join("althing.toml"))?.check()
+}
+
+/// Packs an app's static files into its built `component`, so that the package is complete without the project.
+fn attach_static_files(project: &Project, component: &Path) -> Result<()> {
+    let manifest = project.dir().join("althing.toml");
+    let http = read_manifest::<althing_extensions::Manifest>(&manifest)?.http;
+    let Some(folder) = http.and_then(|http| http.files) else { return Ok(()) };
+    let image = fs::read(component).map_err(|e| file_error(component, &e))?;
+    write_if_changed(component, &static_files::attach(image, component, &manifest, &folder)?)
 }
 
 /// Runs `work` on the blocking thread pool.

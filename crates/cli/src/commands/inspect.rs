@@ -1,11 +1,13 @@
 //! `althing inspect`.
 
 use crate::{
+    package::handler,
     prelude::*,
     values::{file_error, file_head},
 };
 use althing_client::shell_word;
-use althing_packaging::Plugin;
+use althing_extensions::provides_import;
+use althing_packaging::{Plugin, WebHandler};
 use althing_protocol::{Hash, limits};
 use althing_sandbox::{Import, Report};
 use althing_tasks::limits::{PACKAGE_BYTES_DEFAULT, PACKAGE_BYTES_MAX};
@@ -50,22 +52,28 @@ pub(super) fn read(file: &Path) -> Result<Inspected> {
     }
     let mut report = althing_sandbox::report(&image);
     let plugin = Plugin::read(&image);
-    if let Some(plugin) = &plugin {
+    let handler = WebHandler::read(&image);
+    if let Some(handler) = &handler {
+        let import = |name: &String| Import { name: name.clone(), offered: provides_import(name) };
+        report.imports = handler.imports.iter().map(import).collect();
+        report.exports.clone_from(&handler.exports);
+        report.refusals = handler::refusals(handler, &image);
+    } else if let Some(plugin) = &plugin {
         // A plugin runs on one machine, so the realm's checks do not apply.
         report.refusals.clone_from(&plugin.refusals);
-        if !plugin.is_task() && image.len() > limits::IMAGE_BYTES_MAX {
-            report.refusals.push(too_large(limits::IMAGE_BYTES_MAX as u64));
-        }
         for import in &mut report.imports {
             import.offered = plugin.offers(&import.name);
         }
+    }
+    if plugin.as_ref().is_some_and(|it| !it.is_task()) && image.len() > limits::IMAGE_BYTES_MAX {
+        report.refusals.push(too_large(limits::IMAGE_BYTES_MAX as u64));
     }
     let foreign = Foreign::read(&image).filter(|_| plugin.is_none());
     if let Some(foreign) = &foreign {
         report.refusals = Vec::from_iter(foreign.refusal.clone());
     }
     let is_module = image.starts_with(MODULE_HEADER);
-    Ok(Inspected { report, hash: Hash::of(&image), plugin, foreign, is_module })
+    Ok(Inspected { report, hash: Hash::of(&image), plugin, handler, foreign, is_module })
 }
 
 /// Describes a file that is too large for any kind of program, with no more than its `head` in memory.
@@ -81,6 +89,7 @@ fn oversized(file: &Path, head: &[u8]) -> io::Result<Inspected> {
         report: Report { bytes, refusals: vec![too_large(PACKAGE_BYTES_MAX)], ..Report::default() },
         hash: Hash(hash.into()),
         plugin: None,
+        handler: None,
         foreign: Foreign::read(head),
         is_module: head.starts_with(MODULE_HEADER),
     })
@@ -110,6 +119,7 @@ pub(super) struct Inspected {
     report: Report,
     hash: Hash,
     plugin: Option<Plugin>,
+    handler: Option<WebHandler>,
     foreign: Option<Foreign>,
     is_module: bool,
 }
@@ -157,7 +167,7 @@ impl Inspected {
     fn is_plain(&self) -> bool {
         self.foreign.is_some()
             || self.is_transform()
-            || (self.installer().is_some() && self.report.modules == 0)
+            || (self.installer().is_some() && self.handler.is_none() && self.report.modules == 0)
     }
 
     /// Builds the `--json` output.
@@ -199,6 +209,9 @@ impl Inspected {
     fn kind(&self) -> String {
         if let Some(foreign) = &self.foreign {
             return foreign.kind.to_string();
+        }
+        if self.handler.as_ref().is_some_and(WebHandler::is_foreign) {
+            return althing_wasi::Kind::HttpHandler.to_string();
         }
         match (&self.plugin, self.report.kind) {
             (Some(plugin), _) if self.installer().is_some() => plugin.kind.clone(),

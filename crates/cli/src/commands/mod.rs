@@ -5,6 +5,7 @@ pub(crate) mod actor;
 pub(crate) mod address;
 pub(crate) mod ai;
 pub(crate) mod alarm;
+pub(crate) mod app;
 mod arguments;
 pub(crate) mod audit;
 pub(crate) mod automation;

@@ -7,7 +7,11 @@ use super::{
     inspect,
     prepare::prepare,
 };
-use crate::{package::Package, prelude::*, shipped::ShippedPackages};
+use crate::{
+    package::{Package, handler::refuse_app},
+    prelude::*,
+    shipped::ShippedPackages,
+};
 use althing_capsules::{
     Labels, Layout,
     api::{Forecast, Forecasts, PLACEMENT_TEST, PlacementTestInput},
@@ -59,6 +63,7 @@ pub(crate) struct Test {
 pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outcome {
     let file = build::component(context.out, ShippedPackages::PLACEMENT, &test.file).await?;
     let image = inspect::image(&file)?;
+    refuse_app(&file, &image, "a placement program")?;
     if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
         let fault = "is not a placement program; `althing new placement NAME` makes one";
         return Err(Error::invalid(fault).at(file.display()).into());

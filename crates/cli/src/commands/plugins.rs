@@ -5,6 +5,7 @@ use crate::{
     bundle,
     commands::poll,
     output::printable_lines,
+    package::handler::refuse_app,
     plugins::{self, FILE_EXTENSIONS, Folder, INTERPRETER, Shipped},
     prelude::*,
     values::file_error,
@@ -287,6 +288,7 @@ async fn take(folder: &Folder, file: &Path, python: &OnceCell<()>) -> Result<Str
         )));
     }
     let bytes = fs::read(file).map_err(|e| file_error(file, &e))?;
+    refuse_app(file, &bytes, "a plugin")?;
     if let Some(foreign) = Foreign::read(&bytes) {
         return Err(Error::invalid(format!(
             "{}: is a {}, not a plugin; `althing inspect` tells how to run it",

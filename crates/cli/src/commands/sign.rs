@@ -21,7 +21,8 @@ use std::{
 The signature covers the program's name, the component and the version. If a program has publishers
 (see `althing rules`), it accepts only images that one of them signed. `deploy` and `upgrade` find
 the signature by themselves if it is next to the component. So does `extension install`; an
-upgrade of an extension by another publisher waits for the owner.
+upgrade of an extension by another publisher waits for the owner. An app's signature also covers
+its static files.
 
 For a transform, the command prints the lines `verification:` for a policy, and writes a file only
 with --out. A realm accepts the signature if it trusts the publisher (see `althing trust`).
@@ -39,7 +40,7 @@ pub(crate) struct Sign {
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
     /// Sign the component as this program, instead of the name in the manifest
-    #[arg(long = "as", value_name = "PROGRAM")]
+    #[arg(long = "as", visible_alias = "name", value_name = "PROGRAM")]
     program: Option<String>,
     /// Signature file [default: FILE with the extension .sig]
     #[arg(long, value_name = "FILE")]

@@ -23,7 +23,7 @@ pub(crate) const START: &str = "_start";
 pub struct Foreign {
     /// The detected kind.
     pub kind: Kind,
-    /// Why the binary cannot run and how to fix it, or `None` if it is runnable.
+    /// Why the binary cannot run as a command and what to do, or `None` if it is runnable.
     pub refusal: Option<String>,
 }
 
@@ -60,13 +60,12 @@ impl Foreign {
         let outline = Outline::read(image)?;
         let kind = outline.kind(Parser::is_core_wasm(image))?;
         let refusal = match kind {
-            Kind::Preview1Command | Kind::Command => outline.misfit().or_else(|| invalid(image)),
+            Kind::Preview1Command | Kind::Command => outline.misfit().or_else(|| Self::engine_refusal(image)),
             Kind::Library => Some(
                 "it has no `main`, so there is nothing to run; build a program, not a library".into(),
             ),
             Kind::HttpHandler => Some(
-                "Althing passes no web requests to WebAssembly; build a command that reads stdin, \
-                 or write an extension"
+                "it only answers web requests; install it as an app with `althing extension install`"
                     .into(),
             ),
             Kind::ForJavaScript => Some(
@@ -77,20 +76,22 @@ impl Foreign {
         };
         Some(Self { kind, refusal })
     }
-}
 
-/// Returns why the engine would reject `image`, or `None` if it is valid.
-fn invalid(image: &[u8]) -> Option<String> {
-    let mut validator = Validator::new_with_features(althing_plugins::unreplicated_features());
-    let error = validator.validate_all(image).err()?;
-    Some(match Validator::new_with_features(WasmFeatures::all()).validate_all(image) {
-        Ok(_) => format!(
-            "it uses a feature of WebAssembly that is off here ({}); build it without threads, \
-             64-bit memories, legacy exceptions and proposals newer than WebAssembly 3.0",
-            error.message()
-        ),
-        Err(error) => format!("it is damaged ({}); build or download it again", error.message()),
-    })
+    /// Returns why the engine would reject `image`, or `None` if it is valid.
+    pub fn engine_refusal(image: &[u8]) -> Option<String> {
+        let mut validator = Validator::new_with_features(althing_plugins::unreplicated_features());
+        let error = validator.validate_all(image).err()?;
+        Some(match Validator::new_with_features(WasmFeatures::all()).validate_all(image) {
+            Ok(_) => format!(
+                "it uses a feature of WebAssembly that is off here ({}); build it without threads, \
+                 64-bit memories, legacy exceptions and proposals newer than WebAssembly 3.0",
+                error.message()
+            ),
+            Err(error) => {
+                format!("it is damaged ({}); build or download it again", error.message())
+            }
+        })
+    }
 }
 
 enum Import<'a> {

@@ -72,7 +72,9 @@ fn inputs(project: &Project, tools: &str, component: &Path, world: &str) -> Resu
     // A standalone project vendors the SDKs and all worlds. Only the SDK and the world that it uses are inputs.
     let is_support = |entry: &DirEntry| entry.path() == wit || Some(entry.path()) == sdk.parent();
     let of_others = PARTS.iter().filter(|(folder, _)| *folder != world).map(|(_, part)| *part);
-    let unused: Vec<_> = of_others.chain([TYPES]).map(|part| sdk.join(part)).collect();
+    let mut unused: Vec<_> = of_others.chain([TYPES]).map(|part| sdk.join(part)).collect();
+    // Static files are attached afterwards. Any that the code imports are among the recorded files below.
+    unused.extend(project.static_folder());
     let is_unused = |entry: &DirEntry| unused.iter().any(|part| entry.path() == part);
     let is_input = |entry: &DirEntry| is_written(entry) && !is_support(entry) && !is_unused(entry);
     for dir in [project.dir(), &sdk, &wit.join(world)] {
@@ -113,7 +115,7 @@ mod tests {
             fs::create_dir_all(path(name).parent().unwrap()).unwrap();
             fs::write(path(name), text).unwrap();
         };
-        write("althing.toml", "name = \"x\"");
+        write("althing.toml", "name = 'x'\nhttp.files = './public/'");
         write("app.py", "1");
         write("vendor/sdk/python/sdk.py", "1");
         write("vendor/wit/contract/world.wit", "1");
@@ -130,6 +132,7 @@ mod tests {
             builds.get()
         };
         assert_eq!(build("1", true), 1);
+        write("public/index.html", "1");
         write("tests/test_app.py", "1");
         write("__pycache__/app.pyc", "1");
         write("vendor/wit/driver/world.wit", "1");

@@ -5,6 +5,7 @@
 //!   Tools         build tools, from the system's packages or in a directory of their own
 //!   ManifestFile  `althing.toml`
 //!   Plugin        the kind of a component or module that runs on one machine
+//!   WebHandler    the interfaces of a component that answers web requests
 //! ```
 //!
 //! A build streams the compiler's output to stderr. The error of a failed build adds one line of advice.
@@ -12,6 +13,7 @@
 mod command;
 mod description;
 mod fresh;
+mod handler;
 mod inputs;
 mod install;
 mod js;
@@ -27,6 +29,7 @@ mod single_file;
 mod transform;
 mod world;
 
+pub use handler::WebHandler;
 pub use inputs::is_modified_since;
 pub use install::Tools;
 pub use manifest::{ManifestFile, read_manifest};

@@ -11,8 +11,17 @@ use std::{
 pub(crate) const FILE: &str = "althing.toml";
 
 /// Extension-only manifest keys, at the top level and in `limits`.
-const EXTENSION_KEYS: [&str; 8] =
-    ["events", "grants", "settings", "topics", "readings", "schedules", "placement", "single"];
+const EXTENSION_KEYS: [&str; 9] = [
+    "events",
+    "grants",
+    "settings",
+    "topics",
+    "readings",
+    "schedules",
+    "placement",
+    "single",
+    "http",
+];
 const EXTENSION_LIMITS: [&str; 6] = [
     "calls_per_minute",
     "cpu_ms_max",
@@ -32,6 +41,15 @@ pub struct ManifestFile {
     /// An extension-only key found in the manifest. If set, only the name, version and description were parsed. The
     /// extension host defines the full type; see [`read_manifest`].
     pub extension_key: Option<&'static str>,
+    /// Present if the project is a web app.
+    pub(crate) http: Option<Http>,
+}
+
+/// The part of `[http]` that affects a build. The extension host validates the table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Http {
+    /// The folder of static files, relative to the project.
+    pub files: Option<PathBuf>,
 }
 
 /// The on-disk format, in which the limits are a separate table.
@@ -70,6 +88,9 @@ impl ManifestFile {
     pub fn parse(text: &str) -> Result<Self> {
         let mut table: toml::Table = from_toml(text)?;
         let extension_key = extension_key(&table);
+        let http = table.get("http").map(|http| Http {
+            files: http.get("files").and_then(toml::Value::as_str).map(PathBuf::from),
+        });
         let written: Written = if extension_key.is_some() {
             table.retain(|key, _| ["name", "version", "description"].contains(&key));
             table.try_into().map_err(|e| Error::invalid(e.to_string()))?
@@ -79,7 +100,7 @@ impl ManifestFile {
         let Written { name, version, description, limits } = written;
         let Limits { fuel_max, memory_bytes_max } = limits;
         let package = v1::Manifest { version, description, fuel_max, memory_bytes_max };
-        Ok(Self { name: ProgramId::new(name)?, package, extension_key })
+        Ok(Self { name: ProgramId::new(name)?, package, extension_key, http })
     }
 
     /// Rejects extension-only keys in the manifest of a program.

@@ -1,7 +1,7 @@
 //! Identifies and validates plugins: components that run on one machine and are not replicated. Here, that includes
 //! transforms, extensions and tasks.
 
-use crate::transform;
+use crate::{handler::is_web_handler, transform};
 use wasmparser::{
     BinaryReaderError, ComponentExternalKind, ComponentTypeRef, Parser, Payload, TypeBounds,
     Validator,
@@ -42,7 +42,7 @@ pub fn is_task(image: &[u8]) -> bool {
     names.walk(image).is_ok() && names.are_of_task()
 }
 
-/// Whether `image` is a component of the world `althing:extension`, or a module with the raw ABI.
+/// Whether `image` is a component of the world `althing:extension`, a web app, or a module with the raw ABI.
 pub fn is_extension(image: &[u8]) -> bool {
     let mut names = Names::default();
     names.walk(image).is_ok() && names.are_of_extension()
@@ -175,21 +175,22 @@ fn interface(name: &str) -> Option<&str> {
 
 /// The outermost component's imports and exports. For a core module, its imports and the `plugin_init` export.
 #[derive(Default)]
-struct Names {
-    imports: Vec<String>,
-    exports: Vec<String>,
+pub(crate) struct Names {
+    pub(crate) imports: Vec<String>,
+    pub(crate) exports: Vec<String>,
 }
 
 impl Names {
     fn are_of_extension(&self) -> bool {
         self.exports.iter().any(|name| name.starts_with(EXTENSION_START) || name == RAW_INIT)
+            || is_web_handler(&self.exports)
     }
 
     fn are_of_task(&self) -> bool {
         self.exports.iter().any(|name| name.starts_with(TASK_WORK))
     }
 
-    fn walk(&mut self, image: &[u8]) -> Result<(), BinaryReaderError> {
+    pub(crate) fn walk(&mut self, image: &[u8]) -> Result<(), BinaryReaderError> {
         let mut depth = 0_u32;
         for payload in Parser::new(0).parse_all(image) {
             match payload? {
@@ -290,6 +291,7 @@ mod tests {
             ["althing:extension/host@1.0.0", "wasi:io/poll@0.2.0", "althing:driver/i2c@0.1.0"];
         let image = component(&imports, &["althing:extension/start@1.0.0"]);
         assert!(is_extension(&image) && !is_extension(&component(&imports, &[])));
+        assert!(is_extension(&component(&[], &["althing:extension/requests@1.0.0"])));
         let refusals = Plugin::read(&image).unwrap().refusals;
         assert!(refusals.len() == 1 && refusals[0].contains("i2c"), "{refusals:?}");
     }

@@ -142,6 +142,12 @@ impl Project {
         self.manifest.name.as_str()
     }
 
+    /// The folder of an app's static files, with links resolved if it exists.
+    pub fn static_folder(&self) -> Option<PathBuf> {
+        let folder = self.dir.join(self.manifest.http.as_ref()?.files.as_ref()?);
+        Some(folder.canonicalize().unwrap_or(folder))
+    }
+
     /// Whether the project is a plugin in Python, which is not built into a component: see [`Project::build_script`].
     pub fn is_script(&self) -> bool {
         self.language == Language::Python && !self.dir.join(self.language.mark()).is_file()

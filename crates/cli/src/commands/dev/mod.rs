@@ -6,7 +6,7 @@ mod saves;
 pub(super) use saves::Saves;
 
 use super::{
-    build,
+    app, build,
     deploy::deploy_package,
     extension::{self, install::Choices},
     inspect, job, plugins, policy,
@@ -31,6 +31,8 @@ the node. If a build or an upgrade fails, the old version keeps running.
 A plugin goes to the node of this machine. A task's log is that of its jobs. A transform needs
 --prefix, and has no log: if it fails, the error of the read says why. --grant, --yes, --set and
 --unset are for extensions.
+
+For a web app, the command also watches its static files, and prints an address that signs you in.
 
 Examples:
   althing dev
@@ -171,7 +173,10 @@ async fn install(context: &Context, remote: &Remote, version: &Version, args: &A
         }
         Route::Extension => {
             context.refuse_key("changes of extensions")?;
-            extension::install::file(remote, file, &args.choices).await?;
+            let installed = extension::install::file(remote, file, &args.choices).await?;
+            if extension::served(&installed).is_some() {
+                print_sign_in(remote, name).await?;
+            }
         }
         Route::Task => {
             let source = job::install::Args { source: file.clone(), name: None };
@@ -184,4 +189,20 @@ async fn install(context: &Context, remote: &Remote, version: &Version, args: &A
         }
     }
     Ok(())
+}
+
+/// Prints a fresh sign-in address. The app is installed even if the node refuses one.
+async fn print_sign_in(remote: &Remote, name: &str) -> Outcome {
+    match app::sign_in_address(remote, name, None).await {
+        Ok(opened) => remote.out.item(&json!({ "app": name, "url": opened.url }), || {
+            format!(
+                "{name}: to sign in, open this within a minute, or run `althing app open {name}`:\n  {}",
+                printable(&opened.url)
+            )
+        }),
+        Err(error) => {
+            remote.out.note(&format!("no sign-in address: {}", error.message));
+            Ok(())
+        }
+    }
 }

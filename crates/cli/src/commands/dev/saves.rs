@@ -1,4 +1,4 @@
-//! Watches a project's sources, and whatever else its last build has read.
+//! Watches a project's sources and static files, and whatever else its last build has read.
 
 use crate::{commands::build, prelude::*};
 use althing_ingest::{Reach, Touched, Watch};
@@ -53,12 +53,15 @@ impl Saves {
     }
 
     async fn until_saved(&mut self) -> Result<()> {
+        let static_folder = Project::open(&self.dir).ok().and_then(|it| it.static_folder());
         loop {
             let Touched::Paths(paths) = self.watch.next().await? else { return Ok(()) };
             for (path, reach) in &paths {
                 let Ok(relative) = path.strip_prefix(&self.dir) else { continue };
                 let is_new = *reach == Reach::Below && !is_ignored(relative);
-                if is_source(relative) || (self.has_failed && is_new) {
+                let is_static =
+                    static_folder.as_ref().is_some_and(|it| is_served(it, path, *reach));
+                if is_source(relative) || is_static || (self.has_failed && is_new) {
                     return Ok(());
                 }
             }
@@ -88,9 +91,21 @@ async fn until_modified(paths: &[PathBuf], start: SystemTime) {
     }
 }
 
+fn is_hidden(path: &Path) -> bool {
+    path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."))
+}
+
 fn is_ignored(path: &Path) -> bool {
-    let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
-    is_hidden || BUILD_FOLDERS.iter().any(|folder| path.starts_with(folder))
+    is_hidden(path) || BUILD_FOLDERS.iter().any(|folder| path.starts_with(folder))
+}
+
+/// Whether a change at `path` affects the static files in `folder`.
+fn is_served(folder: &Path, path: &Path, reach: Reach) -> bool {
+    match path.strip_prefix(folder) {
+        // A folder is also touched when an editor creates its hidden swap file there.
+        Ok(name) => !is_hidden(name) && (reach == Reach::Below || !path.is_dir()),
+        Err(_) => reach == Reach::Below && folder.starts_with(path),
+    }
 }
 
 fn is_source(path: &Path) -> bool {
@@ -98,4 +113,21 @@ fn is_source(path: &Path) -> bool {
     let has_name = NAMES.iter().any(|name| path == Path::new(name));
     let is_in_src = path.parent().is_some_and(|parent| parent.starts_with("src"));
     !is_ignored(path) && (has_ending || has_name || is_in_src)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn visible_static_files_count_as_saves() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = dir.path().join("web/public");
+        fs::create_dir_all(&folder).unwrap();
+        let counts = |name: &str, reach| is_served(&folder, &dir.path().join(name), reach);
+        assert!(counts("web/public/css/a.css", Reach::Alone));
+        assert!(counts("web/public", Reach::Below) && counts("web", Reach::Below));
+        assert!(!counts("web/public/.a.swp", Reach::Below) && !counts("web/public", Reach::Alone));
+        assert!(!counts("web/notes.html", Reach::Below));
+    }
 }

@@ -15,7 +15,7 @@ pub(super) struct Answers {
     /// Do not ask; allow all requests, none, or the requests with these numbers, like 1,3
     #[arg(long, value_name = "all|none|N", value_parser = choice)]
     grant: Option<Choice>,
-    /// With --grant: run an upgrade despite another publisher, higher limits or a refused request
+    /// With --grant: run an upgrade despite a new publisher or visitor, higher limits or a refused request
     #[arg(long, requires = "grant")]
     yes: bool,
 }
@@ -42,6 +42,11 @@ impl Answers {
     /// Returns a copy that never prompts and denies any request not allowed by a flag.
     pub(super) fn unattended(&self) -> Self {
         Self { grant: self.grant.clone().or(Some(Choice::Numbers(Vec::new()))), yes: self.yes }
+    }
+
+    /// Like [`Self::unattended`], but also accepts every caution.
+    pub(super) fn approving(&self) -> Self {
+        Self { yes: true, ..self.unattended() }
     }
 
     /// Asks for consent to run `staged`. Returns the approved grants, or `None` if the version remains pending.

@@ -74,7 +74,7 @@ pub(super) async fn grant(context: &Context, args: &Grant) -> Outcome {
                 asked.into_iter().map(|it| Permit { prefix: escape(&it.prefix), ..it }).collect()
             }
             waiting => {
-                return conclude(context, &decide(&remote, waiting, choices).await?);
+                return conclude(&remote, &decide(&remote, waiting, choices).await?).await;
             }
         },
     };

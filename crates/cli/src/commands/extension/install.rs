@@ -1,6 +1,14 @@
 //! `althing extension install`: stage a package, ask the owner, activate.
 
-use super::{connect, consent::Answers, source::Files, status};
+use super::{
+    bare::{self, Access},
+    connect,
+    consent::Answers,
+    find,
+    source::Files,
+    status,
+    web::Addresses,
+};
 use crate::{
     commands::{capsule::upload, deploy::named},
     package::extension::Package,
@@ -32,10 +40,16 @@ requests runs without asking. If an answer is missing, the version is left pendi
 
 A build runs the code of a project outside the sandbox. From strangers, accept only packages.
 
+A wasi:http component needs no manifest. It becomes an app that is named after its file, has no
+grants, and is open only to owners. --set adds a value for wasi:config, and --unset removes one. A
+new build keeps the data and grants. It keeps visitors, hooks and settings unless you give new ones.
+
 Examples:
   althing extension install receipts
   althing extension install ./notes --grant all
-  althing extension install notes.wasm --grant 1,3")]
+  althing extension install notes.wasm --grant 1,3
+  althing extension install hello.wasm --visitors role:household --hook /ring --set greeting=Hi
+  althing extension grant hello node/http_get --prefix https://api.example.com")]
 pub(crate) struct Args {
     /// A shipped extension like receipts, the folder of a project, or a .wasm file
     #[arg(default_value = ".", value_name = "NAME|DIR|FILE")]
@@ -44,6 +58,8 @@ pub(crate) struct Args {
     choices: Choices,
     #[command(flatten)]
     files: Files,
+    #[command(flatten)]
+    access: Access,
     /// Only read the package, and list the requests of its manifest; no node is needed
     #[arg(long)]
     dry_run: bool,
@@ -70,8 +86,19 @@ impl Choices {
         unset.chain(self.set.iter().cloned().map(|(key, value)| (key, Some(value)))).collect()
     }
 
+    /// Adapts the choices to the staged version of a bare component.
+    fn for_bare(&self, extension: &Extension, out: Output) -> Self {
+        let mut answers = self.answers.clone();
+        if !bare::needs_approval(extension) {
+            extension.cautions.iter().for_each(|sentence| out.note(sentence));
+            answers = answers.approving();
+        }
+        // The settings to unset are no longer in the manifest.
+        Self { answers, set: self.set.clone(), unset: Vec::new() }
+    }
+
     /// Rejects unknown settings early. The node would only do so after all prompts.
-    fn check(&self, manifest: &Manifest) -> Result<()> {
+    pub(super) fn check(&self, manifest: &Manifest) -> Result<()> {
         match self.settings().keys().find(|key| !manifest.settings.contains_key(*key)) {
             Some(key) => Err(Error::invalid(format!(
                 "setting {key:?}: is not in the manifest, which has {:?}",
@@ -85,16 +112,16 @@ impl Choices {
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     if args.dry_run {
         let package = args.files.package(context.out, &args.source).await?;
-        args.choices.check(&package.manifest)?;
-        return describe(context, &package);
+        let manifest = bare::complete(&package, &args.access, &args.choices, None)?;
+        return describe(context, &Package { manifest, ..package });
     }
     let remote = connect(context).await?;
     let package = args.files.package(context.out, &args.source).await?;
-    conclude(context, &bring(&remote, &package, &args.choices).await?)
+    conclude(&remote, &bring(&remote, &package, &args.access, &args.choices).await?).await
 }
 
 fn describe(context: &Context, package: &Package) -> Outcome {
-    let Package { manifest, image, hash, signature } = package;
+    let Package { manifest, image, hash, signature, .. } = package;
     let hash = hash.to_string();
     let publisher = signature.as_ref().map(|signed| &signed.publisher);
     let document =
@@ -119,12 +146,23 @@ fn describe(context: &Context, package: &Package) -> Outcome {
 pub(super) async fn bring(
     remote: &Remote,
     package: &Package,
+    access: &Access,
     choices: &Choices,
 ) -> Result<Extension> {
-    choices.check(&package.manifest)?;
-    let staged = stage(remote, package).await?;
-    let decided = decide(remote, staged, choices).await;
     let name = package.manifest.name.clone();
+    let installed = match package.is_bare() {
+        true => none_if(&[Kind::NotFound], find(remote, &name).await)?,
+        false => None,
+    };
+    let manifest = bare::complete(package, access, choices, installed.as_ref())?;
+    if let Some(old) = installed.and_then(|installed| installed.active) {
+        let old = named(&old.version, &old.id);
+        remote.out.note(&format!("{name}: replacing {old}; its data and grants stay"));
+    }
+    let staged = stage(remote, package, &manifest).await?;
+    let choices =
+        if package.is_bare() { choices.for_bare(&staged, remote.out) } else { choices.clone() };
+    let decided = decide(remote, staged, &choices).await;
     // Discard a failed version so that it is not left pending, except after a conflict, when a different version may be
     // staged.
     if let Err(error) = &decided
@@ -136,8 +174,8 @@ pub(super) async fn bring(
     decided
 }
 
-async fn stage(remote: &Remote, package: &Package) -> Result<Extension> {
-    let Package { manifest, image, signature, .. } = package;
+async fn stage(remote: &Remote, package: &Package, manifest: &Manifest) -> Result<Extension> {
+    let Package { image, signature, .. } = package;
     let upload = upload(&remote.client, FOLDER, image.clone()).await?;
     remote.out.note(&format!(
         "{}: the node is compiling {}",
@@ -155,19 +193,19 @@ pub(in crate::commands) async fn file(
     remote: &Remote,
     file: &Path,
     choices: &Choices,
-) -> Result<()> {
+) -> Result<Extension> {
     let package = Files::default().package(remote.out, file).await?;
-    let extension = bring(remote, &package, choices).await?;
+    let extension = bring(remote, &package, &Access::default(), choices).await?;
     match extension.staged {
         Some(_) => Err(Error::conflict(status(&extension))),
-        None => Ok(()),
+        None => Ok(extension),
     }
 }
 
 /// Stages the shipped extension `name`, pending the owner's consent.
 pub(crate) async fn stage_shipped(remote: &Remote, name: &str) -> Result<()> {
     let package = Files::default().package(remote.out, name.as_ref()).await?;
-    stage(remote, &package).await.map(drop)
+    stage(remote, &package, &package.manifest).await.map(drop)
 }
 
 /// Asks for consent and, if given, activates the staged version.
@@ -201,7 +239,10 @@ pub(super) async fn decide(
 }
 
 /// Prints the result. Exits with 1 if a version is still pending.
-pub(super) fn conclude(context: &Context, extension: &Extension) -> Outcome {
-    context.out.show(extension, || status(extension))?;
+pub(super) async fn conclude(remote: &Remote, extension: &Extension) -> Outcome {
+    let addresses = Addresses::of_new(remote, extension).await;
+    remote.out.show(&addresses.document(extension), || {
+        format!("{}\n{}", status(extension), addresses.details(extension))
+    })?;
     verdict(extension.staged.is_none())
 }

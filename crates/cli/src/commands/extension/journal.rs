@@ -5,9 +5,12 @@ use althing_extensions::{
     LogLine, Logs,
     api::{EXTENSION_AUDIT, EXTENSION_LOGS, InstanceInput},
 };
-use std::time::Duration;
+use althing_protocol::Hash;
+use std::{collections::BTreeSet, time::Duration};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// Beyond this, a tail forgets the lines that the node no longer returns.
+const SEEN_LINES_MAX: usize = 100_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Journal {
@@ -54,7 +57,7 @@ pub(super) async fn logs(
     let remote = context.remote().await?;
     let mut tail = Tail { member: args.member, ..Tail::new(&args.name) };
     tail.print_new_lines(&remote, args.lines).await?;
-    if tail.last.is_none() {
+    if tail.seen.is_empty() {
         context.out.note("no lines on this member; one that ran the extension earlier may have some: --member ID");
     }
     if !follow {
@@ -77,16 +80,15 @@ fn print(out: Output, lines: &[LogLine]) -> Outcome {
 pub(in crate::commands) struct Tail {
     name: String,
     member: Option<u64>,
-    last: Option<LogLine>,
+    seen: BTreeSet<Hash>,
 }
 
 impl Tail {
     pub(in crate::commands) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), member: None, last: None }
+        Self { name: name.to_owned(), member: None, seen: BTreeSet::new() }
     }
 
-    /// Prints up to `wanted` of the latest new lines. Timestamps cannot serve as a cursor, because the extension may
-    /// move to a node with a different clock.
+    /// Prints up to `wanted` of the latest new lines.
     pub(in crate::commands) async fn print_new_lines(
         &mut self,
         remote: &Remote,
@@ -94,10 +96,21 @@ impl Tail {
     ) -> Outcome {
         let input = InstanceInput { name: self.name.clone(), member: self.member };
         let Logs { lines } = remote.send(EXTENSION_LOGS, &input).await?;
-        let seen = lines.iter().rposition(|line| Some(line) == self.last.as_ref());
-        self.last = lines.last().cloned();
-        let first = seen.map_or(0, |at| at + 1).max(lines.len().saturating_sub(wanted));
-        print(remote.out, &lines[first..])
+        let lines = self.unseen(lines);
+        print(remote.out, &lines[lines.len().saturating_sub(wanted)..])
+    }
+
+    /// Keeps the lines that are new. No cursor would do, because an app's log merges those of members whose clocks
+    /// differ, and which may miss a turn.
+    fn unseen(&mut self, mut lines: Vec<LogLine>) -> Vec<LogLine> {
+        let id = |line: &LogLine| Hash::of(format!("{} {}", line.time_us, line.text).as_bytes());
+        let current: Vec<_> = lines.iter().map(id).collect();
+        lines.retain(|line| !self.seen.contains(&id(line)));
+        if self.seen.len() > SEEN_LINES_MAX {
+            self.seen.clear();
+        }
+        self.seen.extend(current);
+        lines
     }
 
     /// Prints new lines continuously, surviving elections and restarts.
@@ -113,5 +126,22 @@ impl Tail {
                 printed => printed?,
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_line_of_a_merged_log_is_new_once() {
+        let lines = |times: &[u64]| -> Vec<LogLine> {
+            let line = |time_us| LogLine { time_us, level: "info".into(), text: "hello".into() };
+            times.iter().copied().map(line).collect()
+        };
+        let mut tail = Tail::new("shop");
+        assert_eq!(tail.unseen(lines(&[1, 9])), lines(&[1, 9]));
+        assert_eq!(tail.unseen(lines(&[1])), lines(&[]), "a member did not respond");
+        assert_eq!(tail.unseen(lines(&[1, 2, 9])), lines(&[2]), "a member's clock is behind");
     }
 }

@@ -4,7 +4,10 @@ use super::{connect, find, named, status};
 use crate::{commands::confirm, prelude::*};
 use althing_extensions::{
     Extension, State, VersionShown,
-    api::{EXTENSION_DISCARD, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput, RollbackInput},
+    api::{
+        EXTENSION_DISCARD, EXTENSION_ERASE, EXTENSION_REMOVE, EXTENSION_ROLLBACK, NameInput,
+        RollbackInput,
+    },
 };
 use althing_operations::Op;
 
@@ -92,7 +95,8 @@ pub(super) async fn switch(
 pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     let remote = connect(context).await?;
     let name = &args.name;
-    let Extension { state, active, staged, earlier, grants, .. } = find(&remote, name).await?;
+    let Extension { state, active, staged, earlier, grants, stored, .. } =
+        find(&remote, name).await?;
     let versions = earlier.iter().chain(&active).chain(&staged).count();
     let grants = grants.len();
     let parts =
@@ -111,6 +115,14 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
         confirm(args.yes, &format!("{also} Delete extension {name} with {parts}?"))?;
     }
     remote.send(EXTENSION_REMOVE, &NameInput { name: name.into() }).await?;
+    if let Some(stored) = stored {
+        context.out.note(&format!(
+            "its data ({}) stays; to delete that too, run: althing ops call {} '{}'",
+            counted(stored.keys, "key"),
+            EXTENSION_ERASE.name(),
+            json!({ "name": name })
+        ));
+    }
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))
 }
 

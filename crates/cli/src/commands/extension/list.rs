@@ -1,17 +1,21 @@
 //! `althing extension list`.
 
-use super::{find, named, problems};
+use super::{find, named, problems, web::Addresses};
 use crate::{commands::word, prelude::*, shipped};
 use althing_extensions::{
     Extension, Granted, Lag, Limits, Placement, VersionShown,
     api::{EXTENSION_LIST, ListInput},
 };
+use std::slice;
 
 /// Maximum length of author-supplied text in a table cell.
 const CELL_CHARS_MAX: usize = 80;
 
 pub(super) async fn all(context: &Context) -> Outcome {
-    let list = context.remote().await?.send(EXTENSION_LIST, &ListInput::default()).await?;
+    let remote = context.remote().await?;
+    let list = remote.send(EXTENSION_LIST, &ListInput::default()).await?;
+    let addresses = Addresses::of(&remote, &list.extensions).await;
+    let apps: Vec<_> = list.extensions.iter().filter_map(|it| addresses.line(it)).collect();
     let row = |extension: &Extension| {
         let version = extension.active.as_ref().or(extension.staged.as_ref())?;
         let granted = version.requests.iter().filter(|request| request.granted).count();
@@ -36,18 +40,22 @@ pub(super) async fn all(context: &Context) -> Outcome {
         let titles = ["EXTENSION", "VERSION", "STATE", "MEMBERS", "LAG", "GRANTED", "DESCRIPTION"];
         paragraphs([
             table(&titles, list.extensions.iter().filter_map(row), &none),
+            apps.join("\n"),
             list.extensions.iter().flat_map(problems).collect::<Vec<_>>().join("\n"),
         ])
     })
 }
 
 pub(super) async fn one(context: &Context, name: &str) -> Outcome {
-    let extension = find(&context.remote().await?, name).await?;
+    let remote = context.remote().await?;
+    let extension = find(&remote, name).await?;
+    let addresses = Addresses::of(&remote, slice::from_ref(&extension)).await;
     let settings = extension.settings.iter().map(|(key, value)| vec![key.clone(), value.clone()]);
     let news = extension.waits_for.iter().map(|sentence| format!("  {}", printable(sentence)));
-    context.out.show(&extension, || {
+    context.out.show(&addresses.document(&extension), || {
         paragraphs([
             facts(&extension),
+            addresses.details(&extension),
             instances(&extension),
             versions(&extension),
             table(&["SETTING", "VALUE"], settings, ""),
@@ -74,7 +82,11 @@ fn facts(extension: &Extension) -> String {
         pairs.push(("subscribes to", version.topics.join(", ")));
         pairs.push(("readings", version.readings.join(", ")));
         pairs.push(("schedules", version.schedules.join("; ")));
-        pairs.push(("runs on", place(version)));
+        let runs_on = match version.http {
+            Some(_) => format!("each member for requests, and {} for any events", place(version)),
+            None => place(version),
+        };
+        pairs.push(("runs on", runs_on));
         pairs.extend(limits(version.limits));
     }
     if extension.skipped > 0 {

@@ -1,5 +1,6 @@
 //! `althing extension`: guests that act on the realm with a key and grants of their own.
 
+mod bare;
 mod consent;
 mod grants;
 pub(super) mod install;
@@ -8,8 +9,10 @@ mod life;
 mod list;
 mod reload;
 mod source;
+mod web;
 
 pub(super) use journal::Tail;
+pub(super) use web::served;
 
 use super::{deploy, new, word};
 use crate::{output::printable_lines, prelude::*};

@@ -1,6 +1,7 @@
 //! `althing extension reload`: reloads an extension once, or on every source change.
 
 use super::{
+    bare::Access,
     connect,
     consent::Answers,
     find,
@@ -56,7 +57,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let is_name = |word: &&str| args.manifest.is_none() && ProgramId::new(*word).is_ok();
     let Some(name) = source.to_str().filter(is_name) else {
         let package = package(&remote, source, args.manifest.clone()).await?;
-        return conclude(context, &bring(&remote, &package, choices).await?);
+        let extension = bring(&remote, &package, &Access::default(), choices).await?;
+        return conclude(&remote, &extension).await;
     };
     if choices.answers != Answers::default() {
         let remedy = format!("use `althing extension grant {name}`");
@@ -121,7 +123,9 @@ async fn rebuild(remote: &Remote, project: &Project, choices: &Choices) -> Outco
             (Ok(new), Some(old)) if new == old => {
                 find(remote, project.name()).await.map(|it| (it, new))
             }
-            (Ok(new), _) => bring(remote, &new, choices).await.map(|it| (it, new)),
+            (Ok(new), _) => {
+                bring(remote, &new, &Access::default(), choices).await.map(|it| (it, new))
+            }
             (Err(error), _) => {
                 saves.note_failed_build();
                 Err(error)

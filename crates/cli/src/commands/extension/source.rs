@@ -1,10 +1,17 @@
 //! Resolves a command-line argument to a package.
 
 use crate::{
-    commands::build::component, package::extension::Package, prelude::*, shipped::ShippedPackages,
+    commands::{build::component, inspect},
+    package::extension::Package,
+    prelude::*,
+    shipped::ShippedPackages,
     signature,
 };
-use std::path::{Path, PathBuf};
+use althing_packaging::{Project, WebHandler};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 /// Overrides for a component's manifest, signature and name, as in `althing deploy`.
 #[derive(Debug, Default, clap::Args)]
@@ -15,17 +22,57 @@ pub(super) struct Files {
     /// A publisher's signature [default: the component with the extension .sig, if it exists]
     #[arg(long, value_name = "FILE")]
     pub signature: Option<PathBuf>,
-    /// Install under this name, overriding the manifest
-    #[arg(long = "as", value_name = "NAME")]
+    /// Install under this name, overriding the manifest or the file's name
+    #[arg(long = "as", visible_alias = "name", value_name = "NAME")]
     pub name: Option<String>,
 }
 
 impl Files {
     /// Resolves `source` to a package, building it if needed.
     pub(super) async fn package(&self, out: Output, source: &Path) -> Result<Package> {
-        let file = component(out, ShippedPackages::EXTENSIONS, source).await?;
+        let file = match prebuilt_app(source) {
+            Some(file) => file,
+            None => component(out, ShippedPackages::EXTENSIONS, source).await?,
+        };
         let mut package = Package::unsigned(&file, self.manifest.as_deref(), self.name.as_deref())?;
+        if let Some(folder) = &package.packed_folder {
+            out.note(&format!("the app serves the files in {} to its visitors", folder.display()));
+        }
         package.signature = signature::find(&file, self.signature.as_deref(), package.claim())?;
         Ok(package)
+    }
+}
+
+/// Finds the only standard web app in a folder that has a manifest, but is no project that we can build.
+fn prebuilt_app(dir: &Path) -> Option<PathBuf> {
+    let is_shipped = ShippedPackages::EXTENSIONS.names.iter().any(|name| dir.as_os_str() == *name);
+    if is_shipped || !dir.join("althing.toml").is_file() || Project::open(dir).is_ok() {
+        return None;
+    }
+    let is_app = |file: &PathBuf| {
+        let handler = inspect::image(file).ok().and_then(|image| WebHandler::read(&image));
+        handler.is_some_and(|handler| handler.is_foreign())
+    };
+    let files = fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path());
+    let mut apps =
+        files.filter(|file| file.extension().is_some_and(|it| it == "wasm")).filter(is_app);
+    apps.next().filter(|_| apps.next().is_none())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::package::handler::tests::standard;
+
+    #[test]
+    fn a_folder_with_a_manifest_stands_for_its_only_app() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("one.wasm");
+        fs::write(&file, standard()).unwrap();
+        assert_eq!(prebuilt_app(dir.path()), None);
+        fs::write(dir.path().join("althing.toml"), "name = 'shop'\n[http]").unwrap();
+        assert_eq!(prebuilt_app(dir.path()), Some(file));
+        fs::write(dir.path().join("two.wasm"), standard()).unwrap();
+        assert_eq!(prebuilt_app(dir.path()), None);
     }
 }

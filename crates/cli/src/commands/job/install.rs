@@ -6,6 +6,7 @@ use crate::{
         capsule::upload,
         inspect::size_advice,
     },
+    package::handler::refuse_app,
     prelude::*,
     shipped::ShippedPackages,
     values::file_head,
@@ -120,6 +121,7 @@ impl Package {
                 "is larger than {PACKAGE_BYTES_MAX} bytes; optimize the build for size"
             )));
         }
+        refuse_app(file, &bytes, "a task")?;
         if !is_task(&bytes) && Foreign::read(&bytes).is_none() {
             return Err(refused(
                 "is not a task or a WASI command, or is truncated; `althing inspect` tells what it is",
